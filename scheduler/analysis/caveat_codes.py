@@ -27,6 +27,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "pods-start": ({_ASSUMED}, "New pods become ready, no pod finishes, and waiting volumes are provisioned."),
         "restored-priority": ({_ASSUMED}, "A missing PriorityClass is rebuilt from its pods' priority."),
         "settled-first": ({_ASSUMED}, "Pods that would be scheduled anyway are placed before the comparison."),
+        "time-limit": ({_UNKNOWN}, "A controller waits for more than 30 days, so the run was cut short."),
         "step-limit": ({_UNKNOWN}, "The run needs more steps than `--max-steps` allows."),
         "version": ({_ASSUMED}, "The named Kubernetes version is simulated."),
     },

@@ -4,7 +4,9 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Iterable
 from functools import partial
 
-from scheduler.analysis.settling import ROLLOUT_US, is_settling, wait_until_settled
+from msgspec.structs import replace
+
+from scheduler.analysis.settling import Ending, Timer, follows_change, wait_until_settled
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import ActivatePods, Command
 from scheduler.engine.cycle.decision import Decision
@@ -52,6 +54,10 @@ class DryRun:
     @property
     def is_exhausted(self) -> bool:
         return self.outcome is RunOutcome.EXHAUSTED
+
+    def describe_rest(self) -> str:
+        """Return a sentence with what remains of a run that was cut short."""
+        return Ending(self.after, follows_change).describe_rest(self.after)
 
     @property
     def seconds(self) -> float:
@@ -102,8 +108,7 @@ class DryRun:
 class SettlingRun(DryRun):
     """A dry run that schedules and reconciles until nothing changes any more, in at most `max_steps`.
 
-    It also ends once `stop` returns true, and waits for at most `ROLLOUT_US` of virtual time. `hopeless` holds the
-    Pending pods that only a cluster event retries.
+    It also ends once `stop` returns true. `hopeless` holds the Pending pods that only a cluster event retries.
     """
 
     def __init__(
@@ -118,18 +123,25 @@ class SettlingRun(DryRun):
         self.max_steps, self._steps_taken, self._stop = max_steps, 0, stop
         self.hopeless: Collection[str] = ()
         self.unawaited: Collection[ObjectKey] = ()  # the controllers whose timers `settle` leaves running
+        self.is_out_of_time = False  # it was cut short by a wait beyond the horizon, and not by its budget
 
     def settle(self) -> None:
-        """Run until idle, then retry failed controllers and unschedulable pods, until a retry changes nothing."""
-        patience_us, retried = self.after.now_us + ROLLOUT_US, None
+        """Run to the end, then retry unschedulable pods, until a retry changes nothing."""
+        ending, retried = Ending(self.after, self._is_watched), None
         while not self.is_exhausted:
-            self._drive(lambda state: state.next_timer_us if is_settling(state, patience_us, self.unawaited) else None)
+            self._drive(ending.find_next_us)
             changes = len(self.created), len(self.deleted), len(self.bound)
             if self.outcome is not RunOutcome.IDLE or changes == retried or not self.max_steps:
                 break
             retried = changes
-            self._retry_controllers()
             self._retry_unschedulable()
+            if not self.after.can_schedule:
+                break
+        if self.outcome is RunOutcome.IDLE and ending.is_out_of_time:
+            self.outcome, self.is_out_of_time = RunOutcome.EXHAUSTED, True
+
+    def _is_watched(self, timer: Timer) -> bool:
+        return follows_change(timer) and timer.key not in self.unawaited
 
     def wait_until(self, at_us: int) -> None:
         """Schedule and reconcile until this virtual time."""
@@ -137,23 +149,17 @@ class SettlingRun(DryRun):
 
     def _drive(self, wait: Wait) -> None:
         """Take steps until `wait` gives no further time, and set `outcome`."""
-        deadline_us = self.before.now_us + ROLLOUT_US
-        driver = Driver(self.after, wait=lambda state: wait(state) if state.now_us < deadline_us else None)
+        self._stop_periodic_retries()
+        driver = Driver(self.after, wait=wait)
         stop = partial(self._stop, self) if self._stop else None
         for events in driver.iterate_steps(stop, Budget(steps=self.max_steps - self._steps_taken)):
             self._record(events)
             self._steps_taken += 1
         self.outcome = driver.outcome
 
-    def _may_have_freed_quota(self) -> bool:
-        return bool(self.deleted)
-
-    def _retry_controllers(self) -> None:
-        """Wait for one more attempt of each controller that failed, if a quota may have been freed since."""
-        work = self.after.work
-        moments = [at for key in work.failures if (at := work.reconciles.get_due_us(key)) is not None]
-        if moments and self._may_have_freed_quota():
-            self.wait_until(max(moments))
+    def _stop_periodic_retries(self) -> None:
+        """They would spend the budget during a long wait. `settle` retries at the end instead."""
+        self.after.settings = replace(self.after.settings, leftover_flush_us=0)
 
     def _retry_unschedulable(self) -> None:
         """Retry one unschedulable pod of each controller, in place of the queue's periodic flush."""

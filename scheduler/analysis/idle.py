@@ -1,69 +1,11 @@
-"""Detect that a run has nothing left to do, and describe its final state."""
+"""When a stored cluster's run is idle, which is sooner than settled, and how to describe its final state."""
 
-from collections import Counter
-from collections.abc import Hashable, Iterable
-
-from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.events import (
-    CycleFinished,
-    Event,
-    EventPayload,
-    ObjectAdded,
-    ObjectDeleted,
-    ObjectPatched,
-    ObjectUpdated,
-    ProfileChanged,
-    ResetDone,
-    ScenarioStepPlayed,
-)
-from scheduler.engine.formatting import age, count
-from scheduler.engine.objects import Pod
+from scheduler.analysis.settling import CONTROLLER_WAIT_US, EVICTION_WAIT_US, End, Failures
+from scheduler.analysis.workloads import summarize_workloads
+from scheduler.engine.formatting import age, count, join_sentences, list_some
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.owners import controller_of
-
-MAX_FAILED_ATTEMPTS = 3
-CONTROLLER_WAIT_US = 60_000_000
-"""How long a full-speed run keeps waiting for controllers after the last pod was bound, in virtual µs."""
-_SETTLING_US = 1_200_000_000  # the same for a run until `settled`
-_EVICTION_WAIT_US = 86_400_000_000
-_CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged, ResetDone)
-
-
-class Failures:
-    """Counts each pod's failed scheduling attempts since the cluster last changed, to detect useless retries."""
-
-    def __init__(self, bound_us: int | None = None) -> None:
-        self._count: Counter[str] = Counter()
-        self._bound_us = bound_us
-
-    def observe(self, events: Iterable[Event]) -> None:
-        for event in events:
-            payload = event.happening
-            if isinstance(payload, CycleFinished) and payload.decision["outcome"] != "bound":
-                self._count[payload.pod] += 1
-            elif isinstance(payload, ScenarioStepPlayed):
-                self._bound_us = event.at_us
-            elif isinstance(payload, _CHANGES):
-                self._count.clear()
-                if isinstance(payload, CycleFinished) or _frees_room(payload):
-                    self._bound_us = event.at_us
-
-    def has_failed(self, pod: str) -> bool:
-        return pod in self._count
-
-    def is_exhausted(self, pod: str) -> bool:
-        return self._count[pod] >= MAX_FAILED_ATTEMPTS
-
-    def get_last_bound_us(self, now_us: int) -> int:
-        """Return the virtual time of the last binding, stop or scenario step, or else `now_us` of the first call."""
-        if self._bound_us is None:
-            self._bound_us = now_us
-        return self._bound_us
-
-
-def _frees_room(payload: EventPayload) -> bool:
-    return isinstance(payload, ObjectDeleted) and (payload.has_stopped or payload.cause in ("evicted", "completed"))
+from scheduler.engine.state.nodes import list_unblocked_drains
 
 
 def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
@@ -80,7 +22,7 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
     """
     if simulation.open_cycle is not None or simulation.departures.next_us() is not None or len(simulation.agenda):
         return False
-    if simulation.node_timers.is_awaited(simulation.now_us + _EVICTION_WAIT_US):
+    if simulation.node_timers.is_awaited(simulation.now_us + EVICTION_WAIT_US) or list_unblocked_drains(simulation):
         return False
     due_us = simulation.work.next_us()
     if simulation.work.is_autoscaling:
@@ -98,30 +40,8 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
 
 
 def is_settled(simulation: Simulation, failures: Failures) -> bool:
-    """Return whether the simulation is idle, no controller has work due, and no unschedulable pod would fit by now.
-
-    A controller that keeps failing, or that replaces Pending pods for ever, is not awaited.
-    """
-    if not is_idle(simulation, failures, flat_out=True):
-        return False
-    work, due_us = simulation.work, simulation.work.next_us()
-    is_due = work.readying.next_us() is not None or any(key not in work.failures for key in work.reconciles)
-    if is_due and (due_us or 0) - failures.get_last_bound_us(simulation.now_us) <= _SETTLING_US:
-        return False
-    if not simulation.settings.leftover_flush_us:  # nothing would retry the pods
-        return True
-    stale = (
-        queued.pod
-        for queued in simulation.queue
-        if queued.place == UNSCHEDULABLE and not failures.has_failed(queued.key)
-    )
-    decisions = (simulation.new_cycle(pod).run() for pod in {_identify_alike(pod): pod for pod in stale}.values())
-    return not any(decision.node or decision.victims for decision in decisions)
-
-
-def _identify_alike(pod: Pod) -> Hashable:
-    info, owner = PodInfo(pod), controller_of(pod)
-    return (owner, info.shape) if owner and not (info.has_volumes or pod.spec.resource_claims) else pod.key
+    """Return whether the run that has had these failures is over."""
+    return failures.get_ending(simulation).is_reached(simulation)
 
 
 def format_idle_reason(simulation: Simulation) -> str:
@@ -133,9 +53,23 @@ def format_idle_reason(simulation: Simulation) -> str:
 def format_settled_reason(simulation: Simulation) -> str:
     scheduled = f"{count(sum(simulation.tally.tries.values()), 'pod')} scheduled so far"
     summary, reconcile = _summarize_queues(simulation), _describe_next_work(simulation)
+    if not summary and (missing := sum(workload.missing for workload in summarize_workloads(simulation).values())):
+        summary = f"{missing:,} not created"
     if not summary:
         return f"The queues are empty: {scheduled}.{reconcile}"
     return f"Nothing more can be scheduled now: {scheduled}, {summary}.{reconcile}"
+
+
+def describe_end(simulation: Simulation, failures: Failures) -> str:
+    """Say what a finished run leaves besides Pending pods, or return "" if it has settled with no drain blocked."""
+    ending = failures.get_ending(simulation)
+    cut = "The run was cut short." if ending.judge(simulation) is End.CUT_SHORT else ""
+    return join_sentences(describe_blocked_drains(simulation), cut, ending.describe_rest(simulation))
+
+
+def describe_blocked_drains(simulation: Simulation) -> str:
+    names = sorted(simulation.node_timers.drains.blocked)
+    return f"The drain of {list_some(names)} waits for a disruption budget." if names else ""
 
 
 def _describe_next_work(simulation: Simulation) -> str:

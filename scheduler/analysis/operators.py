@@ -21,7 +21,8 @@ from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE, is_openyurt
 from scheduler.engine.operators.demand import find_related, get_operator, read_demand
 from scheduler.engine.operators.groups import CONTAINER_LISTS, Demand, PodGroup
 from scheduler.engine.operators.placement import drop_unknown_rules
-from scheduler.engine.operators.table import Operator, Update, find_operator
+from scheduler.engine.operators.table import Update
+from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.pod_security import get_standard
 from scheduler.engine.state.state import SimulationState
@@ -46,13 +47,6 @@ class Running:
 
     def __bool__(self) -> bool:
         return bool(self.workloads or self.pods)
-
-
-def find_pod_operator(pod: Pod) -> Operator | None:
-    """Return the table's entry for the pod's controller, if it says how a deleted pod is replaced."""
-    owner = get_controller(pod)
-    operator = find_operator(owner.api_version, owner.kind) if owner else None
-    return operator if operator and operator.replaces else None
 
 
 def describe_replacements(pods: Iterable[Pod]) -> list[str]:

@@ -1,6 +1,7 @@
 """Completes an input from its pods, so that simulated controllers create pods like the real ones."""
 
 from collections.abc import Callable, Iterable
+from copy import deepcopy
 from typing import Literal
 
 import msgspec
@@ -9,13 +10,17 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.workloads import build_sample_pod, find_controller, find_top_owner, has_current_template
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES, assign_identity
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers import injection
+from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state import objects
 from scheduler.engine.state.listing import is_listed, is_missing
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.policies import UNSEEN_USAGE, Policies
 
 RESTORED = "podium.dev/restored"
 """Marks a PriorityClass that the input lacks, and that was rebuilt from its pods."""
@@ -24,8 +29,9 @@ PreparingAction = Literal["add", "patch"]
 
 
 class Preparation:
-    """Restores missing PriorityClasses, and records what webhooks add to pods. `change` must write to `state`.
+    """Restores missing PriorityClasses, and records unseen quota usage and what webhooks add to pods.
 
+    `change` must write to `state`.
     `samples` has a typical pod of each controller, and `injected` the top-level owners whose pods have additions.
     `sidecars` has the injection annotation for a new workload, by namespace. With `pods`, only their additions count.
     """
@@ -33,7 +39,7 @@ class Preparation:
     def __init__(
         self,
         state: Simulation,
-        change: Callable[[PreparingAction, ObjectKey, Manifest], None],
+        change: Callable[[PreparingAction, ObjectKey, Manifest], object],
         pods: Iterable[Pod] | None = None,
     ) -> None:
         self._state, self._change = state, change
@@ -44,6 +50,7 @@ class Preparation:
         self.workload_caveats: dict[ObjectKey, Caveat] = {}
         if pods is None:
             self._restore_priority_classes()
+            self._record_unseen_usage()
         for owner, pod in self.samples.items():
             self._learn_injection(owner, pod)
 
@@ -60,6 +67,17 @@ class Preparation:
             self._change("add", key, assign_identity(key[0], manifest, to_rfc3339(self._state.now_us)))
             text = f"PriorityClass {name} is not in the input. Its pods' priority is used."
             self.caveats.append(Caveat.assumption("restored-priority", text, subject=key))
+
+    def _record_unseen_usage(self) -> None:
+        state = self._state
+        if not state.settings.controllers and not state.unseen_quota_usage:
+            Policies(state).keep_reported_usage()
+        for (namespace, name), usage in sorted(state.unseen_quota_usage.items()):
+            key = "ResourceQuota", namespace, name
+            quota = state.cluster.get(*key)
+            if usage and quota and UNSEEN_USAGE not in quota.annotations:
+                annotations = {UNSEEN_USAGE: msgspec.json.encode(usage).decode()}
+                self._change("patch", key, {"metadata": {"annotations": annotations}})
 
     def _learn_injection(self, owner: ObjectKey, pod: Pod) -> None:
         """Compare a pod with its controller's template, so that new pods get the same sidecars."""
@@ -100,3 +118,13 @@ def choose_samples(pods: Iterable[Pod]) -> dict[ObjectKey, Pod]:
         if owner and (is_typical or owner not in samples):
             samples[owner] = pod
     return samples
+
+
+def prepare_object(state: Simulation, action: PreparingAction, key: ObjectKey, body: Manifest) -> list[Event]:
+    """Make a change of a `Preparation`, unless an edit has added or deleted the object since."""
+    current = state.cluster.get(*key)
+    if action == "add" and current is None:
+        return state.handle(AddObject(key[0], deepcopy(body)))
+    if action == "patch" and current is not None:
+        objects.patch(state, key[0], current, body)
+    return state.take_emitted()

@@ -1,16 +1,17 @@
 """What Step does while no pod can be popped: it starts the controllers if needed, and waits for a visible change."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from copy import deepcopy
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.expansion import is_expandable
-from scheduler.analysis.idle import Failures, is_settled
-from scheduler.analysis.preparation import Preparation, PreparingAction
+from scheduler.analysis.idle import is_settled
+from scheduler.analysis.preparation import Preparation, PreparingAction, prepare_object
+from scheduler.analysis.settling import Ending, Failures
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
-from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import AddObject, AdvanceToNextTimer
+from scheduler.engine.commands import AdvanceToNextTimer
+from scheduler.engine.controllers.deletions import has_incomplete_deletions
 from scheduler.engine.controllers.handlers import SCAN_US
+from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.events import (
     Event,
@@ -31,7 +32,7 @@ from scheduler.engine.queue.entry import GATED, IN_FLIGHT
 from scheduler.engine.simulation.dispatch import run_due
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state import objects
+from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 from scheduler.engine.workloads.in_place import is_in_place_patch
@@ -46,10 +47,12 @@ class SnapshotFacts(NamedTuple):
 
     `stuck` has the workloads that they could not complete, each with what an edit might change. A simulated controller
     may lack the cause, such as a webhook, and would then seem to fix them. `changes` are those of a `Preparation`.
+    `workloads` has the keys of all its top-level owners.
     """
 
     stuck: Mapping[ObjectKey, object] = {}
     changes: Sequence[tuple[PreparingAction, ObjectKey, Manifest]] = ()
+    workloads: Container[ObjectKey] = ()
 
 
 LoadFacts = Callable[[Simulation], SnapshotFacts]
@@ -108,7 +111,8 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     if state.settings.controllers or state.can_schedule:
         return []
     needs_autoscaler = _awaits_autoscaler(state)
-    if not needs_autoscaler and not any(state.cluster.objects.get(kind) for kind in MANAGED):
+    has_leftovers = has_incomplete_deletions(state) or bool(state.node_timers.drains.blocked)
+    if not needs_autoscaler and not has_leftovers and not any(state.cluster.objects.get(kind) for kind in MANAGED):
         return []
     facts = load_facts(state)
     held: list[ObjectKey] = []
@@ -120,9 +124,12 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
         return _start_controllers(state, facts, held) + _wake_autoscalers(state)
     trial = fork(state)
     _start_controllers(trial, facts, held)
-    horizon_us = trial.now_us + SECOND_US + 3 * trial.settings.controller_us  # for a Job, or three levels of owners
-    while (due_us := trial.work.next_us()) is not None and due_us <= horizon_us:
-        trial.clock.now_us = due_us
+    if has_incomplete_deletions(state) or list_unblocked_drains(trial):
+        return _start_controllers(state, facts, held)
+    last_seq = trial.seq + _MAX_QUIET_EVENTS + 10 * len(trial.work.reconciles)
+    ending = Ending(trial, lambda timer: timer.action == "reconcile")
+    while ending.find_next_us(trial) is not None and trial.seq < last_seq:
+        trial.clock.now_us = trial.work.next_us() or trial.now_us
         run_due(trial)
         if any(map(is_visible, trial.take_emitted())):
             return _start_controllers(state, facts, held)
@@ -147,7 +154,10 @@ def _wake_autoscalers(state: Simulation) -> list[Event]:
 def _start_controllers(state: Simulation, facts: SnapshotFacts, held: Iterable[ObjectKey]) -> list[Event]:
     events = state.switch_controllers(on=True)
     for change in facts.changes:
-        events += _prepare_object(state, *change)
+        events += prepare_object(state, *change)
+    for key in summarize_workloads(state) if facts.changes else ():
+        if key not in facts.workloads:
+            inherit_sidecars(state, key)
     for key in sorted(held):
         state.emit(Reconciled(*key))  # takes it off the work queue until it changes
     return events + state.take_emitted()
@@ -169,20 +179,10 @@ def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:
 
     def record_change(action: PreparingAction, key: ObjectKey, body: Manifest) -> None:
         changes.append((action, key, body))
-        _prepare_object(trial, action, key, body)
+        prepare_object(trial, action, key, body)
 
     Preparation(trial, record_change)
-    return SnapshotFacts(stuck, changes)
-
-
-def _prepare_object(state: Simulation, action: PreparingAction, key: ObjectKey, body: Manifest) -> list[Event]:
-    """Make a change of a `Preparation`, unless an edit has added or deleted the object since."""
-    current = state.cluster.get(*key)
-    if action == "add" and current is None:
-        return state.handle(AddObject(key[0], deepcopy(body)))
-    if action == "patch" and current is not None:
-        objects.patch(state, key[0], current, body)
-    return state.take_emitted()
+    return SnapshotFacts(stuck, changes, {key for key, _ in summaries})
 
 
 def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:

@@ -26,6 +26,7 @@ from scheduler.diagnosis.objects import trace_object
 from scheduler.diagnosis.problems import Problem, ProblemFinder
 from scheduler.diagnosis.rollouts import list_held_rollouts, trace_revision
 from scheduler.diagnosis.scope import count_checked, list_lacking
+from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify
@@ -41,7 +42,8 @@ def audit_cluster(
     With a `namespace`, only the findings that affect it are returned.
     """
     evidence, problems = finder.evidence, finder.find(forbidden)
-    symptoms = [symptom for problem in problems if (symptom := _describe_problem(evidence, problem))]
+    decided = [problem for problem in problems if not (problem.is_unfinished and finder.run.is_exhausted)]
+    symptoms = [symptom for problem in decided if (symptom := _describe_problem(evidence, problem))]
     symptoms += _list_pod_symptoms(evidence, {pod for problem in problems for pod in problem.pods})
     symptoms = [
         item if evidence.shows_replicas(item.subject) else replace(item, ready=0, desired=0) for item in symptoms
@@ -67,7 +69,10 @@ def audit_cluster(
     is_incomplete = any(notice.is_omission for notice in state.settings.get_coverage().list_notices())
     is_incomplete |= not (state.pods or expanded) or not any(state.objects("Node"))
     findings = [replace(found, provenance=evidence.provenance) for found in group_symptoms(symptoms, evidence.now_us)]
-    return Audit(problems, findings, count_checked(evidence, namespace), list_lacking(evidence, state), is_incomplete)
+    is_cut_short = any(problem.is_unfinished for problem in problems) and finder.run.is_exhausted
+    checked, lacking = count_checked(evidence, namespace), list_lacking(evidence, state)
+    cut_short = join_sentences("The dry run was cut short.", finder.run.describe_rest()) if is_cut_short else ""
+    return Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short)
 
 
 def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:

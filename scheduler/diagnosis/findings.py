@@ -428,6 +428,7 @@ class Audit:
 
     `checked` counts the objects of each checked kind. `lacking` names what the input does not have, and `is_incomplete`
     is true if that includes objects that every answer depends on. `edit_warnings` say what edits may yet break.
+    `cut_short` says what the dry run left undecided, which also makes the audit incomplete.
     """
 
     NEVER_CHECKED: ClassVar[str] = "logs, Services and networking, Secrets and ConfigMaps, the cloud provider"
@@ -438,6 +439,7 @@ class Audit:
     lacking: list[str] = field(default_factory=list)
     is_incomplete: bool = False
     edit_warnings: list[str] = field(default_factory=list)
+    cut_short: str = ""
 
     @property
     def has_pending(self) -> bool:
@@ -477,6 +479,7 @@ class Audit:
         return join_sentences(
             f"{count(waiting, 'thing is', 'things are')} in progress." if waiting else "",
             f"{count(fitting, 'pending pod')} can be scheduled." if fitting else "",
+            self.cut_short,
         )
 
     def describe_checked(self) -> str:
@@ -488,6 +491,8 @@ class Audit:
             headline = self.describe_problems()
         elif self.edit_warnings:
             headline = "Problems cannot be ruled out after your edits."
+        elif self.cut_short:
+            headline = "Problems cannot be ruled out."
         elif self.is_incomplete:
             lack = "has no pods" if "pods" in self.lacking and not self.checked.get("pod") else "is incomplete"
             lack = "has no nodes" if self.checked.get("node") == 0 else lack

@@ -16,6 +16,7 @@ from scheduler.analysis.expansion import (
 from scheduler.analysis.operators import describe_gaps, plan_unapplied
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import list_stalled_rollouts
+from scheduler.analysis.settling import list_busy_workloads
 from scheduler.analysis.subsets import divide_missing
 from scheduler.analysis.withdrawn_pods import restore_withdrawn_pod
 from scheduler.analysis.workloads import (
@@ -57,6 +58,11 @@ class Problem:
     @property
     def title(self) -> str:
         return f"{self.workload[0]} {'/'.join(filter(None, self.workload[1:]))}"
+
+    @property
+    def is_unfinished(self) -> bool:
+        """Whether the dry run ended before it could tell, which is no evidence of a problem."""
+        return self.diagnosis.reason == _UNFINISHED.reason
 
     @property
     def first_pod(self) -> str:
@@ -203,7 +209,17 @@ class ProblemFinder:
             yield Problem(summary.key, ready, summary.desired, found, len(pods), tuple(pods))
         for part in divide_missing(summary):
             if found := (self._after if expanded else self._before).diagnose_missing(part):
+                if expanded and self._is_unfinished(summary.key):
+                    found = replace(_UNFINISHED, simulated=self.run.describe_rest())
                 yield Problem(summary.key, ready, summary.desired, found, part.missing)
+
+    def _is_unfinished(self, workload: ObjectKey) -> bool:
+        """Return whether the dry run was cut short while the workload was still getting its pods."""
+        return self.run.is_exhausted and workload in self._busy_workloads
+
+    @cached_property
+    def _busy_workloads(self) -> set[ObjectKey]:
+        return list_busy_workloads(self.run.after)
 
     def _diagnose_pod(self, pod: Pod) -> Diagnosis | None:
         before, settled = self._diagnose_alone(pod), self.run.after.pod(pod.key)

@@ -71,11 +71,19 @@ class InitializeObjects(_Command, tag="initialize", frozen=True):
 
 
 class DrainNodes(_Command, tag="drain-nodes", frozen=True):
-    """Cordons nodes and evicts their pods, as `kubectl drain` does."""
+    """Cordons nodes and evicts their pods, as `kubectl drain` does.
+
+    With `order`, the nodes are cordoned already, and each loses the pods with these keys in this order.
+    """
 
     names: tuple[str, ...]
     ignore_budgets: bool = False
     grace_seconds: int = 0
+    order: tuple[str, ...] | None = None
+
+
+class CompleteDeletions(_Command, tag="complete-deletions", frozen=True):
+    """Deletes what deleted owners have left, and recreates the pods of operators. Needs controllers."""
 
 
 class DeleteNodes(_Command, tag="delete-nodes", frozen=True):
@@ -162,6 +170,7 @@ Command: TypeAlias = (
     | InitializeObjects
     | DrainNodes
     | DeleteNodes
+    | CompleteDeletions
     | PopPod
     | ReachPhase
     | FinishCycle

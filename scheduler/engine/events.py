@@ -240,7 +240,7 @@ class ScenarioStepPlayed(_Payload, tag="ScenarioStepPlayed", frozen=True):
 
 
 class ScenarioCancelled(_Payload, tag="ScenarioCancelled", frozen=True):
-    """The remaining scenario steps were discarded. `steps` is their number."""
+    """The remaining scenario steps, `steps` in number, and the blocked drains were discarded."""
 
     steps: int
 
@@ -292,6 +292,20 @@ class NodeCheckPlanned(_Payload, tag="NodeCheckPlanned", frozen=True):
 
 class NodesChecked(_Payload, tag="NodesChecked", frozen=True):
     """The node controller looked at the nodes that are not ready. Its changes follow as separate events."""
+
+
+class DrainBlocked(_Payload, tag="DrainBlocked", frozen=True):
+    """Budgets keep the pods with these UIDs on a node. Its drain goes on until they are gone or it is uncordoned."""
+
+    node: str
+    uids: list[str]
+    grace_seconds: int = 0
+
+
+class DrainRetried(_Payload, tag="DrainRetried", frozen=True):
+    """A blocked drain tried again. It is over unless `DrainBlocked` follows its evictions."""
+
+    node: str
 
 
 class EventRecorded(_Payload, tag="EventRecorded", frozen=True):
@@ -378,6 +392,8 @@ EventPayload: TypeAlias = (
     | EvictionPlanned
     | NodeCheckPlanned
     | NodesChecked
+    | DrainBlocked
+    | DrainRetried
     | EventRecorded
     | ResetDone
     | GapObserved

@@ -10,7 +10,7 @@ import msgspec
 from scheduler.engine.objects import ObjectKey
 
 DRAIN = "drain"
-"""The step action with which a drain retries evictions that a PodDisruptionBudget blocked."""
+"""The step action with which the logs of earlier releases retry a blocked drain."""
 
 
 class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -10,7 +10,7 @@ import msgspec
 
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.dry_run import DryRun
-from scheduler.analysis.settling import is_controller_busy
+from scheduler.analysis.settling import Ending, follows_change
 from scheduler.analysis.subsets import find_composite, omit_stuck_subsets, split_by_subset
 from scheduler.analysis.withdrawn_pods import is_withdrawn, list_withdrawn_pods
 from scheduler.analysis.workload_changes import find_failing, list_waiting
@@ -409,6 +409,7 @@ class _RolloutTrial(_Trial):
         self.others = others
         self.skipped = 0
         self.composite = find_composite(run.before, workload)
+        self.ending = Ending(self.state, lambda timer: follows_change(timer) and self._is_watched(timer.key))
         self.patience_us = run.before.now_us + RECONCILE_WAIT_US
         if workload and self.composite and self.composite.owner.adaptive:
             self.patience_us += self.composite.owner.unschedulable_seconds * SECOND_US
@@ -440,7 +441,8 @@ class _RolloutTrial(_Trial):
         fits = bool(bound) and not pending and not is_failing and bool(node or not summary.missing)
         if pending or self.key not in bound:
             self.key = (pending[::-1] or bound or [self.key])[0]
-        outcome: Outcome = "unfinished" if run.is_exhausted else "fits" if fits else "no help"
+        is_cut_short = run.is_exhausted or self.ending.is_out_of_time
+        outcome: Outcome = "unfinished" if is_cut_short else "fits" if fits else "no help"
         result = self._build_result(outcome, run.seconds, self._list_other_bindings())
         if not pending and (withdrawn := list_withdrawn_pods(state, split_by_subset(whole))):
             result = replace(result, message=state.new_cycle(withdrawn[0]).run().message)
@@ -514,8 +516,7 @@ class _RolloutTrial(_Trial):
     def _wait(self, state: Simulation) -> int | None:
         before = self.run.before
         self.watched |= {find_top_owner(before, pod_key(pod)) for key in self.run.preempted if (pod := before.pod(key))}
-        is_busy = is_controller_busy(state, self.patience_us, is_watched=self._is_watched)
-        return state.next_timer_us if is_busy else None
+        return self.ending.find_next_us(state)
 
 
 class _ScalingTrial(_RolloutTrial):

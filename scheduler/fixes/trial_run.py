@@ -6,11 +6,11 @@ from typing import cast
 from scheduler.analysis.dry_run import DryRun
 from scheduler.analysis.preparation import Preparation
 from scheduler.analysis.workloads import summarize_workload
+from scheduler.engine.controllers.kubelet import mark_ready
 from scheduler.engine.events import CycleFinished, Event, ObjectDeleted
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import get_ready_condition
-from scheduler.engine.simulation.dispatch import mark_ready
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption, objects
 from scheduler.engine.state.attachments import ClaimUsers, SharedClaim

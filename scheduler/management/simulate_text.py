@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from scheduler.analysis.idle import describe_blocked_drains
 from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -115,6 +116,10 @@ def list_run_notes(run: Run) -> Iterator[str]:
     for job in state.objects("Job"):
         if JOB_BACKOFF in job.annotations and (assumption := describe_assumed_exit(state, get_key("Job", job))):
             yield f"Assumed: {assumption}"
+    if run.ending and run.is_cut_short:
+        yield f"warning: the run was cut short. {run.ending.describe_rest(state)} See --until."
+    if drains := describe_blocked_drains(state):
+        yield drains
     if steps := len(state.agenda):
         yield f"Not played: {count(steps, 'step')} of the scenario."
     timers = {

@@ -17,6 +17,7 @@ from scheduler.analysis.expansion import (
     start_controllers,
 )
 from scheduler.analysis.operators import plan_unapplied
+from scheduler.analysis.preparation import Preparation, prepare_object
 from scheduler.analysis.reported import is_pending
 from scheduler.analysis.settling import Ending
 from scheduler.analysis.workload_reports import complete_reports
@@ -44,6 +45,7 @@ from scheduler.engine.simulation.batch import SETTINGS, iterate_attempts, list_q
 from scheduler.engine.simulation.driver import Wait
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.job_failures import JOB_BACKOFF
+from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.offline import Input, Unreadable
@@ -80,6 +82,11 @@ class Run:
     journal: Journal = field(default_factory=Journal)
     runs_controllers: bool = False
     scripted_objects: set[ObjectKey] = field(default_factory=set)
+    ending: Ending | None = None  # unless the user has chosen when the run ends
+
+    @property
+    def is_cut_short(self) -> bool:
+        return self.ending is not None and self.ending.is_out_of_time
 
     @property
     def keys(self) -> list[str]:
@@ -127,9 +134,9 @@ class Run:
         """Return whether any pod is, or may be, Pending, forbidden, preempted or missing. Call `diagnose` first."""
         if self.forbidden or self.evicted or any(one.is_pending for one in self.diagnoses.values()):
             return True
-        if len(self.simulation.agenda) or self.arriving.keys() - self.journal.nodes.keys():  # it was cut short
+        if self.is_cut_short or self.arriving.keys() - self.journal.nodes.keys():  # those have yet to be tried
             return True
-        if len(self.simulation.node_timers.evictions):  # their replacements have not been tried
+        if self.ending and self.simulation.node_timers.repeating:  # they are evicted again and again
             return True
         if any(gaps for _, _, gaps in plan_unapplied(self.simulation)):
             return True
@@ -212,9 +219,9 @@ def prepare(
     if scenario is not None:
         _plan(run, scenario, given)
         kinds = {key[0] for key in run.scripted_objects}
-        run.runs_controllers = workloads and any(
-            kind in kinds or simulation.objects(kind) for kind in (*MANAGED, "CronJob")
-        )
+        has_operators = any(map(find_pod_operator, simulation.pods.values()))
+        has_workloads = any(kind in kinds or simulation.objects(kind) for kind in (*MANAGED, "CronJob"))
+        run.runs_controllers = workloads and (has_workloads or has_operators)
     has_pending = run.arriving or any(map(is_pending, simulation.pods.values()))
     if not (allow_idle or has_pending) and scenario is None and not run.report_workloads():
         raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
@@ -313,10 +320,13 @@ def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator
         if together and run.arriving:
             simulation.handle(AdvanceClock(min(simulation.now_us + gap_us, end_us)))
         if run.runs_controllers:
+            Preparation(simulation, partial(prepare_object, simulation))
             start_controllers(simulation, _list_controllable(run))
         else:
             expand_workloads(simulation, run.workloads)
-    yield Ending(simulation).find_next_us if end_us == LATEST_US else partial(_wait_for_timers, end_us)
+    if end_us == LATEST_US:
+        run.ending = Ending(simulation)
+    yield run.ending.find_next_us if run.ending else partial(_wait_for_timers, end_us)
 
 
 def _wait_for_timers(end_us: int, state: Simulation) -> int | None:

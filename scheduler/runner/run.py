@@ -5,7 +5,8 @@ from collections.abc import Sequence
 from functools import partial
 
 from scheduler import execution, store
-from scheduler.analysis.idle import Failures, format_idle_reason, format_settled_reason
+from scheduler.analysis.idle import describe_end, format_idle_reason, format_settled_reason
+from scheduler.analysis.settling import Failures
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.events import Event
 from scheduler.engine.simulation import until
@@ -133,6 +134,8 @@ class Run:
     def _describe_end(self, simulation: Simulation, stop: StopConditions) -> str:
         if stop.on_done:  # the pages say how things stand
             return self._note
+        if stop.on_settled and self._failures.get_ending(simulation).is_out_of_time:
+            return describe_end(simulation, self._failures)
         return format_settled_reason(simulation) if stop.on_settled else format_idle_reason(simulation)
 
     def _choose_decide(self, speed: float, cycle_us: int) -> Decide | None:

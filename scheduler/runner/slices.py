@@ -5,7 +5,8 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
-from scheduler.analysis.idle import Failures, is_idle, is_settled
+from scheduler.analysis.idle import is_idle, is_settled
+from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import LoadFacts, SnapshotFacts, may_concern_controllers, start_needed_controllers
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event

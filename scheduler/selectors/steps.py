@@ -7,6 +7,8 @@ from functools import partial
 from typing import NamedTuple
 
 from scheduler import store
+from scheduler.analysis.idle import describe_end
+from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import preview_change
 from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.clock import SECOND_US
@@ -72,6 +74,13 @@ def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = Fal
     return _StepSummary(last, *outlook)
 
 
+def describe_finished_run(cluster: Cluster) -> str:
+    """Return how things stand if nothing is left to step, or else ""."""
+    with store.reading(cluster.pk) as state:
+        outlook = _predict_step(cluster, state, _get_phase(state), by_phase=False)
+    return outlook.text if outlook.is_done else ""
+
+
 def _get_phase(state: Simulation) -> str:
     if state.open_cycle is None:
         return ""
@@ -124,9 +133,10 @@ def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: boo
 
 def _predict_wait(cluster: Cluster, state: Simulation) -> _Outlook:
     load_facts = partial(load_snapshot_facts, cluster.pk)
-    if events := preview_change(state, recall_failures(cluster.pk, state.seq), load_facts):
+    failures = recall_failures(cluster.pk, state.seq)
+    if events := preview_change(state, failures, load_facts):
         return _Outlook(_describe_wait(state, events))
-    return _describe_ending(state)
+    return _describe_ending(state, failures)
 
 
 def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
@@ -161,10 +171,12 @@ def _format_wait(wait_us: int) -> str:
     return f"{round(wait_us / SECOND_US, 1):g}s" if wait_us < 60 * SECOND_US else age(wait_us)
 
 
-def _describe_ending(state: Simulation) -> _Outlook:
+def _describe_ending(state: Simulation, failures: Failures) -> _Outlook:
     pods = [pod for pod in state.pods.values() if not pod.is_finished]
     pending = sorted(pod.key for pod in pods if not pod.node_name)
     short = sorted(format_name(key) for key, summary in summarize_workloads(state).items() if summary.missing)
+    if failures.get_ending(state).is_out_of_time:
+        return _Outlook(describe_end(state, failures), is_done=True, has_timer=True)
     sentences = [f"{count(len(pods) - len(pending), 'pod')} on nodes." if pods else "The cluster has no pods."]
     if not any(state.objects("Node")):
         sentences = ["The cluster has no nodes."]
@@ -173,8 +185,8 @@ def _describe_ending(state: Simulation) -> _Outlook:
     if short:
         sentences.append(f"Short of pods: {list_names(short)}.")
     return _Outlook(
-        join_sentences("Nothing is left to step.", *sentences),
+        join_sentences("Nothing is left to step.", *sentences, describe_end(state, failures)),
         True,
-        bool(pending or short),
+        bool(pending or short or state.node_timers.drains.blocked),
         state.next_timer_us is not None,
     )

@@ -11,7 +11,7 @@ from scheduler.models.edit import Edit
 
 _SCHEDULER, _CONTROLLER, _SIMULATION = "the scheduler", "a controller", "the simulation"
 _COMMANDS = ("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled", "Reset")
-_STEPS = ("Reconciled", "NodesChecked", "ScenarioStepPlayed", "CycleFinished")
+_STEPS = ("Reconciled", "NodesChecked", "DrainRetried", "ScenarioStepPlayed", "CycleFinished")
 
 
 class _EditRange(NamedTuple):

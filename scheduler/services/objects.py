@@ -15,6 +15,7 @@ from scheduler.engine.commands import (
     InitializeObjects,
     UpdateObject,
 )
+from scheduler.engine.controllers.deletions import name_deleter
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
@@ -195,7 +196,7 @@ def objects_delete(
         missing = {key for key in wanted if simulation.cluster.get(*key) is None}
         for key in wanted:
             if key in missing or simulation.cluster.get(*key) is not None:
-                deletion = DeleteObject(*key, grace_seconds=grace_period_seconds)
+                deletion = DeleteObject(*key, by=name_deleter(simulation, key), grace_seconds=grace_period_seconds)
                 events += simulation.handle(DeleteNodes((key[2],)) if key[0] == "Node" else deletion)
         return events
 

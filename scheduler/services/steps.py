@@ -5,7 +5,7 @@ from datetime import datetime
 from functools import partial
 
 from scheduler import store
-from scheduler.analysis.idle import Failures
+from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import SnapshotFacts, examine_snapshot, wait_for_change
 from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.engine.events import Event

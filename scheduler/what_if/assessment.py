@@ -38,6 +38,7 @@ from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import check_job, describe_assumed_exit
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import MANAGED, is_orphan
+from scheduler.engine.state.termination import get_grace_seconds
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if import unknowns
@@ -64,7 +65,7 @@ from scheduler.what_if.result import (
     record_caveat,
     sort_workloads,
 )
-from scheduler.what_if.run import Run, Step, build_step_caveat
+from scheduler.what_if.run import Run, Step
 
 MAX_DOUBTED = 50
 """The maximum number of workloads with a Pending pod that are checked for causes that are not simulated."""
@@ -150,6 +151,7 @@ class Assessment:
         run, state = self.run, self.run.after
         snapshot = state.cluster.peek_snapshot()  # held, so that all checks share it
         self._rejected = self._find_rejected_pods()
+        self.collect(Caveat.assumption("switchover", text) for text in run.switchovers)
         self.collect(self._judge_admission())
         disrupted, placed = self._group(run.disrupted.values()), self._group(run.list_placed())
         self._count_changed_workloads(disrupted)
@@ -164,7 +166,7 @@ class Assessment:
         self.collect(Caveat.assumption("operator-pods", text) for text in describe_replacements(run.disrupted.values()))
         scaling = report_autoscalers(self.baseline, run)
         self.collect(scaling.caveats)
-        unfinished = [run.stop or build_step_caveat("The run did not end", run.max_steps)] if run.is_exhausted else []
+        unfinished = [run.explain_cut("The run did not end")] if run.is_exhausted else []
         caveats = [*select_level(self.baseline.caveats, Level.UNKNOWN), *unfinished, *list_caveats(self)]
         result = Result(
             decide_verdict(caveats, workloads),
@@ -285,7 +287,7 @@ class Assessment:
             result.status, result.cause, result.desired = "removed", "The release deletes it.", 0
             return result
         excused = sum(pod.key in self.excused for pod in moved)
-        never_terminate = any(pod.node_name in self.lost for pod in moved)
+        never_terminate = any(pod.node_name in self.lost and get_grace_seconds(pod) for pod in moved)
         failure, doubt = check_job(state, key, len(moved) - excused, never_terminate=never_terminate)
         caveat = Caveat.unknown("job-disruption", doubt) if doubt else None
         has_killed_pods = len(moved) > excused and not never_terminate

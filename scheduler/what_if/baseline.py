@@ -21,7 +21,7 @@ from scheduler.analysis.workloads import (
     summarize_workloads,
 )
 from scheduler.engine.cluster.pod_groups import get_group, list_grouped_pods
-from scheduler.engine.commands import CancelScenario, UpdateObject
+from scheduler.engine.commands import CancelScenario, CompleteDeletions, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_unsupported
 from scheduler.engine.formatting import count, join_words, list_some
@@ -29,20 +29,18 @@ from scheduler.engine.framework.fixes.change import Clone
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import ObjectKey, Pod, Workload, get_kind, merge_patch
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import get_ready_condition, is_active
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs, build_autoscaler_commands
-from scheduler.engine.simulation.dispatch import mark_ready
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
-from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.work import NODE_REMOVERS
 from scheduler.fixes.edits import build_commands
 from scheduler.what_if.amendment import Amendment, ClusterEdit
 from scheduler.what_if.nodes import add_nodes
 from scheduler.what_if.result import BaselineChanges
-from scheduler.what_if.run import Progress, Run, build_step_caveat
+from scheduler.what_if.run import Progress, Run
 
 LARGE_PODS = 2_000
 """Above this, work is batched: cycles take no virtual time, and nodes are drained or evicted in groups."""
@@ -162,20 +160,15 @@ class Baseline:
 
     def _prepare(self, inputs: AutoscalerInputs) -> None:
         state, run = self.state, self.run
-        if len(state.agenda):
+        if len(state.agenda) or state.node_timers.drains.blocked:
             run.apply([CancelScenario()])
             text = "The cluster's scenario and unfinished drains are not played."
             self.caveats.append(Caveat.assumption("no-scenario", text))
-        for pod in filter(is_active, list(state.pods.values())):
-            if controller_of(pod) and disruption.is_ready(state, pod) and get_ready_condition(pod) is None:
-                mark_ready(state, pod)  # controllers would take it for unavailable, and replace it at once
         preparation = Preparation(state, run.change)
         self.caveats += preparation.caveats
         self.workload_caveats |= preparation.workload_caveats
         self.injected, self.sidecars = preparation.injected, preparation.sidecars
         state.ignored_workloads = frozenset(self._find_uncontrollable(preparation.samples))
-        if not state.settings.controllers and not state.unseen_quota_usage:
-            Policies(state).keep_reported_usage()
         settings = state.settings
         if self.autoscalers or inputs.no_autoscaler:
             settings = settings.change_autoscaling(mode="detected" if self.is_autoscaled else "off")
@@ -183,6 +176,7 @@ class Baseline:
         if len(state.pods) + sum(_get_replicas(one) for one in state.objects("Deployment")) / 2 > LARGE_PODS:
             settings = replace(settings, cycle_us=0)
         run.configure(settings)
+        run.apply([CompleteDeletions()])
 
     def _amend(self, edits: Sequence[ClusterEdit]) -> None:
         """Make a fix's edits, and settle again. Raises PodiumError if one does not fit the cluster."""
@@ -258,7 +252,7 @@ class Baseline:
     def _judge_input(self) -> Iterator[Caveat]:
         source, state, run = self.source, self.state, self.run
         if run.stop or run.is_exhausted:
-            yield run.stop or build_step_caveat("The cluster did not settle", self.max_steps)
+            yield run.explain_cut("The cluster did not settle")
         if has_described(source.objects("Node")) or has_described(source.pods.values()):
             yield Caveat.unknown("described-input", f"{DESCRIBE_OMITS}. Use kubectl get -o json.")
         if groups := list_some(_list_undecided_groups(state, self._reports)):

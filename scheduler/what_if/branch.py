@@ -10,6 +10,7 @@ from scheduler.engine.events import Event, ScenarioLoaded
 from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
 from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.actions import FILE_ACTIONS
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.amendment import Amendment
@@ -62,6 +63,8 @@ def _plan_later_steps(state: Simulation, steps: Sequence[Step], offset_us: int) 
     """Yield the steps as a scenario, without patches of objects that controllers have yet to create and name."""
     added = {step.key for step in steps if step.action == "add"}
     for step in steps:
+        for name in step.body["names"] if step.action == "drain" else ():
+            yield ScenarioStep(step.at_us + offset_us, FILE_ACTIONS["drain"].stored_name, "Node", "", name)
         if step.action == "add":
             manifest = step.body
         elif step.action == "delete":

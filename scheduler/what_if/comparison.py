@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.review import UNCHECKED_CLOUD
 from scheduler.analysis.caveats import Caveat, Level, select_level
-from scheduler.analysis.settling import is_settling, play_to_end
+from scheduler.analysis.settling import End, Ending, play_to_end
 from scheduler.analysis.workload_changes import WorkloadChange, find_failing, is_updated, list_lost_nodes, list_waiting
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, describe_job_end
 from scheduler.engine.commands import ChangeProfile
@@ -63,7 +63,8 @@ def compare_states(
     """
     old, new, lost = count_workloads(before), count_workloads(after), list_lost_nodes(after)
     result = Result("ok", question="What differs?")
-    is_settled = not (awaits_run or after.can_schedule or len(after.agenda) or is_settling(after, after.now_us))
+    end = Ending(after, lambda timer: timer.action != "finish").judge(after)
+    is_settled = not awaits_run and end is not End.CUT_SHORT
     result.existing_problems = list_short(before, old.values())
     for key in {**old, **new}:
         row = _judge(before, after, old.get(key) or WorkloadSummary(key), new.get(key), outcomes)

@@ -9,12 +9,14 @@ from scheduler.analysis.caveats import Caveat, Level, Mention, Parts, select_lev
 from scheduler.analysis.reported import list_waiting_containers
 from scheduler.analysis.workloads import count_replicas
 from scheduler.engine.clock import SECOND_US, from_rfc3339
+from scheduler.engine.commands import CancelScenario
 from scheduler.engine.formatting import capitalize, count, join_sentences, list_some
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state import disruption
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
+from scheduler.engine.state.nodes import list_blocked_pods, list_drained_pods
 from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import NODE_REMOVERS, SCALE_DOWN
@@ -29,7 +31,6 @@ from scheduler.what_if.question import Question
 from scheduler.what_if.result import Result
 from scheduler.what_if.run import Run
 from scheduler.what_if.solver import Solver
-from scheduler.what_if.switchover import switch_primaries
 from scheduler.what_if.unknowns import judge_pending_pod
 
 STUCK_US = 600 * SECOND_US
@@ -148,32 +149,39 @@ def delete_nodes(run: Run, names: Iterable[str]) -> None:
 
 
 def evict_pods(assessment: Assessment, names: Sequence[str], *, ignore_budgets: bool = False) -> bool:
-    """Evict the nodes' pods, retrying those that a budget rejects, and return whether all were evicted.
+    """Drain the cordoned nodes, and return whether all their pods were evicted.
 
     Budgets that block the drain are added to the assessment's blockers.
     """
     run, state = assessment.run, assessment.run.after
-    found = [one.pod for name in names for one in state.cluster.pods_on(name) if not is_node_bound(one.pod)]
-    waiting: list[Pod] = run.order(found, lambda pod: [pod])
-    while waiting and not run.is_exhausted:
-        assessment.collect(Caveat.assumption("switchover", text) for text in switch_primaries(run, waiting))
-        api = EvictionApi(state)
-        waiting = [pod for old in waiting if (pod := state.pod(old.key)) and pod.uid == old.uid]
-        rejections = ["" if ignore_budgets else api.evict(pod) for pod in waiting]
-        is_stuck = bool(waiting) and all(rejections)
-        if is_stuck and state.work.reconciles.get_due_us(SCALE_DOWN) is None:
-            assessment.collect(_judge_deadlock(assessment, api, waiting, rejections))
-            return False
-        for pod, rejection in zip(waiting, rejections, strict=True):
-            if not rejection:
-                assessment.collect(() if ignore_budgets else _judge_eviction(assessment.baseline, api, pod))
-                assessment.collect(_judge_deletion(pod))
-                run.evict(pod)
-        waiting = [pod for pod, rejection in zip(waiting, rejections, strict=True) if rejection]
-        run.unawaited = () if is_stuck else (SCALE_DOWN,)  # kubectl waits only for budgets
+    pods = _drain_nodes(run, names, ignore_budgets)
+    api, drains = EvictionApi(state), state.node_timers.drains.blocked.values()
+    blocked = {pod.key: pod for drain in drains for pod in list_blocked_pods(state, drain)}
+    for pod in (pod for pod in pods if pod.key not in blocked):
+        assessment.collect(() if ignore_budgets else _judge_eviction(assessment.baseline, api, pod))
+        assessment.collect(_judge_deletion(pod))
+    if run.is_exhausted:
+        return False
+    if waiting := [blocked[pod.key] for pod in pods if pod.key in blocked]:
+        assessment.collect(_judge_deadlock(assessment, api, waiting, list(map(api.check, waiting))))
+        run.apply([CancelScenario()])  # kubectl turns to the next node only once it has given up on this one
+    return not waiting
+
+
+def _drain_nodes(run: Run, names: Sequence[str], ignore_budgets: bool) -> list[Pod]:
+    """Start the drain of cordoned nodes, run until it has ended or is blocked, and return the pods that they had."""
+    state = run.after
+    present = [name for name in names if state.cluster.get("Node", "", name)]  # an autoscaler may have removed one
+    pods: list[Pod] = run.order((pod for name in present for pod in list_drained_pods(state, name)), lambda pod: [pod])
+    if not pods or run.is_exhausted:
+        return []
+    run.change("drain", body={"names": present, "ignore_budgets": ignore_budgets, "order": [pod.key for pod in pods]})
+    run.unawaited = (SCALE_DOWN,)  # kubectl waits only for budgets
+    run.settle()
+    run.unawaited = ()
+    if state.node_timers.drains.blocked:
         run.settle()
-        run.unawaited = ()
-    return not run.is_exhausted
+    return pods
 
 
 def _judge_pods(state: SimulationState, name: str, question: Question) -> Iterator[Caveat]:

@@ -10,9 +10,11 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.coverage import list_input_notices
 from scheduler.analysis.workload_changes import is_updated
 from scheduler.analysis.workloads import count_all_replicas, find_controller, summarize_workload, summarize_workloads
+from scheduler.engine.commands import CompleteDeletions
 from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.writing import status_of
 from scheduler.engine.events import (
+    DrainBlocked,
     Entry,
     Event,
     ObjectAdded,
@@ -28,11 +30,9 @@ from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.queue.entry import UNSCHEDULABLE
-from scheduler.engine.scenario import DRAIN
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import plan_drain
-from scheduler.engine.state.nodes import evict_from_node
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.state import ManifestLoader
 from scheduler.what_if.assessment import Assessment, TaskResult
@@ -47,7 +47,6 @@ from scheduler.what_if.result import (
     decide_verdict,
 )
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, Run, needs_copy
-from scheduler.what_if.switchover import switch_primaries
 from scheduler.what_if.unchecked import judge_edited
 
 _Write = ObjectAdded | ObjectUpdated | ObjectDeleted
@@ -119,7 +118,9 @@ class EditRun(Run):
         for event in edit:
             self.after.apply(event)
         self._record(edit)
-        self._drained = [key[2] for key in self.edited if is_drain and key[0] == "Node"]
+        cordoned = [key[2] for key in self.edited if is_drain and key[0] == "Node"]
+        blocked = [change.node for change in self._changes if isinstance(change, DrainBlocked)]
+        self._drained = [name for name in dict.fromkeys(cordoned + blocked) if self.after.cluster.get("Node", "", name)]
         self.adds_nodes = any(isinstance(new, ObjectAdded) and new.object_kind == "Node" for new in self._changes)
         self.has_scenario = any(isinstance(new, ScenarioLoaded) for new in self._changes) and not is_drain
 
@@ -128,18 +129,12 @@ class EditRun(Run):
         settings = replace(state.settings, controllers=True).change_autoscaling(mode=prepared.get_autoscaling().mode)
         self._prepare()
         self.configure(replace(settings, cycle_us=prepared.cycle_us))
-        self._collect_garbage()
+        self.apply([CompleteDeletions()])
         self._note_changes()
         for key in sorted(self.stuck.pods):
             state.control.remove(key)
-        self._switch_primaries()
         self.check_demand(summarize_workloads(state).values())
         self.settle()
-        while not self.is_exhausted and (due := [s.at_us for _, s in state.agenda.steps() if s.action == DRAIN]):
-            self.wait_until(min(due))
-            if state.now_us < min(due):  # the run's time is up
-                break
-            self.settle()
         self._clear_refusals()
         self._keep_daemon_counts()
         self._park_stuck()
@@ -159,21 +154,11 @@ class EditRun(Run):
         for change in takewhile(lambda change: not isinstance(change, ProfileChanged), changes):
             if isinstance(change, ObjectPatched):
                 key = change.object_kind, change.namespace, change.name
-                current = state.cluster.get(*key)
-                if current and (not isinstance(current, Pod) or current.node_name):
+                is_edited_usage = key[0] == "ResourceQuota" and self.stuck.quota_usage != prepared.unseen_quota_usage
+                if state.cluster.get(*key) and not is_edited_usage:  # pods deleted since the snapshot are not unseen
                     self.change("patch", key, change.patch)
             elif isinstance(change, ObjectAdded) and not state.cluster.get(*(key := _get_key(change))):
                 self.change("add", key, change.manifest)
-
-    def _collect_garbage(self) -> None:
-        """Delete what the deleted objects owned. It has stayed if controllers were off during the edit."""
-        state = self.after
-        if self.before.settings.controllers or state.owners is None:
-            return
-        for owner in (_get_key(change) for change in self._changes if isinstance(change, ObjectDeleted)):
-            for key in state.owners.of(owner):
-                self.assessment.deleted.add(key)
-                self.change("delete", key, {"cause": "owner deleted", "by": f"{owner[0]}/{owner[2]}"})
 
     def _note_changes(self) -> None:
         """Require the edited workloads to run, and excuse the deleted ones."""
@@ -190,17 +175,9 @@ class EditRun(Run):
                 continue
             elif key[0] in MANAGED or (isinstance(new, Pod) and is_orphan(new) and not new.is_finished):
                 assessment.required[find_controller(state, key)] = "updated" if old else "created"
-                if key[0] in MANAGED and not old and (sidecars := self.baseline.sidecars.get(key[1])):
-                    self.change("patch", key, {"metadata": {"annotations": {injection.ANNOTATION: sidecars}}})
+                if not old:
+                    injection.inherit_sidecars(state, key)
         assessment.collect(judge_edited(self.before, state, self.edited))
-
-    def _switch_primaries(self) -> None:
-        """Let operators move their primaries off a drained node, and evict those that a budget held."""
-        for name in self._drained:
-            if texts := switch_primaries(self, [info.pod for info in self.after.cluster.pods_on(name)]):
-                self.assessment.collect(Caveat.assumption("switchover", text) for text in texts)
-                evict_from_node(self.after, name)
-        self.flush()
 
     def _clear_refusals(self) -> None:
         """Drop the reported failures of workloads that have got their pods, as their real controllers would."""
@@ -241,7 +218,8 @@ class EditRun(Run):
 
     def _assess(self) -> TaskResult:
         assessment = self.assessment
-        assessment.deleted |= {_get_key(end) for end in self.deleted.values() if end.cause == "completed"}
+        ends = (event.happening for event in self.events if isinstance(event.happening, ObjectDeleted))
+        assessment.deleted |= {_get_key(end) for end in ends if end.cause in ("completed", "owner deleted")}
         written = (change for change in self._changes if isinstance(change, ObjectAdded | ObjectUpdated))
         release = Release([change.manifest for change in written if _get_key(change) in assessment.required])
         assessment.collect(self._judge_nodes())
@@ -276,7 +254,7 @@ class EditRun(Run):
             if is_unreachable(get_node(state, name)) and any(end.by == name for end in self.deleted.values()):
                 text = "Its kubelet is unreachable, so a real drain never finishes. Here, its pods were deleted anyway."
                 yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
-            for eviction in plan_drain(state, name, ignore_budgets=False):
+            for eviction in () if self.is_exhausted else plan_drain(state, name, ignore_budgets=False):
                 if eviction.fate != "stays":
                     text = f"It is still on {name}{eviction.why and ': '}{eviction.why}."
                     yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=name)

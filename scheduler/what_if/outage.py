@@ -4,40 +4,27 @@ Source: v1.34.1 pkg/controller/{nodelifecycle,tainteviction} and kube-controller
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
-from typing import Any
+from collections.abc import Iterator, Sequence
 
 import msgspec
 
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
-from scheduler.analysis.blockers import list_terms
 from scheduler.analysis.caveats import Caveat, Mention
-from scheduler.analysis.operators import find_pod_operator
 from scheduler.engine.autoscalers.karpenter.labels import ALIASES, is_machine_label
-from scheduler.engine.clock import SECOND_US, to_rfc3339
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import age, count, join_sentences, list_some
-from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.labels.parser import parse
-from scheduler.engine.objects import Node, ObjectKey, Pod, Taint
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.node_conditions import (
-    OUT_OF_SERVICE,
-    UNREACHABLE,
-    ZoneHealth,
-    get_zone_key,
-    measure_toleration,
-)
 from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.state.owners import controller_of, is_orphan
-from scheduler.engine.state.policies import QUOTA_RELEASE_US
+from scheduler.engine.state.operator_pods import is_stateful
+from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
 from scheduler.engine.volumes.zones import ZONE, get_zone
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, review_outage
 from scheduler.what_if.assessment import Assessment, TaskResult
@@ -51,6 +38,7 @@ from scheduler.what_if.headings import (
     name_workloads,
     summarize_failure,
 )
+from scheduler.what_if.node_loss import OUT_OF_SERVICE_SECONDS, NodeLoss
 from scheduler.what_if.nodes import get_node, select_nodes
 from scheduler.what_if.question import Question
 from scheduler.what_if.recovery import trace_recovery
@@ -65,13 +53,8 @@ from scheduler.what_if.result import (
     list_caveats,
     merge_by_owner,
 )
-from scheduler.what_if.run import NOT_READY, Run, needs_copy
 from scheduler.what_if.solver import Part, Solver, Task
-from scheduler.what_if.switchover import switch_primaries
 
-_OUT_OF_SERVICE_SECONDS = 300
-MAX_WAIT_SECONDS = 30 * 86_400
-MAX_SEPARATE_NODES = 20
 _STATEFUL_REASON = "a stateful pod on a lost node is not replaced"
 _STATEFUL_EXPLANATION = "Its pod is replaced only once it is confirmed gone, and a lost node confirms nothing."
 _BUDGETS_HOLD = (
@@ -79,20 +62,6 @@ _BUDGETS_HOLD = (
     Mention("within_budget"),
     " accepts.",
 )
-
-
-@dataclass
-class _Timetable:
-    """When nodes are tainted and pods evicted, in seconds after the nodes are marked unreachable.
-
-    `stuck` holds the reason for each pod that is never evicted. `forced` are the pods that the out-of-service
-    taint deletes.
-    """
-
-    taints: dict[str, int] = field(default_factory=dict)
-    evictions: dict[str, int] = field(default_factory=dict)
-    stuck: dict[str, str] = field(default_factory=dict)
-    forced: set[str] = field(default_factory=set)
 
 
 def list_domains(state: SimulationState, question: Question) -> dict[str, list[str]]:
@@ -114,31 +83,21 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     may_grow = baseline.is_autoscaled or ProviderNodes(run.after)
     if may_grow and (unavailable := _list_unavailable(run.after, question, names)):
         run.configure(run.after.settings.change_autoscaling(unavailable=unavailable))
-    if run.after.settings.has_node_lifecycle:  # the timetable plays the node controllers, within admission policies
-        run.configure(msgspec.structs.replace(run.after.settings, grace_periods=msgspec.UNSET))
     start_us = run.after.now_us
-    switchovers = switch_primaries(run, (info.pod for name in names for info in run.after.cluster.pods_on(name)), names)
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
-    timetable = _plan_evictions(run.after, {name: pods[name] for name in run.order(names, pods.__getitem__)})
     refused, has_doubts = review_outage(run, pods)
-    timetable.stuck = refused | timetable.stuck
-    timetable.evictions = {key: seconds for key, seconds in timetable.evictions.items() if key not in refused}
-    run.disrupted.update({pod.key: pod for name in names for pod in pods[name]})
-    if question.out_of_service:
-        _force_deletions(timetable, (pod for key, pod in run.disrupted.items() if key not in refused))
-    removable = _find_removable(baseline, run.disrupted.values()) if baseline.is_large else set()
-    _play(run, names, timetable, removable, together=len(names) > MAX_SEPARATE_NODES)
+    loss = NodeLoss(baseline, run, pods, refused)
+    loss.play(out_of_service=question.out_of_service)
     assessment = Assessment(baseline, run, question.group_by)
     assessment.lost = frozenset(names)
-    assessment.collect(Caveat.assumption("switchover", text) for text in switchovers)
     assessment.collect([UNCHECKED_POLICIES] if has_doubts else [])
-    stateful = _explain_unreplaced(assessment, timetable)
+    stateful = _explain_unreplaced(assessment, loss)
     assessment.collect(judge_control_plane(assessment, names))
     detection_seconds = run.after.settings.behavior.node_monitor_grace_seconds
     others = "Apart from the autoscaler, nobody" if baseline.is_autoscaled else "Nobody"
     marks = "" if question.out_of_service else ", marks them out of service"
     if question.out_of_service:
-        delay = format_duration(_OUT_OF_SERVICE_SECONDS)
+        delay = format_duration(OUT_OF_SERVICE_SECONDS)
         text = f"The nodes are marked out of service {delay} after their loss is noticed."
         assessment.add(Caveat.assumption("out-of-service", text))
     text = (
@@ -154,10 +113,10 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
         row.awaits_deletion = is_attaching or row.controller in assessment.causes
         if row.controller in stateful:
             row.reason, row.explanation = _STATEFUL_REASON, _STATEFUL_EXPLANATION
-    _time_recoveries(assessment, outcome.result, timetable, start_us)
+    _time_recoveries(assessment, outcome.result, loss, start_us)
     mark_broken_budgets(assessment, outcome.result)
     outcome.result.pictures.recovery = trace_recovery(
-        assessment, outcome.result, timetable.evictions, start_us, detection_seconds
+        assessment, outcome.result, loss.evictions, start_us, detection_seconds
     )
     outcome.result.budgets_hold = check_budgets(assessment, outcome.result)
     if question.within_budget and outcome.result.budgets_hold:
@@ -195,127 +154,13 @@ def _list_unavailable(state: SimulationState, question: Question, names: list[st
     return tuple(sorted(found))
 
 
-def _plan_evictions(state: SimulationState, pods: dict[str, list[Pod]]) -> _Timetable:
-    """Compute when the node controller taints each lost node and evicts each of its pods.
-
-    Each zone taints its nodes at its own rate. A pod is evicted when its toleration of that taint ends.
-    """
-    timetable, health = _Timetable(), ZoneHealth(list_nodes(state), pods)
-    turns = defaultdict[tuple[str, str], int](int)
-    for name, on_node in pods.items():
-        zone = get_zone_key(get_node(state, name))
-        interval, why_not = health.find_interval(zone)
-        if not why_not:
-            timetable.taints[name] = turns[zone] * interval
-            turns[zone] += 1
-        for pod in (one for one in on_node if not is_node_bound(one)):
-            seconds = measure_toleration(pod, [Taint(UNREACHABLE, effect=NO_EXECUTE)])
-            if why_not:
-                timetable.stuck[pod.key] = why_not
-            elif seconds is None or seconds > MAX_WAIT_SECONDS:
-                timetable.stuck[pod.key] = f"Its pods tolerate {UNREACHABLE} indefinitely, so they are not evicted."
-            else:
-                timetable.evictions[pod.key] = timetable.taints[name] + seconds
-    return timetable
-
-
-def _force_deletions(timetable: _Timetable, pods: Iterable[Pod]) -> None:
-    """Plan the out-of-service taint: it evicts the pods that do not tolerate it, and terminating ones are deleted."""
-    taint = Taint(OUT_OF_SERVICE, value="nodeshutdown", effect=NO_EXECUTE)
-    for pod in pods:
-        if not is_node_bound(pod) and not any(
-            tolerates(toleration, taint) for toleration in pod.spec.tolerations or ()
-        ):
-            timetable.forced.add(pod.key)
-            timetable.stuck.pop(pod.key, None)
-            planned = timetable.evictions.get(pod.key, _OUT_OF_SERVICE_SECONDS)
-            timetable.evictions[pod.key] = min(planned, _OUT_OF_SERVICE_SECONDS)
-
-
-def _find_removable(baseline: Baseline, pods: Iterable[Pod]) -> set[str]:
-    """Return the pods that would affect no other while terminating on a lost node. Deleting them is much faster."""
-    state = baseline.state
-    terms = (
-        term for one in baseline.replicas.values() for pod in one.pods[:1] + one.pods[-1:] for term in list_terms(pod)
-    )
-    if any(term.topology_key != HOSTNAME for term in terms):
-        return set()
-    limited = {one.namespace for one in state.objects("ResourceQuota")}
-    return {
-        pod.key
-        for pod in pods
-        if (controller_of(pod) or ("",))[0] == "ReplicaSet"
-        and not (state.cluster.pods[pod.key].has_volumes or pod.spec.resource_claims or pod.namespace in limited)
-    }
-
-
-def _play(run: Run, names: list[str], timetable: _Timetable, removable: set[str], *, together: bool) -> None:
-    """Simulate the outage: taint the nodes and evict their pods according to the timetable, then let the run settle.
-
-    With `together`, all nodes are tainted at once, which needs far fewer reconciles.
-    """
-    start_us, pods = run.after.now_us, dict(run.disrupted)
-    taints = {name: 0 if together else seconds for name, seconds in timetable.taints.items()}
-    moments: defaultdict[int, tuple[list[str], list[Pod]]] = defaultdict(lambda: ([], []))
-    for name in names:
-        _taint(run, name, [NO_SCHEDULE, NO_EXECUTE] if taints.get(name) == 0 else [NO_SCHEDULE])
-        if taints.get(name):
-            moments[taints[name]][0].append(name)
-    for key, pod in pods.items():
-        if key in timetable.forced:
-            for seconds in {timetable.evictions[key], _OUT_OF_SERVICE_SECONDS}:
-                moments[seconds][1].append(pod)
-        elif key in timetable.evictions:
-            seconds = timetable.evictions[key] - timetable.taints[pod.node_name] + taints[pod.node_name]
-            moments[seconds][1].append(pod)
-        if not together or key not in timetable.evictions:
-            run.change("patch", get_key("Pod", pod), {"status": NOT_READY})
-    run.change("pause")
-    for seconds, (tainted, evicted) in sorted(moments.items()):
-        run.wait_until(start_us + seconds * SECOND_US)
-        for name in tainted:
-            _taint(run, name, [NO_SCHEDULE, NO_EXECUTE])
-        fields: dict[str, Any] = {"metadata": {"deletionTimestamp": to_rfc3339(run.after.now_us)}, "status": NOT_READY}
-        for pod in evicted:
-            if (current := run.after.pod(pod.key)) is None or current.uid != pod.uid:
-                continue
-            if pod.key in removable:
-                run.evict(pod)
-            elif pod.key in timetable.forced and seconds == _OUT_OF_SERVICE_SECONDS:
-                run.evict(pod if _is_stateful(pod) else current)  # any other that is terminating has its replacement
-            else:
-                run.change("patch", get_key("Pod", pod), fields)  # no kubelet confirms it, so the pod stays
-                if needs_copy(run.after, pod) and not _is_stateful(pod):
-                    run.replace_pod(pod, f"{pod.name[:240]}-replacement")
-    run.settle()
-    if len(run.after.work.failures):  # a quota stops counting a terminating pod only much later
-        run.wait_until(run.after.now_us + QUOTA_RELEASE_US + SECOND_US)
-        run.settle()
-
-
-def _taint(run: Run, name: str, effects: list[str]) -> None:
-    if not isinstance(node := run.after.cluster.get("Node", "", name), Node):  # Karpenter has removed it
-        return
-    taints = [msgspec.to_builtins(one) for one in node.taints if one.key != UNREACHABLE]
-    taints += [{"key": UNREACHABLE, "effect": effect} for effect in effects]
-    unknown = {"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}
-    run.change("patch", ("Node", "", name), {"spec": {"taints": taints}, "status": {"conditions": [unknown]}})
-
-
-def _is_stateful(pod: Pod) -> bool:
-    """Return whether the pod's replacement has its name, and so must wait until the pod is gone."""
-    if operator := find_pod_operator(pod):
-        return operator.replaces == "SameName"
-    return (owner := get_controller(pod)) is not None and owner.kind == "StatefulSet"
-
-
-def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> set[ObjectKey]:
+def _explain_unreplaced(assessment: Assessment, loss: NodeLoss) -> set[ObjectKey]:
     """Give the assessment the causes of pods that nothing replaces. Return the workloads that are stateful."""
     stateful = set()
     for pod in assessment.run.disrupted.values():
         if pod.node_name not in assessment.lost or is_node_bound(pod):
             continue
-        if _is_stateful(pod) and pod.key not in timetable.forced and (owner := get_controller(pod)):
+        if is_stateful(pod) and pod.key not in assessment.run.deleted and (owner := get_controller(pod)):
             stateful.add(assessment.find_controller(pod))
             cause = (
                 f"{pod.name} is on a lost node, and a {owner.kind} does not replace a pod until it is confirmed gone."
@@ -323,7 +168,7 @@ def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> set[Ob
         elif is_orphan(pod):
             cause = "It is on a lost node, and no controller recreates it."
         else:
-            cause = timetable.stuck.get(pod.key, "")
+            cause = loss.explain_staying(pod)
         if cause:
             assessment.causes.setdefault(assessment.find_controller(pod), cause)
     return stateful
@@ -351,9 +196,9 @@ def judge_control_plane(assessment: Assessment, names: list[str]) -> Iterator[Ca
         )
 
 
-def _time_recoveries(assessment: Assessment, result: Result, timetable: _Timetable, start_us: int) -> None:
+def _time_recoveries(assessment: Assessment, result: Result, loss: NodeLoss, start_us: int) -> None:
     run, evicted = assessment.run, defaultdict[tuple[str, str, str], list[int]](list)
-    for key, seconds in timetable.evictions.items():
+    for key, seconds in loss.evictions.items():
         evicted[assessment.find_controller(run.disrupted[key])].append(seconds)
     detected = run.after.settings.behavior.node_monitor_grace_seconds
     for row in (row for row in result.workloads if row.controller in evicted and row.after):

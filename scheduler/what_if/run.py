@@ -4,7 +4,7 @@ import zlib
 from collections.abc import Callable, Iterable
 from functools import cached_property
 from operator import attrgetter
-from typing import Any, Literal, TypeAlias, cast
+from typing import Any, Literal, TypeAlias
 
 import msgspec
 
@@ -21,28 +21,29 @@ from scheduler.engine.commands import (
     ChangeProfile,
     DeleteNodes,
     DeleteObject,
+    DrainNodes,
     InitializeObjects,
     UpdateObject,
 )
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.controllers.initialization import build_add_commands
-from scheduler.engine.controllers.volumes import CLAIM, VOLUME
-from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDeleted, ObjectPatched
+from scheduler.engine.controllers.kubelet import awaits_volume, hold_for_volume, list_volume_conflicts, mark_ready
+from scheduler.engine.events import CycleFinished, Event, EventRecorded, ObjectAdded, ObjectDeleted, ObjectPatched
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import ObjectKey, PersistentVolume, PersistentVolumeClaim, Pod, key_of, merge_patch
-from scheduler.engine.objects.base import get_key, namespace_of
+from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import Kind
 from scheduler.engine.objects.patch import reset_pod
-from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.objects.pods import get_readiness, is_node_bound
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.queue.heap import Heap
 from scheduler.engine.settings import Settings
-from scheduler.engine.simulation.dispatch import mark_ready
 from scheduler.engine.simulation.driver import Budget, Decide, Driver, RunOutcome, Wait
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
-from scheduler.engine.state.attachments import ClaimUsers, SharedClaim, describe_conflict
+from scheduler.engine.state.attachments import describe_conflict
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.operator_pods import SWITCHOVER
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.pod_security import keep_security_defaults
@@ -52,14 +53,16 @@ from scheduler.engine.volumes.claims import iter_claim_names
 
 Progress: TypeAlias = Callable[[str, int, int], None]
 """Called with the stage, the work done and the total (0 if unknown). It may raise to cancel."""
-Action = Literal["add", "update", "patch", "delete", "recreate", "initialize", "configure", "settle", "pause", "amend"]
+Action = Literal[
+    "add", "update", "patch", "delete", "drain", "recreate", "initialize", "configure", "settle", "pause", "amend"
+]
 
 SMALLEST_FIRST, LARGEST_FIRST = 1, 2
 """The seeds that order pods by size. Higher ones shuffle them, and seed 0 is the plain simulation."""
 NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
 _OWNER_LEVELS = 3  # UnitedDeployment, Deployment, ReplicaSet
 _REPORT_EVERY = 200
-_RECORDED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted})
+_RECORDED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, EventRecorded})
 _NO_KEY = ("", "", "")
 
 
@@ -96,7 +99,7 @@ class Run(SettlingRun):
 
     `disrupted`: pods that were evicted, preempted or lost, as they were. `victims`: the preemptor of each. `bound_us`:
     when each pod got its node. `bound_seq` and `deleted_seq`: the event at which each name was first bound, or deleted.
-    `removed_us`: when each node was deleted.
+    `removed_us`: when each node was deleted. `switchovers`: what operators did about their primaries.
     `shared_claims`: by pod and claim, a pod on another node that may have kept its volume
     attached when the first was bound; where that is certain, the pod stays unready instead.
     `readiness`, once set to a list, gets the time, the pod and 1 or -1 whenever a pod starts or stops being ready.
@@ -135,10 +138,9 @@ class Run(SettlingRun):
         self._keeps_events = keep_events
         self._latest: dict[str, Pod] = {}
         self._evicted: dict[str, Pod] = {}  # as they were then: their labels may have changed during the run
-        self._gone: list[tuple[Pod, str]] = []
+        self._gone: list[Pod] = []
         self._pinned: list[str] = []
-        self._attaching: dict[str, SharedClaim] = {}
-        self._claim_users = ClaimUsers(self.after)
+        self.switchovers: list[str] = []
         keep_security_defaults(self.after)
         self.after.seed += seed
         self.after.departures = _NoDepartures()
@@ -169,6 +171,8 @@ class Run(SettlingRun):
                 objects.patch(state, kind, old, body)
             case "delete":
                 self.apply([DeleteNodes((key[2],)) if kind == "Node" else DeleteObject(*key, **body)])
+            case "drain":
+                self.apply([DrainNodes(tuple(body["names"]), body["ignore_budgets"], order=tuple(body["order"]))])
             case "recreate":
                 old_manifest = state.get_manifest(key)
                 manifest = reset_pod(old_manifest)
@@ -219,6 +223,15 @@ class Run(SettlingRun):
         text = f"{format_title(largest)} needs {count(demand[largest], 'more pod')}{others}, and "
         self.stop, self.outcome = Caveat.unknown(code, text, *limit, ".", subject=largest), RunOutcome.EXHAUSTED
 
+    def explain_cut(self, outcome: str) -> Caveat:
+        """Return why the run was cut short, and what remains. `outcome` is a clause such as "The run did not end"."""
+        if self.stop:
+            return self.stop
+        rest = f". {self.describe_rest()}".rstrip()
+        if self.is_out_of_time:
+            return Caveat.unknown("time-limit", f"{outcome}{rest}")
+        return Caveat.unknown("step-limit", f"{outcome} within ", *describe_step_limit(self.max_steps), rest)
+
     @property
     def stop_reason(self) -> str:
         return self.stop.text if self.stop else ""
@@ -226,7 +239,7 @@ class Run(SettlingRun):
     @property
     def has_spent_budget(self) -> bool:
         """Whether the run stopped at its step budget, so that a larger budget would let it continue."""
-        return self.is_exhausted and not self._is_too_large
+        return self.is_exhausted and not self._is_too_large and not self.is_out_of_time
 
     def wait_until(self, at_us: int) -> None:
         """Schedule and reconcile until this virtual time."""
@@ -244,7 +257,7 @@ class Run(SettlingRun):
         if self.is_exhausted:
             return
         self._react()
-        self.after.settings = msgspec.structs.replace(self.after.settings, leftover_flush_us=0)  # `settle` retries
+        self._stop_periodic_retries()
         driver = Driver(self.after, wait=wait, decide=self.decide)
         budget = Budget(steps=self.max_steps - self._steps_taken)
         for events in driver.iterate_steps(lambda: len(self.created) > self.max_steps, budget):
@@ -254,9 +267,6 @@ class Run(SettlingRun):
                 self._progress(self.stage, len(self.bound), 0)
             self._steps_taken += 1
         self.outcome = RunOutcome.IDLE if driver.outcome is RunOutcome.IDLE else RunOutcome.EXHAUSTED
-
-    def _may_have_freed_quota(self) -> bool:
-        return True  # a change may also raise the quota itself
 
     def _vary_queue_order(self) -> None:
         """Reorder pods of equal priority in activeQ by this run's seed, because their real order is not fixed."""
@@ -299,52 +309,25 @@ class Run(SettlingRun):
     # --- what other components would do -------------------------------------------------------------------------------
 
     def _react(self) -> None:
+        """Go on where the engine cannot know: start pods on any node, and copy those of unknown controllers.
+
+        The assessment doubts both.
+        """
         state = self.after
         while self._pinned:
-            if pod := state.pod(self._pinned.pop()):
+            pod = state.pod(self._pinned.pop())
+            if pod and not get_readiness(pod) and not awaits_volume(pod) and not hold_for_volume(state, pod):
                 mark_ready(state, pod)
-        if self._attaching:
-            self._attach_volumes()
         while self._gone:
-            pod, cause = self._gone.pop(0)
-            for name, is_ephemeral in iter_claim_names(pod) if cause != "rescheduled" else ():
-                if is_ephemeral and state.cluster.get(CLAIM, namespace_of(pod), name):
-                    self.apply([DeleteObject(CLAIM, namespace_of(pod), name, "owner deleted", f"Pod/{pod.name}")])
-            is_replaced = cause == "preempted" or (cause == "evicted" and not is_node_bound(pod))
-            if is_replaced and needs_copy(state, pod) and not pod.is_terminating and pod.key not in state.pods:
+            pod = self._gone.pop(0)
+            if needs_copy(state, pod) and not pod.is_terminating and pod.key not in state.pods:
                 self.replace_pod(pod, pod.name)
-
-    def _attach_volumes(self) -> None:
-        """Keep each pod unready while its volume is attached to another node, and start it once that is free."""
-        state = self.after
-        for key, shared in list(self._attaching.items()):
-            pod, other = state.pod(key), state.pod(shared.other.key)
-            if pod is None or pod.uid != shared.pod.uid:
-                del self._attaching[key]
-            elif other is not None and other.uid == shared.other.uid:
-                if is_ready(state, pod) or state.work.readying.get_due_us(key) is not None:
-                    objects.patch(state, "Pod", pod, {"status": NOT_READY})
-            elif conflicts := self._find_conflicts(pod):
-                self._attaching[key] = conflicts[0]
-            else:
-                del self._attaching[key]
-                mark_ready(state, pod)
-
-    def _find_conflicts(self, pod: Pod) -> list[SharedClaim]:
-        found = self._claim_users.find_shared(pod)
-        return [shared for shared in found if shared.is_conflict and shared.other.key not in self._attaching]
-
-    def _is_certain(self, shared: SharedClaim) -> bool:
-        """Return whether the input shows that the volume needs attaching, and that its user is not about to end."""
-        claim = cast(PersistentVolumeClaim, self.after.cluster.get(CLAIM, namespace_of(shared.pod), shared.claim))
-        volume = cast(PersistentVolume, self.after.cluster.get(VOLUME, "", claim.spec.volume_name or ""))
-        driver = self.after.cluster.get("CSIDriver", "", str((volume.spec.csi or {}).get("driver")))
-        is_ending = (other := self.before.pod(shared.other.key)) is not None and other.is_terminating
-        return not is_ending and bool(driver or self.before.cluster.get(VOLUME, "", volume.name))
 
     def explain_attaching(self, pod: Pod) -> str:
         """Return why the pod still waits for its volume, or ""."""
-        return describe_conflict(shared.claim, shared.other.key) if (shared := self._attaching.get(pod.key)) else ""
+        current = self.after.pod(pod.key)
+        conflicts = list_volume_conflicts(self.after, current) if current and awaits_volume(current) else []
+        return describe_conflict(conflicts[0].claim, conflicts[0].other.key) if conflicts else ""
 
     def _record(self, events: Iterable[Event]) -> None:
         events = list(events)
@@ -362,13 +345,17 @@ class Run(SettlingRun):
                     key = "/".join(key_of("Pod", payload.manifest)[1:])
                     self._pinned.append(key)
                     self._note_bound(key, event)
+                case EventRecorded() if payload.reason == SWITCHOVER:
+                    self.switchovers.append(payload.message)
                 case ObjectDeleted(object_kind="Node"):
                     self.removed_us[payload.name] = event.at_us
                 case ObjectDeleted(object_kind="Pod"):
                     key = f"{payload.namespace}/{payload.name}"
                     self.deleted_seq.setdefault(key, event.seq)
-                    if pod := self._evicted.pop(key, None) or self._latest.get(key) or self.before.pod(key):
-                        self._gone.append((pod, payload.cause))
+                    evicted = self._evicted.pop(key, None)
+                    if pod := evicted or self._latest.get(key) or self.before.pod(key):
+                        if payload.cause == "preempted" or (evicted and not is_node_bound(pod)):
+                            self._gone.append(pod)
                         if payload.cause in ("evicted", "preempted") and not pod.is_terminating:
                             self.disrupted.setdefault(key, pod)
                         if payload.cause == "preempted" and not payload.has_stopped:
@@ -384,7 +371,7 @@ class Run(SettlingRun):
             case _:
                 return None
         old = self._ready[key] if key in self._ready else _find_ready(self.before, key)
-        is_gone = isinstance(payload, ObjectDeleted) or key in self._attaching
+        is_gone = isinstance(payload, ObjectDeleted)
         new = self._ready[key] = None if is_gone else _find_ready(self.after, key)
         return (event.at_us, pod, 1 if new else -1) if (pod := old or new) and not (old and new) else None
 
@@ -395,13 +382,9 @@ class Run(SettlingRun):
         self.bound_seq.setdefault(key, event.seq)
         if not self.awaits_replicas and (owner := controller_of(pod)) and owner[0] == "ReplicaSet":
             self.after.work.readying.remove(key)
-        if pod.spec.volumes:
-            self._claim_users.add(pod)
-            for shared in self._find_conflicts(pod):
-                if self._is_certain(shared):
-                    self._attaching[key] = shared
-                else:
-                    self.shared_claims[key, shared.claim] = shared.other.key
+        if pod.spec.volumes and not awaits_volume(pod):
+            for shared in list_volume_conflicts(self.after, pod):
+                self.shared_claims[key, shared.claim] = shared.other.key
 
     def list_placed(self) -> list[Pod]:
         """Return each pod that got a node during the run, as it was then, even if it has been deleted since."""

@@ -8,7 +8,6 @@ from msgspec.structs import replace
 
 from scheduler.analysis.blockers import find_absent_kinds, find_blockers
 from scheduler.analysis.caveats import Caveat
-from scheduler.analysis.operators import find_pod_operator
 from scheduler.analysis.preparation import RESTORED
 from scheduler.analysis.workloads import Obstacle
 from scheduler.engine.admission.rejections import RejectionCode
@@ -32,6 +31,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.attachments import describe_conflict
 from scheduler.engine.state.listing import is_known
 from scheduler.engine.state.objects import has_matching_profile
+from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.webhooks import explain_failing_call, list_webhooks
 from scheduler.engine.values.requests import pod_requests

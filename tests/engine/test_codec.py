@@ -1,5 +1,6 @@
 """Events as rows and states as checkpoints: nothing is lost, and a restored state goes on as the original does."""
 
+import hashlib
 import zlib
 from typing import get_args
 
@@ -10,8 +11,10 @@ from hypothesis import given, settings
 from scheduler.engine import events
 from scheduler.engine.commands import AddObject, PopPod, Schedule
 from scheduler.engine.events import Event
+from scheduler.engine.objects.kinds import TABLE
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.codec import state as codec_state
+from scheduler.engine.simulation.codec.state import CHECKPOINT_FORMAT, Checkpoint
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.random_commands import lived, scripts
 from tests.engine.scenario import Scenario, a_node, a_pod, with_metadata
@@ -192,3 +195,21 @@ def test_whatever_happens_a_checkpoint_changes_nothing(script):
     straight = lived(script)
     restarted = lived(script, restart=lambda one: codec.decode_checkpoint(codec.encode_checkpoint(one)))
     assert codec.encode_log(restarted) == codec.encode_log(straight)
+
+
+def test_the_checkpoint_format_rises_with_the_typed_fields():
+    """An older checkpoint lacks a new field, so stored clusters would show it empty."""
+    fields, seen, unvisited = set(), set(), [Checkpoint, *(kind.type for kind in TABLE)]
+    while unvisited:
+        annotation = unvisited.pop()
+        unvisited += get_args(annotation)
+        if isinstance(annotation, type) and issubclass(annotation, msgspec.Struct) and annotation not in seen:
+            seen.add(annotation)
+            for field in msgspec.structs.fields(annotation):
+                fields.add(f"{annotation.__name__}.{field.encode_name}")
+                unvisited.append(field.type)
+    assert "NodeSpec.unschedulable" in fields
+    digest = hashlib.sha256(" ".join(sorted(fields)).encode()).hexdigest()[:12]
+    assert (CHECKPOINT_FORMAT, digest) == (14, "21fee9e5cd0f"), (
+        "Raise CHECKPOINT_FORMAT, unless that one is unreleased."
+    )

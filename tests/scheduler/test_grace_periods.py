@@ -145,14 +145,19 @@ def test_compare_fails_a_short_workload_that_had_no_pods_before(capsys):
 
 
 @pytest.mark.parametrize(("status", "waits"), [("False", False), ("Unknown", True)])
-def test_simulate_counts_every_eviction_and_does_not_pass_before_it(simulate, capsys, tmp_path, status, waits):
+def test_simulate_counts_every_eviction_and_until_judges_its_own_moment(simulate, capsys, tmp_path, status, waits):
     objects = [a_node("n1"), a_node("n2", cpu="1m"), {"apiVersion": "apps/v1", **a_workload("StatefulSet", 1)}]
     down = {"kind": "Node", "metadata": {"name": "n1"}, "status": {"conditions": [{"type": "Ready", "status": status}]}}
     text = simulate(objects, "--until", "10m", steps=[{"at": "10s", "action": "patch", "object": down}])
     assert ("1 pod evicted." in text, "Still Terminating, and not replaced yet" in text) == (True, waits)
     options = "--scenario", tmp_path / "steps.json", "--fail-on", "pending"
-    early = run(capsys, "simulate", *written(tmp_path, objects), *options)
-    assert (early.status, "1 eviction still to come." in early.out) == (3, True)
+    whole = run(capsys, "simulate", *written(tmp_path, objects), *options)
+    assert (whole.status, "1 pod evicted." in whole.out) == (3, True)
+    assert (
+        "1 eviction still to come."
+        in run(capsys, "simulate", *written(tmp_path, objects), *options, "--until", "1m").out
+    )
+    assert run(capsys, "simulate", *written(tmp_path, objects), *options, "--until", "5s").status == 0
 
 
 @stored

@@ -98,7 +98,7 @@ class Problem(Diagnosis):
 class InputNotice(Schema):
     code: str
     message: str
-    is_omission: bool = Field(description="Part of the cluster is missing, so there may be more problems.")
+    is_omission: bool = Field(description="The input or the dry run is incomplete: there may be more problems.")
 
 
 class ProblemPage(Page):

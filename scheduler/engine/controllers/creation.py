@@ -14,6 +14,7 @@ from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cluster.pod_groups import POD_GROUP
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.injection import get_injected, inject
+from scheduler.engine.controllers.kubelet import start_assigned_pod
 from scheduler.engine.controllers.volumes import CLAIM, sync_claim
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import EventRecorded
@@ -129,6 +130,8 @@ def make_pod(
     add(state, AddObject("Pod", admitted))
     create_ephemeral_claims(state, policies, state.pods[key := f"{owner[1]}/{name}"])
     create_resource_claims(state, state.pods[key])
+    if state.pods[key].node_name:
+        start_assigned_pod(state, state.pods[key])
     return admitted
 
 

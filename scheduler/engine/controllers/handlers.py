@@ -6,10 +6,12 @@ These functions run while log events are applied or replayed, so they must not m
 from __future__ import annotations
 
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.controllers.kubelet import awaits_volume
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, UnitedDeployment, Workload
-from scheduler.engine.objects.pods import is_stopping
+from scheduler.engine.objects.pods import is_active, is_stopping
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.queue.entry import UNSCHEDULABLE
+from scheduler.engine.state.attachments import ClaimUsers
 from scheduler.engine.state.owners import MANAGED, Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER, Work
@@ -34,6 +36,8 @@ def apply_controller_setting(state: SimulationState) -> None:
 def on_added(state: SimulationState, kind: str, new: KubernetesObject) -> None:
     if state.owners is not None:
         _queue_affected(state, kind, new, state.owners.add(kind, new))
+        if state.owners.claim_users and isinstance(new, Pod):
+            ClaimUsers(state, state.owners.claim_users).add(new)
 
 
 def on_updated(state: SimulationState, kind: str, old: KubernetesObject | None, new: KubernetesObject) -> None:
@@ -77,6 +81,15 @@ def on_deleted(state: SimulationState, kind: str, old: KubernetesObject) -> None
         state.work.readying.remove(old.key)
         if is_stopping(old):
             _queue_deployment(state, old)
+        if old.spec.volumes:
+            _queue_volume_users(state, state.owners, old)
+
+
+def _queue_volume_users(state: SimulationState, owners: Owners, deleted: Pod) -> None:
+    """Let the pods start that wait for a volume of the deleted one."""
+    for pod in ClaimUsers(state, owners.claim_users).iterate_users(deleted):
+        if awaits_volume(pod) and is_active(pod):
+            state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
 
 
 def _queue_deployment(state: SimulationState, pod: Pod) -> None:

@@ -5,8 +5,9 @@ import re
 import msgspec
 
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, PodSpec, Workload
-from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.state.owners import controller_of
+from scheduler.engine.objects.base import Manifest, get_key, read_field
+from scheduler.engine.state.objects import patch
+from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import pod_requests
 
@@ -107,6 +108,22 @@ def get_injected(state: SimulationState, owner: ObjectKey) -> Manifest:
             return read_field(msgspec.json.decode(text), Manifest, {})
         found = state.cluster.get(*parent) if (parent := controller_of(found)) else None
     return {}
+
+
+def inherit_sidecars(state: SimulationState, key: ObjectKey) -> None:
+    """Give a workload that a user has added the sidecars that a webhook gives the other pods of its namespace."""
+    workload = state.cluster.get(*key)
+    if key[0] not in MANAGED or workload is None or ANNOTATION in workload.annotations or controller_of(workload):
+        return
+    for kind in MANAGED:
+        for other in reversed(state.list_namespace(kind, key[1])):
+            if not isinstance(other, Workload) or ANNOTATION not in other.annotations:
+                continue
+            stated = read_field({"spec": (other.spec.template or {}).get("spec")}, Pod, Pod())
+            if sidecars := select_sidecars(get_injected(state, get_key(kind, other)), stated):
+                annotations = {ANNOTATION: msgspec.json.encode(sidecars).decode()}
+                patch(state, key[0], workload, {"metadata": {"annotations": annotations}})
+                return
 
 
 def inject(spec: Manifest, injected: Manifest) -> None:

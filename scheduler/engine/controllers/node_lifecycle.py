@@ -24,6 +24,8 @@ from scheduler.engine.state.node_conditions import (
     is_out_of_service,
     measure_toleration,
 )
+from scheduler.engine.state.nodes import retry_drains
+from scheduler.engine.state.operator_pods import switch_primaries
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE
 
@@ -31,6 +33,8 @@ TAINT_EVICTION = "TaintManagerEviction"
 """The reason of the event that is recorded when a pod's toleration ends."""
 NODE_NOT_READY, NODE_READY = "NodeNotReady", "NodeReady"
 """The reasons of the Ready condition of a pod whose node has gone down, and has come back."""
+DELETION_REFUSED = "podium.dev/deletion-refused"
+"""A pod's annotation with the reason why admission keeps the node controllers from evicting it."""
 _DISRUPTION = "DeletionByTaintManager"
 
 
@@ -73,6 +77,8 @@ def run_node_timers(state: SimulationState) -> None:
     while (timer := state.node_timers.find_next()) is not None and timer.due_us <= state.now_us:
         if timer.action == "check":
             _check_nodes(state)
+        elif timer.action == "drain":
+            retry_drains(state)
         elif timer.action == "confirm":
             confirm_binding(state, state.pods[timer.pod])
         elif timer.action == "stop":
@@ -95,7 +101,10 @@ def _check_nodes(state: SimulationState) -> None:
         unready = find_unready_taint(node.taints)
         if unready and (health.is_all_down or _reports_ready(node)):
             _set_taints(state, node, [taint for taint in node.taints if taint is not unready])
+    down_seqs = state.node_timers.down_seqs
+    switch_primaries(state, [info.pod for name in down_seqs for info in state.cluster.pods_on(name)], down_seqs)
     for zone, down in zones.items():
+        down.sort(key=lambda node: down_seqs.get(node.name, 0))
         seconds, why_not = health.find_interval(zone)
         if not why_not:
             _taint_next_node(state, down, seconds * SECOND_US)
@@ -143,6 +152,8 @@ def _mark_pods(state: SimulationState, node: Node) -> None:
     """Mark the pods of a node that has gone down as not ready, and the same pods as ready when it is back."""
     now = to_rfc3339(state.now_us)
     for pod in filter(is_active, _list_pods(state, node)):
+        if pod.key in state.unmarked_pods:
+            continue
         ready = get_ready_condition(pod)
         if is_down(node) and get_pod_readiness(pod) is not False:
             condition = PodCondition("Ready", "False", NODE_NOT_READY, last_transition_time=now)
@@ -156,7 +167,7 @@ def _mark_pods(state: SimulationState, node: Node) -> None:
 def _check_tolerations(state: SimulationState, node: Node, pods: list[Pod], *, is_arrival: bool = False) -> None:
     """Evict the pods, or plan or cancel that. As upstream, a further taint does not move a planned eviction."""
     for pod in pods:
-        if not is_active(pod) or is_static(pod) or pod.key not in state.pods:
+        if not is_active(pod) or is_static(pod) or pod.key not in state.pods or DELETION_REFUSED in pod.annotations:
             continue
         seconds = measure_toleration(pod, node.taints)
         is_planned = state.node_timers.evictions.get_due_us(pod.key) is not None
@@ -177,8 +188,12 @@ def _leaves_late(state: SimulationState, pod: Pod) -> bool:
 
 def _evict(state: SimulationState, pod: Pod) -> None:
     """Evict a pod. On an unreachable node it stays Terminating, even where pods stop at once."""
-    seconds = termination.get_grace_seconds(pod) if termination.is_cut_off(state, pod) else OWN_GRACE_PERIOD
-    termination.evict_pods(state, [pod], seconds, _DISRUPTION)
+    if pod.key in state.removable_pods or not termination.is_cut_off(state, pod):
+        termination.evict_pods(state, [pod], OWN_GRACE_PERIOD, _DISRUPTION)
+        return
+    termination.evict_pods(state, [pod], termination.get_grace_seconds(pod), _DISRUPTION)
+    if (remaining := state.pod(pod.key)) and remaining.is_terminating:
+        termination.replace_lost_pod(state, remaining)
 
 
 def _list_evicting_taints(node: Node) -> set[tuple[str, str]]:

@@ -11,6 +11,7 @@ from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL
 from scheduler.engine.queue.entry import UNSCHEDULABLE
+from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
@@ -45,13 +46,16 @@ def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool =
     metadata, status, labels, ready = pod.metadata, pod.status, pod.labels, get_ready_condition(pod)
     node = pod.node_name
     since = ready.last_transition_time if ready is not None else None
+    readiness = None if ready is None else ready.status == "True"
+    if ready is None and node and is_ready(state, pod):  # it was written or bound without a condition
+        readiness = True
     return OwnedPod(
         name=metadata.name,
-        phase=(status and status.phase) or ("Running" if node and ready else "Pending"),
+        phase=(status and status.phase) or ("Running" if node and readiness is not None else "Pending"),
         created_us=_parse_time(metadata.creation_timestamp),
         node_name=node,
         unschedulable=not node and _is_unschedulable(state, pod.key),
-        ready=None if ready is None else ready.status == "True",
+        ready=readiness,
         ready_since_us=_parse_time(since) or 0,
         revision=labels.get(label, ""),
         reserved=labels.get(RESERVED_LABEL, ""),

@@ -18,6 +18,7 @@ from scheduler.engine.commands import (
     UpdateObject,
 )
 from scheduler.engine.controllers.creation import build_admission_context
+from scheduler.engine.controllers.deletions import name_deleter
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import (
@@ -146,7 +147,8 @@ def _prepare_deletion(state: SimulationState, step: ScenarioStep) -> _Effect:
     objects.check_deletable(step.key)
     if step.kind == "Node":
         return partial(delete_nodes, state, DeleteNodes((step.name,)))
-    return partial(termination.delete, state, DeleteObject(*step.key, grace_seconds=OWN_GRACE_PERIOD))
+    deletion = DeleteObject(*step.key, by=name_deleter(state, step.key), grace_seconds=OWN_GRACE_PERIOD)
+    return partial(termination.delete, state, deletion)
 
 
 def _prepare_drain(state: SimulationState, step: ScenarioStep) -> _Effect:

@@ -9,15 +9,17 @@ import msgspec
 
 from scheduler.engine import clock, events
 from scheduler.engine.controllers import handlers
+from scheduler.engine.controllers.deletions import track_deletion
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import KubernetesObject, Node, Pod, PodStatus, decode, key_of, patch_object
 from scheduler.engine.objects.kinds import build_key, identify
-from scheduler.engine.objects.nodes import get_readiness
+from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.settings import NodeGroupSize
+from scheduler.engine.state.drains import Drain, Drains
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.tally import Tally, TallyData
@@ -25,7 +27,7 @@ from scheduler.engine.state.termination import track_stop
 from scheduler.engine.workloads.in_place import is_in_place_patch
 
 DURATION_ANNOTATION = "podium.dev/duration"
-_SEEN_BY_AUTOSCALERS = frozenset(
+_CHANGES = frozenset(
     {
         events.ObjectAdded,
         events.ObjectUpdated,
@@ -40,8 +42,11 @@ _replace = msgspec.structs.replace
 
 def apply(state: SimulationState, happening: events.EventPayload) -> None:
     _APPLY[type(happening)](state, happening)
-    if state.owners is not None and type(happening) in _SEEN_BY_AUTOSCALERS:
-        handlers.queue_autoscalers(state)
+    if type(happening) in _CHANGES:
+        if state.owners is not None:
+            handlers.queue_autoscalers(state)
+        if state.node_timers.drains.blocked:
+            state.node_timers.drains.plan_retries(state.now_us)
 
 
 # --- the cluster ------------------------------------------------------------------------------------------------------
@@ -78,6 +83,8 @@ def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None
             track_stop(state, new)
     elif isinstance(new, Node) and len(state.node_timers.stops):
         _track_stops(state, new)
+    if state.deleted_pods:
+        state.deleted_pods.pop(identify(kind, new), None)
     handlers.on_added(state, kind, new)
 
 
@@ -95,8 +102,8 @@ def _object_updated(state: SimulationState, happening: events.ObjectUpdated) -> 
             _untrack_bound_pod(state, old)
             _track_bound_pod(state, new)
         _pod_replaced(state, old, new)
-    elif isinstance(new, Node) and isinstance(old, Node) and get_readiness(old) != get_readiness(new):
-        _track_stops(state, new)
+    elif isinstance(new, Node) and isinstance(old, Node):
+        _track_node(state, old, new)
     handlers.on_updated(state, kind, old, new)
 
 
@@ -134,7 +141,10 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
         _untrack_bound_pod(state, old)
     elif isinstance(old, Node):
         _track_stops(state, old)
+        state.node_timers.drains.remove(name)
+        state.node_timers.down_seqs.pop(name, None)
     if old is not None:
+        track_deletion(state, (kind, namespace, name), old, happening.by)
         handlers.on_deleted(state, kind, old)
 
 
@@ -159,6 +169,18 @@ def _keeps_lifetime(state: SimulationState, old: Pod, new: Pod) -> bool:
     if not state.settings.has_node_lifecycle or not old.node_name or old.is_finished or new.is_finished:
         return False
     return old.annotations.get(DURATION_ANNOTATION) == new.annotations.get(DURATION_ANNOTATION)
+
+
+def _track_node(state: SimulationState, old: Node, new: Node) -> None:
+    timers = state.node_timers
+    if get_readiness(old) != get_readiness(new):
+        _track_stops(state, new)
+    if not new.spec.unschedulable:
+        timers.drains.remove(new.name)
+    if not is_down(new):
+        timers.down_seqs.pop(new.name, None)
+    elif not is_down(old):
+        timers.down_seqs[new.name] = state.seq
 
 
 def _track_stops(state: SimulationState, node: Node) -> None:
@@ -308,6 +330,15 @@ def _scenario_step_played(state: SimulationState, happening: events.ScenarioStep
 
 def _scenario_cancelled(state: SimulationState, happening: events.ScenarioCancelled) -> None:
     state.agenda.clear()
+    state.node_timers.drains = Drains()
+
+
+def _block_drain(state: SimulationState, happening: events.DrainBlocked) -> None:
+    state.node_timers.drains.add(Drain(happening.node, tuple(happening.uids), happening.grace_seconds, state.now_us))
+
+
+def _retry_drain(state: SimulationState, happening: events.DrainRetried) -> None:
+    state.node_timers.drains.remove(happening.node)
 
 
 def _reconciled(state: SimulationState, happening: events.Reconciled) -> None:
@@ -383,6 +414,8 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.EvictionPlanned: _plan_eviction,
     events.NodeCheckPlanned: _plan_node_check,
     events.NodesChecked: _finish_node_check,
+    events.DrainBlocked: _block_drain,
+    events.DrainRetried: _retry_drain,
     events.EventRecorded: _event_recorded,
     events.ResetDone: _reset,
     events.GapObserved: _event_recorded,

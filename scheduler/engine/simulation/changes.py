@@ -1,6 +1,7 @@
 """Creates and updates objects of a running cluster, with the same effects for a command and a scenario's step."""
 
 from scheduler.engine.commands import AddObject, CreateObject, UpdateObject
+from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
 from scheduler.engine.controllers.running_revisions import record_running_revision
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claims
@@ -25,6 +26,8 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
     objects.add(state, AddObject(kind, manifest))
     if isinstance(pod := state.cluster.get(*key_of(kind, manifest)), Pod):
         check_placed_pod(state, pod)
+    elif state.settings.controllers:
+        inherit_sidecars(state, key_of(kind, manifest))
 
 
 def update_object(state: SimulationState, command: UpdateObject) -> None:

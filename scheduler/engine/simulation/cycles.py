@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from scheduler.engine.commands import FailPods, FinishCycle, PopPod, ReachPhase, Schedule
+from scheduler.engine.controllers.kubelet import hold_for_volume
 from scheduler.engine.controllers.node_lifecycle import check_placed_pod
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.phases import PHASES, UNSCHEDULABLE_PHASES
@@ -24,7 +25,7 @@ from scheduler.engine.state.bindings import end_nomination
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.objects import handle_pod_update
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import delete_gracefully
+from scheduler.engine.state.termination import preempt_pod
 
 
 def pop(state: SimulationState, command: PopPod | Schedule) -> None:
@@ -102,6 +103,7 @@ def _finish(state: SimulationState, decision: Decision) -> None:
         simulation_volumes.bind(state, decision)
         _handle_bound(state, queued.pod)
         reserve_claims(state, queued.pod, decision)
+        hold_for_volume(state, state.pods[queued.key])
         check_placed_pod(state, state.pods[queued.key])
         if state.work.readying.get_due_us(queued.key) is None:
             sync_simulated_budgets(state, namespace_of(queued.pod))
@@ -169,8 +171,7 @@ def _evict(state: SimulationState, preemptor: Pod, victims: list[str]) -> None:
 
 def _evict_one(state: SimulationState, key: str, preemptor: str) -> None:
     if key in state.pods:
-        namespace, _, name = key.partition("/")
-        delete_gracefully(state, ("Pod", namespace, name), cause="preempted", by=preemptor)
+        preempt_pod(state, state.pods[key], preemptor)
 
 
 def _clear_lower_nominations(state: SimulationState, pod: Pod, decision: Decision) -> None:

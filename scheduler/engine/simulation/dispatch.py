@@ -9,10 +9,12 @@ from scheduler.engine.autoscalers.cluster_autoscaler.controller import run_scale
 from scheduler.engine.autoscalers.karpenter.lifecycle import advance_claim
 from scheduler.engine.autoscalers.karpenter.provisioner import provision_nodes
 from scheduler.engine.autoscalers.node_starts import finish_start
-from scheduler.engine.clock import LATEST_US, to_rfc3339
+from scheduler.engine.clock import LATEST_US
 from scheduler.engine.controllers.creation import ReconcileFailed, record_event
 from scheduler.engine.controllers.daemons import reconcile_daemon_set
+from scheduler.engine.controllers.deletions import OPERATOR, replace_deleted_pods
 from scheduler.engine.controllers.deployments import reconcile_deployment
+from scheduler.engine.controllers.kubelet import start_pod
 from scheduler.engine.controllers.sets import (
     reconcile_clone_set,
     reconcile_job,
@@ -68,7 +70,7 @@ def run_due(state: SimulationState) -> None:
     """Mark the due pods ready, then run the due reconciles, so that controllers see current pod states."""
     now_us = state.now_us
     while (pod := state.work.readying.first(now_us)) is not None:
-        mark_ready(state, state.pods[pod])
+        start_pod(state, state.pods[pod])
     namespaces = set()
     while (key := state.work.reconciles.first(now_us)) is not None:
         _reconcile_after_parts(state, key)
@@ -95,16 +97,6 @@ def _has_subset_parts(state: SimulationState, key: ObjectKey) -> bool:
     return deployment is not None and SUBSET_LABEL in deployment.labels
 
 
-def mark_ready(state: SimulationState, pod: Pod) -> None:
-    """Set the pod's Ready condition. There is no kubelet, so this happens a configurable time after binding."""
-    now = to_rfc3339(state.now_us)
-    conditions = [
-        {"type": "PodScheduled", "status": "True"},
-        {"type": "Ready", "status": "True", "lastTransitionTime": now},
-    ]
-    patch(state, "Pod", pod, {"status": {"conditions": conditions}})
-
-
 def reconcile(state: SimulationState, key: ObjectKey) -> None:
     """Reconcile one workload or run one autoscaler, and schedule its next reconcile if one is needed.
 
@@ -128,6 +120,9 @@ def reconcile(state: SimulationState, key: ObjectKey) -> None:
 
 
 def _run_controller(state: SimulationState, key: ObjectKey) -> int:
+    if key[0] == OPERATOR:
+        replace_deleted_pods(state)
+        return 0
     if key[0] == AUTOSCALER:
         return _AUTOSCALERS[key](state)
     return (_CONTROLLERS.get(key[0]) or _LAUNCHERS[key[0]])(state, key, state.cluster.get(*key))

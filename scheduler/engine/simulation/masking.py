@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 import msgspec
 
@@ -43,7 +43,7 @@ class Masker:
         """Return a fork with placeholders instead of sensitive values, or `state` itself if it has none."""
         self._families = {root: self._hide_family(root, members) for root, members in self._group(state).items()}
         planned = [step for _, step in state.agenda.steps() if step.manifest]
-        if not self._families and not may_need_masking(planned):
+        if not self._families and not may_need_masking([*planned, *state.deleted_pods.values()]):
             return state
         masked = fork(state, autoscalers=True)
         masked.is_masked = True
@@ -51,6 +51,8 @@ class Masker:
         for family in self._families.values():
             for kind, hidden in family.hidden:
                 masked.cluster.substitute(kind, hidden)
+        for key, pod in state.deleted_pods.items():
+            masked.deleted_pods[key] = cast(Pod, _hide_object("Pod", pod, Placeholders(self._find_more)))
         masked.agenda = self._mask_agenda(state)
         return masked
 

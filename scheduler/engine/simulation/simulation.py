@@ -21,6 +21,7 @@ from scheduler.engine.commands import (
     CancelScenario,
     ChangeProfile,
     Command,
+    CompleteDeletions,
     CreateObject,
     DeleteNodes,
     DeleteObject,
@@ -36,9 +37,12 @@ from scheduler.engine.commands import (
     UpdateObject,
 )
 from scheduler.engine.controllers import handlers
+from scheduler.engine.controllers.deletions import complete_deletions
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import ClusterCreated, Event, ProfileChanged, ResetDone
+from scheduler.engine.objects import Pod
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.backoff import Backoff
@@ -109,7 +113,11 @@ class Simulation(SimulationState):
         return self.handle(ChangeProfile(self.configuration, msgspec.to_builtins(settings)))
 
     def switch_controllers(self, *, on: bool) -> list[Event]:
-        return self.change_settings(msgspec.structs.replace(self.settings, controllers=on))
+        events = self.change_settings(msgspec.structs.replace(self.settings, controllers=on))
+        return events + self.handle(CompleteDeletions())
+
+    def create_claims(self, pod: Pod) -> None:
+        initialize_objects(self, InitializeObjects((get_key("Pod", pod),)))
 
     def apply(self, event: Event) -> None:
         """Apply an event to the state. Raises ValueError if its sequence number is not the next one.
@@ -208,6 +216,7 @@ _HANDLERS: dict[type, Callable[[Simulation, Any], None]] = {
     InitializeObjects: initialize_objects,
     DrainNodes: drain_nodes,
     DeleteNodes: delete_nodes,
+    CompleteDeletions: complete_deletions,
     PopPod: simulation_cycles.pop,
     ReachPhase: simulation_cycles.reach_phase,
     FinishCycle: simulation_cycles.finish,

@@ -1,7 +1,7 @@
 """Parses and evaluates the conditions that stop a run automatically.
 
 idle                      the scheduler has nothing left to do
-settled                   as idle, but also waits for controllers, and for the retry of a pod that would fit by now
+settled                   nothing is due, or only what repeats itself
 done                      as settled, but switches the controllers on if a workload needs them, as Step does
 bound  bound:ns/pod       any pod, or this pod, is scheduled; refused and deleted take the same forms
 active=0  backoff>=5      the number of pods in a queue: active, backoff, unschedulable, gated or waiting (all queues)

@@ -59,15 +59,20 @@ def describe_conflict(claim: str, other: str) -> str:
 
 
 class ClaimUsers:
-    """An index of the pods that use each claim during a dry run. Call `add` for each pod that gets a node."""
+    """An index of the pods that use each claim. Call `add` for each pod that gets a node."""
 
-    def __init__(self, state: SimulationState) -> None:
+    def __init__(self, state: SimulationState, index: dict[str, defaultdict[str, set[str]]] | None = None) -> None:
         self._state = state
-        self._by_namespace: dict[str, defaultdict[str, set[str]]] = {}
+        self._by_namespace = {} if index is None else index
 
     def add(self, pod: Pod) -> None:
         for name, _ in iter_claim_names(pod, ephemeral=False):
             self._get_index(namespace_of(pod))[name].add(pod.key)
+
+    def iterate_users(self, pod: Pod) -> Iterator[Pod]:
+        """Yield the pods that use one of this pod's claims."""
+        for name, _ in iter_claim_names(pod, ephemeral=False):
+            yield from filter(None, map(self._state.pod, sorted(self._get_index(namespace_of(pod))[name])))
 
     def find_shared(self, pod: Pod) -> Iterator[SharedClaim]:
         """Yield each other pod that has a node and uses one of this pod's single-node volumes.

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
-from scheduler.engine.objects.base import get_controller, namespace_of, read_field
+from scheduler.engine.objects.base import get_controller, get_key, namespace_of, read_field
 from scheduler.engine.objects.pods import is_daemon, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import (
     KIND,
@@ -101,6 +101,8 @@ def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
 def plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
     if get_controller(pod) is None:
         return PodEviction(pod, "lost", BARE)
+    if get_key("Pod", pod) in simulation.garbage:
+        return PodEviction(pod, "lost", "its owner was deleted")
     return PodEviction(pod, "replaced" if has_active_controller(simulation, pod) else "requeued")
 
 

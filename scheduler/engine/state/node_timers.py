@@ -6,14 +6,17 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
+from scheduler.engine.state.drains import Drain, Drains
 from scheduler.engine.state.work import DueQueue
 
 
 class _NodeTimer(NamedTuple):
-    """What happens at `due_us`: a pod stops, a toleration ends, unready nodes are checked, or a binding is seen."""
+    """What happens at `due_us`: a pod stops, a toleration ends, unready nodes are checked, a binding is seen, or
+    drains are retried.
+    """
 
     due_us: int
-    action: Literal["stop", "evict", "check", "confirm"]
+    action: Literal["stop", "evict", "check", "confirm", "drain"]
     pod: str = ""
 
 
@@ -23,6 +26,9 @@ class NodeTimersData(msgspec.Struct, array_like=True, frozen=True):
     repeating: tuple[str, ...] = ()
     check_us: int | None = None
     bindings: tuple[tuple[str, int], ...] = ()
+    drains: tuple[Drain, ...] = ()
+    drain_retries: tuple[tuple[str, int], ...] = ()
+    down_seqs: tuple[tuple[str, int], ...] = ()
 
 
 class NodeTimers:
@@ -30,6 +36,7 @@ class NodeTimers:
 
     `bindings` has the nominated pods whose binding the scheduler has yet to see.
     `repeating` has the pods whose replacements may be evicted in turn, for ever. No run waits for those.
+    `down_seqs` has the event at which each unready node went down. They are tainted in that order.
     """
 
     def __init__(self, data: NodeTimersData | None = None) -> None:
@@ -42,6 +49,8 @@ class NodeTimers:
         self.evictions.load(data.evictions)
         self.repeating = set(data.repeating)
         self.check_us = data.check_us
+        self.drains = Drains(data.drains, data.drain_retries)
+        self.down_seqs = dict(data.down_seqs)
 
     def dump(self) -> NodeTimersData:
         repeating = tuple(sorted(self.repeating))
@@ -51,6 +60,9 @@ class NodeTimers:
             repeating,
             self.check_us,
             tuple(self.bindings.dump()),
+            tuple(self.drains.blocked.values()),
+            tuple(self.drains.retries.dump()),
+            tuple(self.down_seqs.items()),
         )
 
     def find_next(self) -> _NodeTimer | None:
@@ -63,11 +75,17 @@ class NodeTimers:
             timers.append(_NodeTimer(due_us, "evict", self.evictions.first(due_us) or ""))
         if (due_us := self.bindings.next_us()) is not None:
             timers.append(_NodeTimer(due_us, "confirm", self.bindings.first(due_us) or ""))
+        if self.drains.blocked and (due_us := self.drains.retries.next_us()) is not None:
+            timers.append(_NodeTimer(due_us, "drain"))
         return min(timers) if timers else None
 
     def next_us(self) -> int | None:
-        timer = self.find_next()
-        return None if timer is None else timer.due_us
+        first_us = self.check_us
+        for timers in (self.stops, self.evictions, self.bindings, self.drains.retries):
+            due_us = timers.next_us()
+            if due_us is not None and (first_us is None or due_us < first_us):
+                first_us = due_us
+        return first_us
 
     def is_awaited(self, patience_us: int) -> bool:
         """Return whether a run should go on for these timers. Evictions count if they are due by `patience_us`."""

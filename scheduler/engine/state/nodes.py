@@ -2,15 +2,16 @@
 
 from typing import Any
 
-from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.commands import DeleteNodes, DrainNodes, UpdateObject
 from scheduler.engine.errors import Refused
-from scheduler.engine.events import ScenarioLoaded
+from scheduler.engine.events import DrainBlocked, DrainRetried
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.karpenter import NodeClaim
-from scheduler.engine.scenario import DRAIN, ScenarioStep
+from scheduler.engine.objects.pods import is_node_bound, uid_of
 from scheduler.engine.state import objects
-from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_drain, plan_node_deletion
+from scheduler.engine.state.drains import Drain
+from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_node_deletion
+from scheduler.engine.state.operator_pods import find_successor, switch_primaries
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import evict_pods
 
@@ -18,33 +19,70 @@ CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 """The taint of a cordoned node. Cordoning sets and removes it together with the field, in one update."""
 
 
-RETRY_US, PATIENCE_US = 5 * SECOND_US, 120 * SECOND_US
-
-
 def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
     """Cordon all the nodes, then evict their pods. Raises Refused."""
     names = _check_names(state, command.names)
-    for name in names:
-        objects.update(state, UpdateObject("Node", with_cordon(state.get_manifest(("Node", "", name)), True)))
-    for name in names:
-        evict_from_node(state, name, ignore_budgets=command.ignore_budgets, grace_seconds=command.grace_seconds)
+    if command.order is None:
+        for name in names:
+            objects.update(state, UpdateObject("Node", with_cordon(state.get_manifest(("Node", "", name)), True)))
+        pods = [pod for name in names for pod in list_drained_pods(state, name)]
+    else:
+        pods = [pod for key in command.order if (pod := state.pod(key)) and pod.node_name in names]
+    _try_evictions(state, pods, command.grace_seconds, ignore_budgets=command.ignore_budgets)
 
 
 def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool = False, grace_seconds: int = 0) -> None:
-    """Evict the node's pods as far as the disruption budgets allow.
+    """Drain a node that is cordoned already."""
+    _try_evictions(state, list_drained_pods(state, name), grace_seconds, ignore_budgets=ignore_budgets)
 
-    Like kubectl, retry blocked evictions in five seconds, but only while other activity may let the budgets recover.
-    """
-    api = EvictionApi(state)
-    evictions = plan_drain(state, name, ignore_budgets=ignore_budgets, api=api)
-    evict_pods(state, _list_leaving(evictions), grace_seconds)
+
+def list_drained_pods(state: SimulationState, name: str) -> list[Pod]:
+    return [info.pod for info in state.cluster.pods_on(name) if not is_node_bound(info.pod)]
+
+
+def list_blocked_pods(state: SimulationState, drain: Drain) -> list[Pod]:
+    present = {uid_of(info.pod): info.pod for info in state.cluster.pods_on(drain.node)}
+    return [present[uid] for uid in drain.uids if uid in present]
+
+
+def retry_drains(state: SimulationState) -> None:
+    drains, waiting = state.node_timers.drains, dict[int, list[Pod]]()
+    while (name := drains.retries.first(state.now_us)) is not None:
+        drain = drains.blocked[name]
+        state.emit(DrainRetried(name))
+        waiting.setdefault(drain.grace_seconds, []).extend(list_blocked_pods(state, drain))
+    for grace_seconds, pods in waiting.items():
+        _try_evictions(state, pods, grace_seconds)
+
+
+def list_unblocked_drains(state: SimulationState) -> list[str]:
+    """Return the nodes whose drains would get further, or end, if they were retried now."""
+    drains = state.node_timers.drains
+    if not len(drains.retries):
+        return []
+    api, names = EvictionApi(state), []
+    for name in drains.retries:
+        pods = list_blocked_pods(state, drains.blocked[name])
+        if not pods or any(not api.check(pod) or find_successor(state, pod) for pod in pods):
+            names.append(name)
+    return names
+
+
+def _try_evictions(
+    state: SimulationState, pods: list[Pod], grace_seconds: int, *, ignore_budgets: bool = False
+) -> None:
+    """Evict the pods as far as the disruption budgets allow, and leave the others to later retries."""
+    switch_primaries(state, pods)
+    api, leaving, blocked = EvictionApi(state), [], dict[str, list[str]]()
+    for pod in (state.pods[pod.key] for pod in pods):  # with their new roles
+        if ignore_budgets or not api.evict(pod):
+            leaving.append(pod)
+        else:
+            blocked.setdefault(pod.node_name, []).append(uid_of(pod))
+    evict_pods(state, leaving, grace_seconds)
     api.save()
-    due_us = state.work.next_us()
-    is_busy = state.can_schedule or state.has_pods_in_backoff or (due_us or LATEST_US) < state.now_us + PATIENCE_US
-    is_busy = is_busy or state.node_timers.is_awaited(state.now_us)
-    if is_busy and any(one.fate == "blocked" for one in evictions):
-        retry = ScenarioStep(state.now_us + RETRY_US, DRAIN, "Node", "", name, grace_seconds=grace_seconds)
-        state.emit(ScenarioLoaded(f"drain {name}", [retry]))
+    for name, uids in blocked.items():
+        state.emit(DrainBlocked(name, uids, grace_seconds))
 
 
 def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:

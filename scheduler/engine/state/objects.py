@@ -36,13 +36,14 @@ from scheduler.engine.objects import (
     key_of,
     select_kinds,
 )
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.base import get_controller, get_key, namespace_of
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE
 from scheduler.engine.state.owners import Owners, controller_of
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.volumes.claims import iter_claim_names
 
 _Hold = Callable[[Pod, str, str], bool]
 _REVISED_KINDS = select_kinds(lambda kind: kind.has_revisions)
@@ -223,10 +224,21 @@ def _remove(
     state.emit(ObjectDeleted(kind, namespace, name, cause, by, has_stopped))
     if isinstance(old, Pod):
         _handle_pod_delete(state, old)
+        if old.spec.volumes and state.settings.controllers and cause != "rescheduled":
+            remove_ephemeral_claims(state, old)
     elif isinstance(old, Node):
         state.control.move_all(_NODE_DELETE, old, None)
     elif event := state.control.hints.get_kind_event(kind, Action.DELETE):
         state.control.move_all(event, old, None)
+
+
+def remove_ephemeral_claims(state: SimulationState, pod: Pod) -> None:
+    """Delete the claims that a deleted pod owned, as the garbage collector does."""
+    for name, is_ephemeral in iter_claim_names(pod):
+        claim = state.cluster.get("PersistentVolumeClaim", namespace_of(pod), name) if is_ephemeral else None
+        owner = get_controller(claim) if claim else None
+        if owner is not None and (owner.kind, owner.name) == ("Pod", pod.name):
+            _remove(state, "PersistentVolumeClaim", namespace_of(pod), name, "owner deleted", f"Pod/{pod.name}")
 
 
 def activate(state: SimulationState, command: ActivatePods) -> None:

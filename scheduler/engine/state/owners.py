@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from threading import Lock
 from typing import Any
@@ -56,6 +57,7 @@ class Owners:
         self._subsets: dict[ObjectKey, ExistingSubset] = {}
         self._makers: dict[ObjectKey, ObjectKey] = {}
         self.eligible: dict[ObjectKey, tuple[dict[str, Any], list[str]]] = {}
+        self.claim_users: dict[str, defaultdict[str, set[str]]] = {}  # the index of a `ClaimUsers`
         self.current_sets, self.replicas = InputCache[str](), InputCache[Manifest]()
         for kind, by_key in objects.items():
             if kind == "Pod" or kind in MANAGED or kind == "ControllerRevision":

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
@@ -48,6 +48,9 @@ class Departures:
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._at)
+
+    def items(self) -> Iterable[tuple[str, int]]:
+        return self._at.items()
 
     def add(self, key: str, at_us: int) -> None:
         self._at[key] = at_us

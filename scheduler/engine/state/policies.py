@@ -3,20 +3,24 @@
 from collections.abc import Collection, Iterable
 from typing import cast
 
+import msgspec
+
 from scheduler.engine.admission.limit_ranges import check_limit_range, get_resources
 from scheduler.engine.admission.quota import Consumer, Quota
 from scheduler.engine.admission.rejections import Rejected, RejectionCode
 from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.errors import aggregate
-from scheduler.engine.objects import LimitRange, ObjectKey, Pod, decode
+from scheduler.engine.objects import LimitRange, ObjectKey, Pod, ResourceList, decode
 from scheduler.engine.objects.admission_policies import ResourceQuota
 from scheduler.engine.objects.base import Manifest, get_key, namespace_of
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.quantity import canonical, parse
+from scheduler.engine.values.quantity import canonical, parse, read_quantities
 from scheduler.engine.values.requests import add_requests
 
 CONSUMERS = ("Pod", "PersistentVolumeClaim")
+UNSEEN_USAGE = "podium.dev/unseen-usage"
+"""A quota's annotation with the usage of the objects that the input lacks, as JSON."""
 GRACE_US = 30 * SECOND_US  # the default terminationGracePeriodSeconds
 QUOTA_RELEASE_US = GRACE_US + 300 * SECOND_US  # a quota notices the end of a grace period only at its next resync
 
@@ -81,7 +85,11 @@ class Policies:
     def _load_quotas(self, namespace: str) -> list[Quota]:
         state, quotas = self._state, self._count_usage(namespace)
         for quota in quotas:
-            unseen = {} if state.settings.controllers else quota.find_unseen_usage()
+            unseen = (
+                _read_unseen_usage(state, namespace, quota.name)
+                if state.settings.controllers
+                else quota.find_unseen_usage()
+            )
             quota.used = add_requests(quota.used, state.unseen_quota_usage.get((namespace, quota.name), unseen))
         return quotas
 
@@ -101,6 +109,14 @@ class Policies:
             and deleted is not None
             and from_rfc3339(deleted) + QUOTA_RELEASE_US < self._state.now_us
         )
+
+
+def _read_unseen_usage(state: SimulationState, namespace: str, name: str) -> ResourceList:
+    quota = state.cluster.get("ResourceQuota", namespace, name)
+    try:
+        return read_quantities(msgspec.json.decode(quota.annotations.get(UNSEEN_USAGE, "{}"))) if quota else {}
+    except msgspec.DecodeError:
+        return {}
 
 
 def explain_refusal(state: SimulationState, kind: str, admitted: Manifest) -> str:

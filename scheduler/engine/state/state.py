@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from copy import deepcopy
 from functools import reduce
@@ -67,11 +67,16 @@ class SimulationState(ABC):
         self.decoded: KubernetesObject | None = None  # the object of the ObjectAdded event that is being emitted
         self.owners: Owners | None = None
         self.work = Work()
+        self.garbage: dict[ObjectKey, ObjectKey] = {}  # objects and their owners, deleted while controllers were off
+        self.deleted_pods: dict[ObjectKey, Pod] = {}  # which their operators have yet to replace
         # Only simulations of files set these three; they are not part of the log.
         self.ignored_workloads: frozenset[ObjectKey] = frozenset()
         self.unseen_quota_usage: dict[tuple[str, str], ResourceList] = {}
         self.defaulting_namespaces: frozenset[str] | None = None
         self.paused_autoscalers: frozenset[ObjectKey] = frozenset()  # only in dry runs
+        # Shortcuts of a large outage's dry run: pods on lost nodes that are not marked unready, or do not linger.
+        self.unmarked_pods: Container[str] = ()
+        self.removable_pods: Container[str] = ()
         self.is_masked = False  # whether placeholders stand for the sensitive values
         self.is_shared = False  # whether every reader will see the events that it makes now
         self.stops_at_once = False  # only in dry runs, whose events may be stored and must not change the settings
@@ -86,6 +91,10 @@ class SimulationState(ABC):
     @abstractmethod
     def configure(self, configuration: dict[str, Any], settings: dict[str, Any] | None) -> None:
         """Set the scheduler configuration and, unless None, the settings."""
+
+    @abstractmethod
+    def create_claims(self, pod: Pod) -> None:
+        """Let the controllers create a new pod's ephemeral volume claims and resource claims."""
 
     @property
     def now_us(self) -> int:

@@ -13,7 +13,7 @@ from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject, DeleteObject,
 from scheduler.engine.events import CoverageChanged
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import Node, ObjectKey, Pod, merge_patch
-from scheduler.engine.objects.base import Manifest, get_key, read_field
+from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
 from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.pods import (
@@ -31,6 +31,8 @@ from scheduler.engine.state.evictions import plan_replacement
 from scheduler.engine.state.job_failures import count_job_failure
 from scheduler.engine.state.listing import NEEDED_KINDS, is_missing
 from scheduler.engine.state.node_conditions import is_out_of_service
+from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
+from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.policies import GRACE_US
 from scheduler.engine.state.state import SimulationState
 
@@ -135,31 +137,63 @@ def stop_pods(state: SimulationState, command: StopPods) -> None:
 
 
 def remove_stopped_pod(state: SimulationState, pod: Pod) -> None:
-    """Remove a Terminating pod. If it was evicted and its controller is not simulated, create it again."""
+    """Remove a Terminating pod. If it was displaced and its controller is not simulated, create it again."""
     cause, by = pod.annotations.get(DELETION_CAUSE, ""), pod.annotations.get(DELETED_BY, "")
-    copy = _copy_for_requeue(state, pod) if cause == "evicted" else None
+    is_replaced = f"{namespace_of(pod)}/{_name_replacement(pod)}" in state.pods
+    copy = None if is_replaced else _copy_for_requeue(state, pod, cause)
     objects.remove(state, *get_key("Pod", pod), cause, by, has_stopped=True)
     count_job_failure(state, pod, cause, by, begins=False, ends=True)
     if copy is not None:
-        _requeue_copy(state, pod, copy)
+        recreate_pod(state, pod, copy)
 
 
-def _copy_for_requeue(state: SimulationState, pod: Pod) -> Manifest | None:
-    """Return the manifest with which an evicted pod comes back if its controller is not simulated, or else None."""
-    if is_node_bound(pod) or plan_replacement(state, pod).fate != "requeued":
+def _copy_for_requeue(state: SimulationState, pod: Pod, cause: str = "evicted") -> Manifest | None:
+    """Return the manifest with which a pod comes back if its controller is not simulated, or else None."""
+    is_displaced = cause == "evicted" or (cause == "preempted" and find_pod_operator(pod))
+    if not is_displaced or is_node_bound(pod) or plan_replacement(state, pod).fate != "requeued":
         return None
-    return reset_pod(state.get_manifest(get_key("Pod", pod)))
+    return _copy_pod(state, pod)
 
 
-def _requeue_copy(state: SimulationState, pod: Pod, copy: Manifest) -> None:
+def _copy_pod(state: SimulationState, pod: Pod) -> Manifest:
+    return reset_pod({"apiVersion": "v1", **state.get_manifest(get_key("Pod", pod))})
+
+
+def recreate_pod(state: SimulationState, pod: Pod, copy: Manifest) -> None:
+    """Add the copy of a pod, in place of its controller."""
+    if pod.key not in state.pods:
+        objects.remove_ephemeral_claims(state, pod)
     timestamp = to_rfc3339(state.now_us // SECOND_US * SECOND_US)
     objects.add(state, AddObject("Pod", assign_identity("Pod", copy, timestamp)))
-    objects.create_resource_claims(state, state.pods[pod.key])
+    state.create_claims(state.pods[f"{namespace_of(pod)}/{copy['metadata']['name']}"])
+
+
+def replace_lost_pod(state: SimulationState, pod: Pod) -> None:
+    """Add a copy beside a pod that stays Terminating on a lost node, if no simulated controller can replace it."""
+    owner = controller_of(pod)
+    if owner is not None and owner not in state.ignored_workloads and state.cluster.get(*owner):
+        return
+    if is_orphan(pod) or is_node_bound(pod) or is_stateful(pod):
+        return
+    name = _name_replacement(pod)
+    if state.cluster.get("Pod", namespace_of(pod), name) is None:
+        recreate_pod(state, pod, merge_patch(_copy_pod(state, pod), {"metadata": {"name": name}}))
+
+
+def _name_replacement(pod: Pod) -> str:
+    return f"{pod.name[:240]}-replacement"
+
+
+def preempt_pod(state: SimulationState, pod: Pod, preemptor: str) -> None:
+    copy = None if pod.is_terminating else _copy_for_requeue(state, pod, "preempted")
+    delete_gracefully(state, get_key("Pod", pod), "preempted", preemptor)
+    if copy is not None and pod.key not in state.pods:
+        recreate_pod(state, pod, copy)
 
 
 def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: str = "") -> None:
     """Evict the pods from their nodes. Those whose controller is not simulated come back once they are gone."""
-    copies = [(pod, _copy_for_requeue(state, pod)) for pod in pods if not is_stopping(pod)]
+    copies = [(pod, _copy_for_requeue(state, pod)) for pod in pods if not pod.is_terminating]
     for pod in pods:
         if pod.key not in state.pods:  # another of them owned it
             continue
@@ -169,7 +203,7 @@ def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: st
             remove_stopped_pod(state, pod)
     for pod, copy in copies:
         if copy is not None and pod.key not in state.pods:
-            _requeue_copy(state, pod, copy)
+            recreate_pod(state, pod, copy)
 
 
 def list_awaited_pods(state: SimulationState, pod: Pod) -> list[Pod]:

@@ -8,6 +8,8 @@ from operator import itemgetter
 
 import msgspec
 
+from scheduler.engine.clock import LATEST_US
+
 SECOND_US = 1_000_000
 _READY_SINCE = itemgetter(0)
 
@@ -38,7 +40,12 @@ class OwnedPod(msgspec.Struct, frozen=True, gc=False):
 
     def is_available(self, min_ready_seconds: int, now_us: int) -> bool:
         """Return whether the pod has been ready for at least `min_ready_seconds`."""
-        return bool(self.ready) and self.ready_since_us + min_ready_seconds * SECOND_US <= now_us
+        return bool(self.ready) and self.ready_since_us <= _find_latest_ready_us(min_ready_seconds, now_us)
+
+
+def _find_latest_ready_us(min_ready_seconds: int, now_us: int) -> int:
+    """Return by when an available pod has become ready. As in IsPodAvailable, 0 seconds ignore the time."""
+    return now_us - min_ready_seconds * SECOND_US if min_ready_seconds else LATEST_US
 
 
 class RevisionCounts(msgspec.Struct, gc=False):
@@ -109,7 +116,7 @@ class OwnedPods:
 
     def available(self, min_ready_seconds: int, now_us: int) -> int:
         """Return the number of active pods that have been ready for at least `min_ready_seconds`."""
-        return bisect_right(self._moments, now_us - min_ready_seconds * SECOND_US, key=_READY_SINCE)
+        return bisect_right(self._moments, _find_latest_ready_us(min_ready_seconds, now_us), key=_READY_SINCE)
 
     def list_not_yet_available(self, min_ready_seconds: int, now_us: int) -> list[str]:
         """Return the names of the active pods that have been ready for less than `min_ready_seconds`."""
@@ -117,7 +124,7 @@ class OwnedPods:
 
     def wait_us(self, min_ready_seconds: int, now_us: int) -> int:
         """Return the time in µs until the next ready pod becomes available, or 0 if no pod is waiting for that."""
-        since_us = now_us - min_ready_seconds * SECOND_US
+        since_us = _find_latest_ready_us(min_ready_seconds, now_us)
         if not self._moments or self._moments[-1][0] <= since_us:
             return 0
         return self._moments[self.available(min_ready_seconds, now_us)][0] - since_us

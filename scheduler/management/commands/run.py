@@ -7,10 +7,12 @@ from typing import Any
 from django.core.management.base import CommandError
 
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.formatting import join_sentences, strip_markup
 from scheduler.engine.simulation import until
 from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named, wait_until_paused
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
+from scheduler.selectors.steps import describe_finished_run
 from scheduler.services import run_pause, run_start
 from scheduler.services.profiles import change_version
 from scheduler.services.write_failures import STOP_REASON
@@ -54,7 +56,7 @@ class Command(PodiumCommand):
         try:
             if options["kube_version"]:
                 change_version(cluster.pk, options["kube_version"])
-            run_start(cluster.pk, options["speed"], ",".join(options["until"]))
+            conditions = run_start(cluster.pk, options["speed"], ",".join(options["until"]))
             cluster = wait_until_paused(cluster.pk)
         except KeyboardInterrupt:
             run_pause(cluster.pk)
@@ -62,5 +64,6 @@ class Command(PodiumCommand):
             sys.exit(INTERRUPTED)
         if cluster.wanted_reason == STOP_REASON:
             raise CommandError(STOP_REASON)
-        self.stdout.write(cluster.wanted_reason or "Paused by a user.")
+        ending = strip_markup(describe_finished_run(cluster)) if until.DONE in conditions.split(",") else ""
+        self.stdout.write(join_sentences(cluster.wanted_reason, ending) or "Paused by a user.")
         self.stdout.write(f"{cluster.name}: event {cluster.seq}, cycle {cluster.cycle}, {to_rfc3339(cluster.now_us)}.")

@@ -91,7 +91,8 @@ def play_scenario(baseline: Baseline, run: Run, scenario: Scenario) -> Trial:
     timeline = _Timeline(*(state.now_us + after_us for after_us in find_period_us(scenario)))
     meter, backlog = Meter(state), Backlog(state)
     preempted = 0
-    driver = Driver(state, wait=Ending(state).find_next_us, decide=run.decide)
+    ending = Ending(state)
+    driver = Driver(state, wait=ending.find_next_us, decide=run.decide)
     refusals: list[ScenarioStepPlayed] = []
     for number, events in enumerate(_iterate_steps(driver, run, meter)):
         timeline.extend(state.now_us, meter.read())
@@ -107,7 +108,8 @@ def play_scenario(baseline: Baseline, run: Run, scenario: Scenario) -> Trial:
     metrics = timeline.compute_mean()._asdict() | meter.summarize_waits() | {"peak_nodes": timeline.peak_nodes}
     metrics["pods_preempted"] = preempted
     caveats = [*_judge_refusals(refusals), *_judge_unplaced(baseline, state)]
-    return Trial(state, metrics, timeline.list_means(), caveats, driver.outcome is RunOutcome.EXHAUSTED)
+    is_cut_short = driver.outcome is RunOutcome.EXHAUSTED or ending.is_out_of_time
+    return Trial(state, metrics, timeline.list_means(), caveats, is_cut_short)
 
 
 def _iterate_steps(driver: Driver, run: Run, meter: Meter) -> Iterator[list[Event]]:

@@ -4,7 +4,7 @@ import json
 from importlib import import_module
 
 import pytest
-from django.apps import apps
+from django.db.migrations.loader import MigrationLoader
 
 from scheduler import services, store
 from scheduler.analysis.causes import Remedy, RootCause
@@ -149,7 +149,9 @@ def test_the_report_stands_alone_and_has_the_map_and_the_tried_fixes(browser, au
 def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
     monkeypatch.setattr("scheduler.selectors.problems.DRY_RUN_STEPS", 1)
     services.cluster_create("c", [NODE, *(a_pod(name, "2") for name in "abc")])
-    assert "Unknown: the dry run ended first" in browser.get("/c/c/problems/").text
+    page = browser.get("/c/c/problems/").text
+    assert "Problems cannot be ruled out." in page
+    assert "The dry run was cut short. Still to come: the scheduling of 2 pods." in page
 
 
 @pytest.mark.parametrize(
@@ -177,6 +179,7 @@ def test_pod_pages_give_the_reason_before_any_attempt(browser, pod, sentence, re
 def test_migration_corrects_pending_pods_stored_as_running():
     services.cluster_create("c", [NODE, PINNED, a_pod("runs", nodeName="n1")])
     Pod._base_manager.update(phase="Running", status="Running")
+    apps = MigrationLoader(None).project_state().apps
     import_module("scheduler.migrations.0011_pending_on_node").correct_phases(apps, None)
     assert dict(Pod.objects.values_list("name", "status")) == {"web": "Pending", "runs": "Running"}
 

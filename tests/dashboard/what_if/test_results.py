@@ -63,7 +63,7 @@ def test_an_outage_is_played_to_its_end_and_can_be_replayed(admin_client):
     marks = {name: response.context[key] for name, key in (("start", "start"), ("end", "seq"))}
     assert admin_client.post("/c/shop-outage/what-if/replay/", marks).url == "/c/shop-outage/"
     with store.reading(Cluster.objects.get(name="shop-outage").pk) as state:
-        assert (len(state.pods), len(state.agenda) > 0) == (3, True)
+        assert (len(state.pods), state.node_timers.check_us > state.now_us) == (3, True)
     assert "Replay on the board" not in admin_client.get(response.redirect_chain[-1][0]).text
 
 

@@ -25,10 +25,10 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 13
+CHECKPOINT_FORMAT = 14
 """The version of the checkpoint format.
 
-Formats 4, 5, 11 and 12 have the same layout with fewer fields, so the store replays the log instead.
+Formats 4, 5, 11, 12 and 13 have the same layout with fewer fields, so the store replays the log instead.
 """
 
 
@@ -118,6 +118,8 @@ class Checkpoint(msgspec.Struct, array_like=True):
     tally: TallyData
     work: WorkData
     node_timers: NodeTimersData = NodeTimersData()
+    garbage: list[tuple[ObjectKey, ObjectKey]] = []
+    deleted_pods: list[tuple[ObjectKey, Pod]] = []
 
 
 def build_checkpoint(state: Simulation) -> Checkpoint:
@@ -144,12 +146,14 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
         tally=state.tally.dump(),
         work=_dump_work(state.work),
         node_timers=state.node_timers.dump(),
+        garbage=list(state.garbage.items()),
+        deleted_pods=list(state.deleted_pods.items()),
     )
 
 
 def restore(data: Checkpoint) -> Simulation:
     """Rebuild a simulation from a checkpoint. Raises ValueError for an unsupported format."""
-    if data.format not in (4, 5, 11, 12, CHECKPOINT_FORMAT):
+    if data.format not in (4, 5, 11, 12, 13, CHECKPOINT_FORMAT):
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us
@@ -166,6 +170,7 @@ def restore(data: Checkpoint) -> Simulation:
     _restore_queue(state, data.queue)
     _restore_work(state, data.work)
     state.node_timers = NodeTimers(data.node_timers)
+    state.garbage, state.deleted_pods = dict(data.garbage), dict(data.deleted_pods)
     if data.open_cycle is not None:
         state.open_cycle = _restore_cycle(state, data.open_cycle)
     state.take_changes()

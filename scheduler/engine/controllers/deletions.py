@@ -1,0 +1,67 @@
+"""Completes deletions: collects what a deleted owner has left, and lets operators replace their deleted pods."""
+
+from msgspec import to_builtins
+
+from scheduler.engine.commands import CompleteDeletions
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
+from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.state.operator_pods import find_pod_operator
+from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import delete_gracefully, recreate_pod
+
+OPERATOR = "Operator"
+"""The kind of the keys under which operators are reconciled. It is not a kind of object."""
+_BY_USER = "user"
+_OWNED_KINDS = (*MANAGED, "ControllerRevision", "Pod")
+
+
+def name_deleter(state: SimulationState, key: ObjectKey) -> str:
+    """Return the `by` of a user's deletion. It sets an operator's pod apart from those that the operator removes."""
+    pod = state.cluster.get(*key)
+    return _BY_USER if isinstance(pod, Pod) and find_pod_operator(pod) and not pod.is_finished else ""
+
+
+def track_deletion(state: SimulationState, key: ObjectKey, old: KubernetesObject, by: str) -> None:
+    """Note what a deletion leaves to do. This runs while events are applied, and emits none."""
+    state.garbage.pop(key, None)
+    if isinstance(old, Pod) and by == _BY_USER:
+        state.deleted_pods[key] = old
+        if state.settings.controllers and (reference := get_controller(old)):
+            due_us = state.now_us + max(state.settings.controller_us, 1)
+            state.work.reconciles.mark((OPERATOR, key[1], reference.name), due_us)
+    elif key[0] == "Namespace":
+        state.deleted_pods = {other: pod for other, pod in state.deleted_pods.items() if other[1] != key[2]}
+    elif key[0] in MANAGED and not state.settings.controllers:
+        for kind in _OWNED_KINDS:
+            owned = (member for member in state.list_namespace(kind, key[1]) if controller_of(member) == key)
+            state.garbage.update({get_key(kind, member): key for member in owned})
+
+
+def has_incomplete_deletions(state: SimulationState) -> bool:
+    return bool(state.deleted_pods or _find_garbage(state))
+
+
+def complete_deletions(state: SimulationState, command: CompleteDeletions) -> None:
+    if not state.settings.controllers:
+        return
+    for key, owner in _find_garbage(state).items():
+        if state.cluster.get(*key) is not None:
+            delete_gracefully(state, key, "owner deleted", f"{owner[0]}/{owner[2]}")
+    replace_deleted_pods(state)
+
+
+def replace_deleted_pods(state: SimulationState) -> None:
+    for pod in list(state.deleted_pods.values()):
+        recreate_pod(state, pod, reset_pod({"apiVersion": "v1", "kind": "Pod", **to_builtins(pod)}))
+
+
+def _find_garbage(state: SimulationState) -> dict[ObjectKey, ObjectKey]:
+    """Map each object to its owner, if the log has deleted that. An owner that the input lacks may well exist."""
+    members = {key: state.cluster.get(*key) for key in state.garbage}
+    return {
+        key: state.garbage[key]
+        for key, member in members.items()
+        if member and not member.metadata.deletion_timestamp and controller_of(member) == state.garbage[key]
+    }

@@ -1,0 +1,70 @@
+"""Starts pods. One becomes ready a fixed time after its binding, unless its volume is attached to another node."""
+
+from typing import cast
+
+from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.events import EventRecorded
+from scheduler.engine.objects import Node, PersistentVolume, PersistentVolumeClaim, Pod
+from scheduler.engine.objects.base import get_key, namespace_of
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pods import get_ready_condition, is_stopping
+from scheduler.engine.state.attachments import ClaimUsers, SharedClaim, describe_conflict
+from scheduler.engine.state.objects import patch
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.volumes.provisioner import volume_name
+
+_ATTACH_FAILED = "FailedAttachVolume"
+_SCHEDULED = {"type": "PodScheduled", "status": "True"}
+
+
+def mark_ready(state: SimulationState, pod: Pod) -> None:
+    ready = {"type": "Ready", "status": "True", "lastTransitionTime": to_rfc3339(state.now_us)}
+    patch(state, "Pod", pod, {"status": {"conditions": [dict(_SCHEDULED), ready]}})
+
+
+def start_pod(state: SimulationState, pod: Pod) -> None:
+    if not (awaits_volume(pod) and hold_for_volume(state, pod)):
+        mark_ready(state, pod)
+
+
+def start_assigned_pod(state: SimulationState, pod: Pod) -> None:
+    """Start a new pod whose `spec.nodeName` bypasses the scheduler."""
+    node = state.cluster.get("Node", "", pod.node_name)
+    if isinstance(node, Node) and not is_down(node) and not hold_for_volume(state, pod):
+        mark_ready(state, pod)
+
+
+def hold_for_volume(state: SimulationState, pod: Pod) -> bool:
+    """Keep a pod with a node unready if it certainly cannot attach a volume. Return whether that is so."""
+    for shared in list_volume_conflicts(state, pod):
+        if awaits_volume(pod) or _is_certain(state, shared):
+            message = describe_conflict(shared.claim, shared.other.key)
+            state.emit(EventRecorded(*get_key("Pod", pod), "Warning", _ATTACH_FAILED, message))
+            unready = {"type": "Ready", "status": "False", "reason": _ATTACH_FAILED}
+            patch(state, "Pod", pod, {"status": {"conditions": [dict(_SCHEDULED), unready]}})
+            return True
+    return False
+
+
+def awaits_volume(pod: Pod) -> bool:
+    ready = get_ready_condition(pod) if pod.spec.volumes else None
+    return ready is not None and ready.reason == _ATTACH_FAILED
+
+
+def list_volume_conflicts(state: SimulationState, pod: Pod) -> list[SharedClaim]:
+    """Return the pods on other nodes that may have one of this pod's volumes attached. Needs controllers."""
+    if not pod.spec.volumes or state.owners is None:
+        return []
+    shared_claims = ClaimUsers(state, state.owners.claim_users).find_shared(pod)
+    return [shared for shared in shared_claims if shared.is_conflict and not awaits_volume(shared.other)]
+
+
+def _is_certain(state: SimulationState, shared: SharedClaim) -> bool:
+    """Return whether the input shows that the volume needs attaching, and that its user is not about to end."""
+    if shared.other.is_terminating and not is_stopping(shared.other):
+        return False
+    claim = state.cluster.get("PersistentVolumeClaim", namespace_of(shared.pod), shared.claim)
+    name = cast(PersistentVolumeClaim, claim).spec.volume_name or ""
+    volume = cast(PersistentVolume, state.cluster.get("PersistentVolume", "", name))
+    is_simulated = name == volume_name(cast(PersistentVolumeClaim, claim)) and not volume.metadata.creation_timestamp
+    return not is_simulated or bool(state.cluster.get("CSIDriver", "", str((volume.spec.csi or {}).get("driver"))))

@@ -1,0 +1,158 @@
+"""Makes nodes unreachable in a what-if run, and reads from its events what the node controllers do about them."""
+
+from collections import Counter
+from collections.abc import Iterable
+
+import msgspec
+
+from scheduler.analysis.blockers import list_terms
+from scheduler.analysis.settling import MAX_WAIT_SECONDS
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.commands import UpdateObject
+from scheduler.engine.controllers.node_lifecycle import DELETION_REFUSED
+from scheduler.engine.events import Event, ObjectDeleted, ObjectPatched, read_termination
+from scheduler.engine.framework.fixes.manifests import HOSTNAME
+from scheduler.engine.objects import Node, Pod, Taint, merge_patch
+from scheduler.engine.objects.base import Manifest, get_key
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.state.node_conditions import (
+    OUT_OF_SERVICE,
+    UNREACHABLE,
+    ZoneHealth,
+    find_unready_taint,
+    get_zone_key,
+    measure_toleration,
+)
+from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.state.owners import controller_of
+from scheduler.engine.values.taints import NO_EXECUTE
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.nodes import get_node
+from scheduler.what_if.run import Run
+
+OUT_OF_SERVICE_SECONDS = 300
+MAX_SEPARATE_NODES = 20
+_READY = {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+_UNKNOWN = {"status": {"conditions": [{"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}]}}
+_UNREACHABLE_TAINT = Taint(UNREACHABLE, effect=NO_EXECUTE)
+_OUT_OF_SERVICE_TAINT = Taint(OUT_OF_SERVICE, value="nodeshutdown", effect=NO_EXECUTE)
+
+
+class NodeLoss:
+    """The loss of the nodes in `pods`. `refused` has the reason for each pod that admission keeps from eviction.
+
+    After `play`, `evictions` has the seconds from the moment when the loss was noticed to each pod's eviction.
+    """
+
+    def __init__(self, baseline: Baseline, run: Run, pods: dict[str, list[Pod]], refused: dict[str, str]) -> None:
+        self._baseline, self._run, self._refused = baseline, run, refused
+        self._names: list[str] = run.order(pods, pods.__getitem__)
+        self._pods = {pod.key: pod for on_node in pods.values() for pod in on_node}
+        self._health = ZoneHealth(list_nodes(run.after), pods)
+        self._start_us = run.after.now_us
+        self._skipped_seconds: dict[str, int] = {}
+        self.evictions: dict[str, int] = {}
+
+    def play(self, *, out_of_service: bool) -> None:
+        run, state = self._run, self._run.after
+        if not state.settings.has_node_lifecycle:
+            run.configure(state.settings.default_grace_periods(False))
+        run.disrupted.update(self._pods)
+        for key, reason in self._refused.items():
+            run.change(
+                "patch", get_key("Pod", self._pods[key]), {"metadata": {"annotations": {DELETION_REFUSED: reason}}}
+            )
+        self._take_shortcuts()
+        state.observe = self._record_evictions
+        for name in self._names:
+            self._lose_node(name)
+        run.change("pause")
+        if out_of_service:
+            self._mark_out_of_service()
+        run.settle()
+        state.observe = None
+
+    def explain_staying(self, pod: Pod) -> str:
+        """Return why the node controllers never evict a pod of a lost node, or ""."""
+        if pod.key in self.evictions or pod.key not in self._pods:
+            return ""
+        if why_not := self._health.find_interval(get_zone_key(get_node(self._run.before, pod.node_name)))[1]:
+            return why_not
+        seconds = measure_toleration(pod, [_UNREACHABLE_TAINT])
+        if seconds is None or seconds > MAX_WAIT_SECONDS:
+            return f"Its pods tolerate {UNREACHABLE} indefinitely, so they are not evicted."
+        return self._refused.get(pod.key, "")
+
+    def _take_shortcuts(self) -> None:
+        """Plan to taint many nodes at once, which needs far fewer reconciles. Reported times keep each zone's pace."""
+        state = self._run.after
+        if self._baseline.is_large:
+            state.removable_pods = _find_removable(self._baseline, self._pods.values())
+        if len(self._names) <= MAX_SEPARATE_NODES:
+            return
+        turns = Counter[tuple[str, str]]()
+        for name in self._names:
+            zone = get_zone_key(get_node(state, name))
+            interval, why_not = self._health.find_interval(zone)
+            if not why_not:
+                self._skipped_seconds[name] = turns[zone] * interval
+                turns[zone] += 1
+        movable = (pod for pod in self._pods.values() if not is_node_bound(pod))
+        state.unmarked_pods = {pod.key for pod in movable if not self.explain_staying(pod)}
+
+    def _lose_node(self, name: str) -> None:
+        run, key = self._run, ("Node", "", name)
+        node = get_node(run.after, name)
+        if is_down(node) or find_unready_taint(node.taints):  # the controllers react only to a change
+            run.change("patch", key, _READY)
+        run.change("patch", key, _UNKNOWN)
+        if name in self._skipped_seconds:  # not a step, so a replay keeps the pace
+            patch = _build_taint_patch(get_node(run.after, name), _UNREACHABLE_TAINT)
+            run.apply([UpdateObject("Node", merge_patch(run.after.get_manifest(key), patch))])
+
+    def _mark_out_of_service(self) -> None:
+        run = self._run
+        run.wait_until(self._start_us + OUT_OF_SERVICE_SECONDS * SECOND_US)
+        if run.is_exhausted:
+            return
+        for name in self._names:
+            node = run.after.cluster.get("Node", "", name)  # Karpenter may have removed it
+            if isinstance(node, Node):
+                run.change("patch", get_key("Node", node), _build_taint_patch(node, _OUT_OF_SERVICE_TAINT))
+        for key, seconds in self.evictions.items():
+            self.evictions[key] = min(seconds, OUT_OF_SERVICE_SECONDS)
+
+    def _record_evictions(self, events: list[Event]) -> None:
+        for event in events:
+            change = event.happening
+            if not isinstance(change, (ObjectDeleted, ObjectPatched)) or change.object_kind != "Pod":
+                continue
+            pod = self._pods.get(f"{change.namespace}/{change.name}")
+            if pod is None or is_node_bound(pod):
+                continue
+            if isinstance(change, ObjectDeleted) or read_termination(change.patch):
+                seconds = (event.at_us - self._start_us) // SECOND_US + self._skipped_seconds.get(pod.node_name, 0)
+                self.evictions.setdefault(pod.key, seconds)
+
+
+def _build_taint_patch(node: Node, taint: Taint) -> Manifest:
+    others = [other for other in node.taints if (other.key, other.effect) != (taint.key, taint.effect)]
+    return {"spec": {"taints": msgspec.to_builtins([*others, taint])}}
+
+
+def _find_removable(baseline: Baseline, pods: Iterable[Pod]) -> set[str]:
+    """Return the pods that would affect no other while terminating on a lost node. Deleting them is much faster."""
+    state = baseline.state
+    terms = (
+        term for one in baseline.replicas.values() for pod in one.pods[:1] + one.pods[-1:] for term in list_terms(pod)
+    )
+    if any(term.topology_key != HOSTNAME for term in terms):
+        return set()
+    limited = {one.namespace for one in state.objects("ResourceQuota")}
+    return {
+        pod.key
+        for pod in pods
+        if (controller_of(pod) or ("",))[0] == "ReplicaSet"
+        and not (state.cluster.pods[pod.key].has_volumes or pod.spec.resource_claims or pod.namespace in limited)
+    }

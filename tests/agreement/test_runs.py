@@ -1,0 +1,172 @@
+"""A change has one outcome, whichever way it is played."""
+
+import random
+
+import pytest
+
+from scheduler import services, store
+from tests.agreement.run_entry_points import (
+    ask_and_branch,
+    count_pods,
+    create_cluster,
+    delete,
+    drain,
+    play_everywhere,
+    release,
+    run_to_end,
+    set_readiness,
+)
+from tests.sampling import IS_FULL
+from tests.services import no_redis
+from tests.what_if.asking import ask_command
+from tests.what_if.custom_resources import postgres
+from tests.what_if.manifests import (
+    budget,
+    deployment,
+    mounting,
+    node,
+    pod,
+    quota,
+    rolling,
+    running,
+    tolerating,
+    volume_and_claim,
+    workload,
+)
+
+__all__ = ["no_redis"]
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("no_redis")]
+NODES = [node("a", "z", labels={"size": "small"}), node("b", "z", cpu=64, labels={"size": "large"})]
+WEB = deployment("web", 2)
+DISK = volume_and_claim("disk", "z", {"csi": {"driver": "disk.example", "volumeHandle": "1"}})
+DATABASE = [node("z1", "z"), node("z2", "z"), *postgres("z1", "z2")]
+UNKNOWN_OWNER = pod("other", "a", owner=("apps/v1", "ReplicaSet", "absent"), image="other:1")
+OBSERVED = [item | {"status": {"phase": "Running"}} if item["kind"] == "Pod" else item for item in running(WEB, *"aa")]
+MESHED = running(deployment("meshed", 1, image="meshed:1"), "b")
+PROXY = {"name": "proxy", "image": "proxy:1", "resources": {"requests": {"cpu": "30"}}}
+MESHED[-1]["spec"]["containers"] = [*MESHED[-1]["spec"]["containers"], PROXY]
+
+
+def build_stateful_set(replicas, seconds=0, **spec):
+    return workload("StatefulSet", "db", replicas, fields={"minReadySeconds": seconds}, **spec)
+
+
+CASES = {
+    "a slow drain": (
+        [*running(build_stateful_set(3, 200), *"aaa"), budget("db", maxUnavailable=1)],
+        drain("a"),
+        ("ok", {"app:1 b": 3}),
+    ),
+    "a blocked drain": (
+        [*running(WEB, *"ab"), budget("web", minAvailable=2)],
+        drain("a"),
+        ("fails", {"app:1 a": 1, "app:1 b": 1}),
+    ),
+    "a drained primary": (DATABASE, drain("z1"), ("ok", {"app:1 b": 1, "app:1 z2": 1})),
+    "a lost stateful pod": (
+        running(build_stateful_set(1), "a"),
+        set_readiness("a"),
+        ("fails", {"app:1 Terminating": 1}),
+    ),
+    "a lost pod without a grace period": (
+        running(build_stateful_set(1, terminationGracePeriodSeconds=0), "a"),
+        set_readiness("a"),
+        ("ok", {"app:1 b": 1}),
+    ),
+    "a lost pod under a full quota": (
+        [*running(WEB, *"ab"), quota({"pods": "2"})],
+        set_readiness("a"),
+        ("ok", {"app:1 b": 2, "app:1 Terminating": 1}),
+    ),
+    "a slow start": ([], release(build_stateful_set(3, 1500), "add"), ("ok", {"app:1 a": 1, "app:1 b": 2})),
+    "a deleted owner": ([*running(WEB, *"ab"), UNKNOWN_OWNER], delete(WEB), ("ok", {"other:1 a": 1})),
+    "a deleted pod of an operator": (
+        DATABASE,
+        delete(pod("db-0")),
+        ("ok", {"app:1 b": 1, "app:1 z2": 1}),
+    ),
+    "a volume that stays attached": (
+        [*DISK, *running(deployment("web", 1, **mounting("disk")), "a")],
+        release(deployment("web", 1, image="app:2", **mounting("disk"))),
+        ("fails", {"app:1 a": 1, "app:2 NotReady": 1}),
+    ),
+    "a new workload among sidecars": (MESHED, release(WEB, "add"), ("fails", {"meshed:1 b": 1, "app:1 b": 1})),
+    "a quota that unseen pods use": (
+        [*OBSERVED, quota({"pods": "5"}) | {"status": {"hard": {"pods": "5"}, "used": {"pods": "4"}}}],
+        release(deployment("web", 5)),
+        ("fails", {"app:1 a": 2, "app:1 b": 1}),
+    ),
+    "a rollout without the scheduler": (
+        running(deployment("web", 1, nodeName="a"), "a"),
+        release(deployment("web", 1, image="app:2", nodeName="a")),
+        ("ok", {"app:2 a": 1}),
+    ),
+}
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("case", CASES)
+def test_a_change_ends_alike_everywhere(case, tmp_path):
+    objects, change, expected = CASES[case]
+    assert play_everywhere([*NODES, *objects], change, tmp_path) == expected
+
+
+def test_a_replayed_outage_ends_when_the_node_is_back():
+    _, _, branch = ask_and_branch(create_cluster([*NODES, *running(WEB, *"aa")]), set_readiness("a").question)
+    set_readiness("a", "True").edit(branch)
+    state = run_to_end(branch)
+    assert count_pods(state) == {"app:1 a": 2}
+    assert state.cluster.get("Node", "", "a").taints == []
+
+
+@pytest.mark.parametrize(("is_uncordoned", "pods"), [(False, {"app:1 b": 2}), (True, {"app:1 a": 1, "app:1 b": 1})])
+def test_a_blocked_drain_waits_until_the_node_is_uncordoned(is_uncordoned, pods):
+    strict = budget("web", minAvailable=2)
+    cluster = create_cluster([*NODES, *running(WEB, *"ab"), strict], controllers=True)
+    drain("a").edit(cluster)
+    assert "The drain of a waits for a disruption budget." in ask_command("run", cluster.name, "--until", "done")
+    services.nodes_cordon(cluster.pk, ["a"], cordoned=not is_uncordoned)
+    delete(strict).edit(cluster)
+    store.checkpoint(cluster.pk, every=1)
+    store.forget()
+    assert count_pods(run_to_end(cluster)) == pods
+
+
+def test_a_deletion_leaves_the_pods_until_controllers_run():
+    cluster = create_cluster([*NODES, *running(WEB, *"ab")])
+    delete(WEB).edit(cluster)
+    ask_command("run", cluster.name, "--until", "settled")
+    assert cluster.pod_set.count() == 2
+    store.checkpoint(cluster.pk, every=1)
+    store.forget()
+    assert count_pods(run_to_end(cluster)) == {}
+
+
+def draw_case(seed):
+    """New pods prefer node b while it has room, so there are no ties."""
+    chance = random.Random(seed)
+    kind, replicas = chance.choice(["Deployment", "StatefulSet"]), chance.randint(1, 3)
+    fields = {"minReadySeconds": chance.choice([0, 7, 200, 2000])}
+    if kind == "Deployment":
+        fields |= chance.choice([rolling(1, 0), rolling(0, 1), {"strategy": {"type": "Recreate"}}])
+    term = {"weight": 100, "preference": {"matchExpressions": [{"key": "size", "operator": "In", "values": ["large"]}]}}
+    spec = {
+        "terminationGracePeriodSeconds": chance.choice([0, 30, 900]),
+        "affinity": {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [term]}},
+        **chance.choice([{}, tolerating(0), tolerating(20), tolerating(4000), tolerating()]),
+    }
+    old, new = (workload(kind, "web", replicas, fields=fields, image=image, **spec) for image in ("app:1", "app:2"))
+    objects = [NODES[0], node("b", "z", cpu=chance.choice([1, 2, 64]), labels={"size": "large"})]
+    objects += running(old, *"a" * replicas)
+    objects += chance.choice([[], [budget("web", maxUnavailable=1)], [budget("web", minAvailable=replicas)]])
+    objects += chance.choice([[], [quota({"pods": str(replicas)})], [quota({"pods": str(replicas + 1)})]])
+    deleted = chance.choice([old, NODES[0], pod("web-0")])
+    change = [drain("a"), set_readiness("a"), release(new), delete(deleted)][seed % 4]
+    return objects, change, {"grace_periods": seed % 3 == 2, "controllers": chance.random() < 0.5}
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", range(400 if IS_FULL else 12))
+def test_a_drawn_change_ends_alike_everywhere(seed, tmp_path):
+    objects, change, settings = draw_case(seed)
+    play_everywhere(objects, change, tmp_path, **settings)

@@ -1,0 +1,58 @@
+"""A run has settled, only repeats itself, or was cut short."""
+
+import pytest
+
+from scheduler.analysis.settling import End, Ending
+from scheduler.diagnosis.problems import ProblemFinder
+from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome
+from tests.engine.workload_world import a_united_deployment
+from tests.scheduler.commands import run, written
+from tests.what_if.asking import ask, load
+from tests.what_if.manifests import deployment, node, quota, workload
+
+NODE = node("a", cpu=64)
+TAINTED = node("t", taints=[{"key": "k", "effect": "NoExecute"}], labels={"tainted": "yes"})
+BRIEFLY = {"tolerations": [{"key": "k", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 1}]}
+RESTLESS = {"type": "Adaptive", "adaptive": {"rescheduleCriticalSeconds": 200, "unschedulableDuration": 5}}
+
+
+def build_slow_set(replicas, seconds):
+    return workload("StatefulSet", "db", replicas, fields={"minReadySeconds": seconds})
+
+
+@pytest.mark.parametrize(
+    ("others", "end"),
+    [
+        ([], End.SETTLED),
+        ([deployment("large", 1, cpu=99)], End.SETTLED),
+        ([quota({"requests.cpu": "9"}), deployment("refused", 1, cpu=10)], End.REPEATING),
+        ([deployment("brief", 2, annotations={"podium.dev/duration": "1s"})], End.REPEATING),
+        ([TAINTED, deployment("evicted", 1, nodeSelector={"tainted": "yes"}, **BRIEFLY)], End.REPEATING),
+        ([a_united_deployment(2, cpu="99", topology={"scheduleStrategy": RESTLESS})], End.REPEATING),
+    ],
+)
+def test_a_run_awaits_a_slow_workload_whatever_repeats_beside_it(others, end):
+    state = load([NODE, build_slow_set(3, 70), *others])
+    state.change_settings(state.settings.default_grace_periods(False))
+    state.switch_controllers(on=True)
+    ending = Ending(state)
+    assert Driver(state, wait=ending.find_next_us).run_until(budget=Budget(steps=5000)) is RunOutcome.IDLE
+    assert ending.judge(state) is end
+    assert state.pods["default/db-2"].node_name
+
+
+def test_simulate_and_diagnose_await_a_long_start(capsys, tmp_path):
+    files = written(tmp_path, [NODE, build_slow_set(20, 120)])
+    for command in ("simulate", "diagnose"):
+        assert run(capsys, command, *files, "--fail-on", "pending").status == 0
+
+
+def test_a_run_that_is_cut_short_says_what_remains_and_finds_no_problem(capsys, tmp_path):
+    objects, rest = [NODE, build_slow_set(2, 10**8)], "Still to come: a reconcile of StatefulSet default/db in"
+    assert f"the run was cut short. {rest}" in run(capsys, "simulate", *written(tmp_path, objects)).err
+    assert " down" not in run(capsys, "diagnose", *written(tmp_path, objects)).out
+    result = ask([NODE], "apply", objects[1:])
+    assert (result.verdict, result.exhausted) == ("unknown", False)
+    assert rest in result.unknowns[0]
+    problems = ProblemFinder(load([NODE, build_slow_set(20, 120)]), steps=10, expand=True).find()
+    assert {problem.diagnosis.outcome.name for problem in problems} == {"UNKNOWN", "SCHEDULABLE"}
