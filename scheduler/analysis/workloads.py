@@ -47,6 +47,7 @@ from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
 from scheduler.engine.workloads.daemon_template import get_target_node
+from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION
 from scheduler.engine.workloads.job import count_wanted_pods
 
 WORKLOAD_KINDS = select_kinds(lambda kind: kind.is_simulated or (kind.is_workload and not kind.owns_pods))
@@ -435,6 +436,8 @@ def report_workload(state: SimulationState, summary: WorkloadSummary) -> dict[st
     }
     if note := describe_job_end(state, summary.key) or _describe_wait(state, summary):
         report["note"] = note
+    if updated := sum(UPDATED_ANNOTATION in pod.annotations for pod in summary.pods):
+        report["updated_in_place"] = updated
     return report
 
 

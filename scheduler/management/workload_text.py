@@ -14,7 +14,12 @@ def describe_workload(report: dict[str, Any], *, with_causes: bool = True) -> li
         counts = [f"unknown. {count(report['scheduled'], 'stand-in pod')} scheduled"]
     counts += [
         f"{report[key]:,} {label}"
-        for key, label in (("unknown", "unknown"), ("pending", "Pending"), ("not_created", "not created"))
+        for key, label in (
+            ("unknown", "unknown"),
+            ("pending", "Pending"),
+            ("not_created", "not created"),
+            ("updated_in_place", "updated in place"),
+        )
         if report.get(key)
     ]
     lines = [f"{report['kind']} {report['namespace']}/{report['name']}: {', '.join(counts)}"]

@@ -7,7 +7,9 @@ from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.simulation.codec.codec import encode_checkpoint
 from scheduler.engine.uniteddeployment.templates import can_update_in_place, is_same_template
 from scheduler.engine.uniteddeployment.validation import validate_kruise_update
+from scheduler.engine.workloads.clone_set import DesiredCloneSet, plan_clone_set
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
+from scheduler.engine.workloads.owned import OwnedPod
 from tests.engine.builders import a_node
 from tests.engine.workload_world import World, a_template, a_workload
 
@@ -112,3 +114,53 @@ def test_a_united_deployment_gets_defaults_only_for_stateful_sets(field, is_defa
 def test_an_unknown_field_may_be_omitted_but_not_changed():
     assert is_same_template("CloneSet", change_container(future=1), a_template())
     assert not is_same_template("CloneSet", change_container(future=1), change_container(future=2))
+
+
+@pytest.mark.parametrize("host_network", [True, False])
+def test_a_host_port_is_a_default_on_the_host_network(host_network):
+    stored, new = (
+        merge_patch(change_container(ports=[{"containerPort": 80} | extra]), {"spec": {"hostNetwork": host_network}})
+        for extra in ({"hostPort": 80}, {})
+    )
+    assert is_same_template("CloneSet", stored, new) == host_network
+
+
+def plan_stuck_rollout(ready_old, unready_new, **spec):
+    pods = [OwnedPod(f"old-{number}", revision="old", ready=True) for number in range(ready_old)]
+    pods += [OwnedPod(f"new-{number}", revision="new") for number in range(unready_new)]
+    return plan_clone_set(DesiredCloneSet.of(spec), pods, "old", "new", 0)
+
+
+def test_scaling_a_stuck_clone_set_down_respects_max_unavailable():
+    assert len(plan_stuck_rollout(8, 2, replicas=4).deletes) == 5
+    assert not plan_stuck_rollout(3, 2, replicas=4).deletes
+
+
+def test_a_revision_becomes_current_before_its_pods_are_ready():
+    assert plan_stuck_rollout(0, 2, replicas=2).status["currentRevision"] == "new"
+
+
+def test_a_percentage_partition_keeps_a_single_pod():
+    assert not plan_stuck_rollout(1, 0, replicas=1, updateStrategy={"partition": "50%"}).deletes
+
+
+def test_a_partition_keeps_its_number_of_pods_despite_reserved_ordinals():
+    world, kind = World(nodes=1), "AdvancedStatefulSet"
+    for write, image in ((world.add, "app:1"), (world.update, "app:2")):
+        write(
+            kind, merge_patch(build_workload(kind, a_template(image), partition=2), {"spec": {"reserveOrdinals": [0]}})
+        )
+        world.run(10)
+    assert list_images(world).count("app:1") == 2
+
+
+def test_a_new_image_does_not_attach_a_volume():
+    world, _ = start_rollout("CloneSet", a_template())
+    pod = world.simulation.get_manifest(("Pod", "default", world.pods[0].name))
+    unready = {"type": "Ready", "status": "False", "reason": "FailedAttachVolume"}
+    world.update(
+        "Pod", merge_patch(pod, {"spec": {"volumes": [{"name": "data"}]}, "status": {"conditions": [unready]}})
+    )
+    world.update("CloneSet", build_workload("CloneSet", a_template("app:2")))
+    world.run(10)
+    assert (count_ready(world), list_images(world).count("app:2")) == (4, 1)

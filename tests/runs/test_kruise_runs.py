@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from scheduler.engine.objects import copy_without_nulls, kind_of, merge_patch
+from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.manifests.anonymize import anonymise_input
 from tests.runs.kruise import RUNS, WORKLOADS, Imported, list_facts
@@ -50,7 +51,9 @@ def test_a_run_from_manifests_is_as_recorded(name):
 def test_a_dump_stays_as_it_is_and_goes_on_as_recorded(name, index):
     objects = read_dump(name, index)
     world = Imported(objects)
+    specs = [workload["spec"] for workload in world.export(WORKLOADS)]
     assert world.play([], 5) == list_facts(objects, objects)
+    assert [workload["spec"] for workload in world.export(WORKLOADS)] == specs
     if index + 1 < len(RUNS[name]["looks"]) and not awaits_timer(name, index):
         check_look(world, RUNS[name], index + 1)
 
@@ -156,7 +159,7 @@ def test_a_rollback_finds_the_imported_revision(name, rewrite):
     assert len(list_running(world)) == len(running)
 
 
-@pytest.mark.parametrize("rewrite", [list, anonymise, add_defaults, drop_revisions, drop_owner, shorten_hashes])
+@pytest.mark.parametrize("rewrite", REWRITES)
 def test_an_imported_clone_set_is_updated_in_place(rewrite):
     world = Imported(rewrite(read_dump("cloneset-in-place", 1)))
     nodes = {pod.uid: pod.node_name for pod in world.pods}
@@ -168,3 +171,35 @@ def test_an_imported_clone_set_is_updated_in_place(rewrite):
     world.run(20)
     assert {pod.uid: pod.node_name for pod in world.pods} == nodes
     assert {pod.spec.containers[0].image for pod in world.pods if pod.node_name} == {"app:2"}
+
+
+def test_defaults_outlast_updates_in_place_but_a_removed_field_does_not():
+    world = Imported(add_defaults_below_owner(read_dump("cloneset-in-place", 1)))
+    united = find_united(RUNS["cloneset-in-place"]["cluster"])
+    spec, steps = next(find_templates(united["spec"]))["spec"], [{"action": "update", "object": united}]
+    for image in ("app:2", "app:3"):
+        spec["containers"][0]["image"] = image
+        assert world.play(steps, 20)["origin b"] == "3 in place"
+    del spec["terminationGracePeriodSeconds"]
+    assert world.play(steps, 20)["origin b"] == "3 new"
+
+
+@pytest.mark.parametrize(
+    ("state", "since", "finishes"),
+    [
+        ({"running": {}}, None, True),
+        ({"running": {}}, "2020-01-01T00:00:00Z", False),
+        ({"waiting": {"reason": "ImagePullBackOff"}}, None, False),
+    ],
+)
+def test_an_update_that_was_under_way_finishes_unless_it_is_stuck(state, since, finishes):
+    objects = read_dump("advanced-in-place", 3)
+    pod = next(one for one in objects if one["kind"] == "Pod" and one["metadata"]["labels"][SUBSET_LABEL] == "b")
+    pod["metadata"]["annotations"] = {"apps.kruise.io/inplace-update-grace": "{}"}
+    pod["spec"]["containers"][0]["image"] = "app:1"
+    pod["status"]["containerStatuses"] = [{"name": "main", "state": state}]
+    pod["status"]["conditions"] = [
+        {"type": name, "status": "False", "lastTransitionTime": since} for name in ("InPlaceUpdateReady", "Ready")
+    ]
+    facts = Imported(objects).play([], 5)
+    assert (facts["pods b"] == "2 bound app:2 cpu=1", "readyReplicas=4" in facts["status"]) == (finishes, finishes)

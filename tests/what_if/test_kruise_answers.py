@@ -1,9 +1,11 @@
 """What answers say about updates in place, partitions, and OpenYurt's kind of the same name."""
 
 import json
+from copy import deepcopy
 
 import pytest
 
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.release import read_release
@@ -14,7 +16,7 @@ from tests.diagnosis.test_subsets import NODES, OPENYURT
 from tests.runs.kruise import RUNS
 from tests.runs.test_kruise_runs import find_united, read_dump
 from tests.scheduler.commands import run, written
-from tests.what_if.asking import load
+from tests.what_if.asking import ask, load
 from tests.what_if.test_admission import policy
 from tests.what_if.test_redacted import redact
 
@@ -93,3 +95,37 @@ def test_a_held_rollout_names_the_owner_and_its_partitions(capsys, tmp_path):
 def test_openyurt_is_named(capsys, tmp_path, command, others):
     ran = run(capsys, command, *written(tmp_path, [*others, OPENYURT]))
     assert "OpenYurt's UnitedDeployment (apps.openyurt.io) is not simulated" in ran.err
+
+
+@pytest.mark.parametrize(
+    "rolling",
+    [{"podUpdatePolicy": "InPlaceOnly", "maxSurge": 1}, {"podUpdatePolicy": "InPlace"}, {"maxUnavailable": 0}],
+)
+def test_a_strategy_that_openkruise_refuses_fails(rolling):
+    result = release({"image": "app:2"}, **rolling)
+    assert result.verdict == "fails"
+    assert result.workloads[0].cause.startswith("OpenKruise refuses the workload of subset a: spec.updateStrategy")
+
+
+@pytest.mark.parametrize(
+    ("change", "verdict"),
+    [
+        ({}, "ok"),
+        ({"template": {"spec": {"readinessGates": None}}}, "fails"),
+        ({"updateStrategy": {"rollingUpdate": {"maxUnavailable": 2}}}, "fails"),
+        ({"updateStrategy": {"rollingUpdate": {"maxUnavailable": 2}}, "podManagementPolicy": "Parallel"}, "ok"),
+    ],
+)
+def test_an_advanced_stateful_set_must_suit_its_strategy(change, verdict):
+    *cluster, united = deepcopy(RUNS["advanced-in-place"]["cluster"])
+    template = united["spec"]["template"]["advancedStatefulSetTemplate"]
+    template["spec"] = merge_patch(template["spec"], change)
+    alone = united | {"kind": "StatefulSet", "spec": template["spec"]}
+    assert [ask(cluster, "apply", [manifest]).verdict for manifest in (united, alone)] == [verdict] * 2
+
+
+def test_simulate_counts_updates_in_place(capsys, tmp_path):
+    recorded, scenario = RUNS["advanced-in-place"], tmp_path / "scenario.json"
+    scenario.write_text(json.dumps(recorded["steps"]))
+    ran = run(capsys, "simulate", *written(tmp_path, recorded["cluster"]), "--scenario", str(scenario))
+    assert "4 of 4 replicas scheduled, 4 updated in place" in ran.out

@@ -195,6 +195,8 @@ def _format_readiness_gates(spec: dict[str, Any], status: dict[str, Any]) -> str
     """Format the READINESS GATES column: the number of gates whose condition is true, out of all gates."""
     wanted = [str(gate.get("conditionType")) for gate in list_mappings(spec, "readinessGates")]
     true = {one.get("type") for one in list_mappings(status, "conditions") if one.get("status") == "True"}
+    if "Ready" in true:  # a simulated start or update in place writes no condition for the gates
+        true.update(wanted)
     return f"{sum(1 for gate in wanted if gate in true)}/{len(wanted)}" if wanted else "<none>"
 
 

@@ -4,11 +4,10 @@ Source: kruise pkg/util/inplaceupdate.
 """
 
 from collections.abc import Iterable
-from math import inf
 
-from scheduler.engine.clock import to_rfc3339
-from scheduler.engine.controllers.creation import spec_of
+from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.controllers.deployments import HASH
+from scheduler.engine.controllers.kubelet import awaits_volume
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.revisions import template_of
 from scheduler.engine.errors import Invalid
@@ -16,15 +15,17 @@ from scheduler.engine.objects import Node, ObjectKey, Pod, PodStatus, Workload
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.patch import BY_NAME, build_merge_patch
-from scheduler.engine.objects.pods import ContainerState
+from scheduler.engine.objects.pods import ContainerState, get_ready_condition
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.uniteddeployment.templates import can_update_in_place, list_containers
 from scheduler.engine.workloads.actions import PodDeletion
-from scheduler.engine.workloads.clone_set import DesiredCloneSet
 from scheduler.engine.workloads.in_place import READINESS_GATE, UPDATED_ANNOTATION, read_in_place_policy
+
+_GRACE_ANNOTATION = "apps.kruise.io/inplace-update-grace"
+_STUCK_AFTER_SECONDS = 600
 
 
 def update_pods_in_place(
@@ -36,9 +37,8 @@ def update_pods_in_place(
     """
     policy, new = read_in_place_policy(workload.spec.update_strategy), workload.pod_template
     remaining, error = [], None
-    lacking = _count_lacking(state, key, workload, revision)
-    for number, deletion in enumerate(deletions):
-        if deletion.why != "replaced" or not policy.is_allowed or number >= lacking:
+    for deletion in deletions:
+        if deletion.why != "replaced" or not policy.is_allowed:
             remaining.append(deletion)
             continue
         pod = state.pods[f"{key[1]}/{deletion.name}"]
@@ -54,12 +54,25 @@ def update_pods_in_place(
     return tuple(remaining), error
 
 
-def _count_lacking(state: SimulationState, key: ObjectKey, workload: Workload, revision: str) -> float:
-    """Return how many more updated pods a CloneSet with a surge needs. Surge pods replace its other old ones."""
-    desired = DesiredCloneSet.of(spec_of(workload))
-    if key[0] != "CloneSet" or not desired.surge:
-        return inf
-    return desired.replicas - desired.partition - owned_pods(state, key).at(revision).active
+def resume_imported_updates(state: SimulationState, key: ObjectKey, workload: Workload) -> None:
+    """Start again the updates that were under way at the import, unless they are failing or overdue."""
+    for name in sorted(owned_pods(state, key).updating_in_place):
+        pod = state.pods[f"{key[1]}/{name}"]
+        has_timer = state.work.readying.get_due_us(pod.key) is not None
+        if has_timer or not _can_start(state, pod, set()) or _is_overdue(state, pod, workload):
+            continue
+        # During the grace period, a pod has its new revision label, but not yet that revision's images and metadata.
+        revision = pod.labels.get(REVISION_HASH, "")
+        pending = template_of(state, key, revision) if _GRACE_ANNOTATION in pod.annotations else None
+        fields = _build_patch(state, pod, {}, pending or {}, revision)
+        patch(state, "Pod", pod, fields | {"status": _build_starting_status()})
+
+
+def _is_overdue(state: SimulationState, pod: Pod, workload: Workload) -> bool:
+    ready = get_ready_condition(pod)
+    since_us = parse_time(ready.last_transition_time) if ready else None
+    seconds = read_in_place_policy(workload.spec.update_strategy).grace_seconds + _STUCK_AFTER_SECONDS
+    return since_us is not None and state.now_us - since_us > seconds * SECOND_US
 
 
 def _build_patch(state: SimulationState, pod: Pod, old: Manifest, new: Manifest, revision: str) -> Manifest:
@@ -71,31 +84,35 @@ def _build_patch(state: SimulationState, pod: Pod, old: Manifest, new: Manifest,
     if HASH in pod.labels:
         labels[HASH] = revision.rpartition("-")[2]
     annotations[UPDATED_ANNOTATION] = to_rfc3339(state.now_us)
+    if _GRACE_ANNOTATION in pod.annotations:
+        annotations[_GRACE_ANNOTATION] = None
     fields: Manifest = {"metadata": {"labels": labels, "annotations": annotations}}
     old_images = _read_images(old) or {container.name: container.image for container in pod.spec.containers or ()}
     changed = {name: {"image": image} for name, image in _read_images(new).items() if image != old_images.get(name)}
     if changed and pod.spec.containers:
         fields["spec"] = {"containers": {BY_NAME: changed}}
-    if _will_be_ready(state, pod, set(changed)):
-        # Like any pod that is starting, it has no Ready condition until its timer is due.
-        conditions = [{"type": "PodScheduled", "status": "True"}, {"type": READINESS_GATE, "status": "False"}]
-        fields["status"] = {"phase": "Running", "conditions": conditions}
+    if _can_start(state, pod, set(changed)) and (changed or is_ready(state, pod)):
+        fields["status"] = _build_starting_status()
         if changed:
             fields["status"]["containerStatuses"] = None
     return fields
+
+
+def _build_starting_status() -> Manifest:
+    """Like any pod that is starting, it has no Ready condition until its timer is due."""
+    conditions = [{"type": "PodScheduled", "status": "True"}, {"type": READINESS_GATE, "status": "False"}]
+    return {"phase": "Running", "conditions": conditions}
 
 
 def _read_images(template: Manifest) -> dict[str, str | None]:
     return {container.get("name", ""): container.get("image") for container in list_containers(template)}
 
 
-def _will_be_ready(state: SimulationState, pod: Pod, restarted: set[str]) -> bool:
-    """Return whether the pod is ready after the update. A new image cures only its own container."""
+def _can_start(state: SimulationState, pod: Pod, restarted: set[str]) -> bool:
+    """Return whether nothing keeps the pod from becoming ready. A new image cures only its own container."""
     node = state.cluster.get("Node", "", pod.node_name)
-    if not pod.node_name or (isinstance(node, Node) and is_down(node)):
+    if not pod.node_name or (isinstance(node, Node) and is_down(node)) or awaits_volume(pod):
         return False
-    if not restarted:
-        return is_ready(state, pod)
     status = pod.status or PodStatus()
     containers = (*(status.init_container_statuses or ()), *(status.container_statuses or ()))
     others = (container.state for container in containers if container.name not in restarted)

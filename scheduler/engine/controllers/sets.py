@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.creation import create_claim, generate_name, make_first_replica, make_pod, spec_of
-from scheduler.engine.controllers.in_place import update_pods_in_place
+from scheduler.engine.controllers.in_place import resume_imported_updates, update_pods_in_place
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.writing import apply_actions, delete_pods, read_status_count, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload
@@ -99,6 +99,8 @@ def _reconcile_with_revisions(
     """
     updated = revisions.sync_updated_revision(state, key, workload, workload.spec.template or {})
     current = status_of(workload).get("currentRevision") or updated
+    if key[0] in IN_PLACE_KINDS:
+        resume_imported_updates(state, key, workload)
     pods = owned_pods(state, key)
     used = {current, updated, *pods.revisions}
     wanted = decide(pods, current, updated, state.now_us)

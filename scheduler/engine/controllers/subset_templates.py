@@ -3,15 +3,24 @@
 from collections.abc import Iterator
 
 from scheduler.engine.controllers.deployments import HASH
-from scheduler.engine.controllers.revisions import list_revisions
-from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, merge_patch
+from scheduler.engine.controllers.revisions import find_revision, list_revisions
+from scheduler.engine.objects import ObjectKey, ReplicaSet, UnitedDeployment, Workload, merge_patch
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.uniteddeployment import PATCH_ANNOTATION
+from scheduler.engine.objects.uniteddeployment import PATCH_ANNOTATION, REVISION_LABEL
+from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.state.objects import owners_of
+from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
+from scheduler.engine.uniteddeployment.imported import parse_manifest, read_revision
 from scheduler.engine.uniteddeployment.pod_fields import drop_unknown_fields
-from scheduler.engine.uniteddeployment.templates import includes_template, is_same_template
+from scheduler.engine.uniteddeployment.templates import (
+    can_update_in_place,
+    includes_template,
+    is_same_template,
+    list_containers,
+)
+from scheduler.engine.workloads.in_place import read_in_place_policy
 
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"
 
@@ -34,7 +43,36 @@ def find_stored_template(state: SimulationState, key: ObjectKey, workload: Workl
         is_restarted = _RESTARTED in get_nested(template, "metadata", "annotations")
         if recorded_patch == patch and not is_restarted and includes_template(key[0], template, known):
             return template
+    if read_in_place_policy(rendered["spec"].get("updateStrategy")).is_allowed:
+        has_imported_spec = present_patch is not None or any(
+            recorded is not None and can_update_in_place(template, workload.pod_template)
+            for template, recorded in history
+        )
+        if has_imported_spec and _is_edit_in_place(state, workload, rendered):
+            return _keep_defaults(key[0], workload.pod_template, wanted)
     return wanted
+
+
+def _is_edit_in_place(state: SimulationState, workload: Workload, rendered: Manifest) -> bool:
+    """Return whether only images and metadata have changed in the owner's template and in the subset's patch."""
+    owner = controller_of(workload)
+    united = state.cluster.get(*owner) if owner else None
+    revision = find_revision(state, owner, workload.labels.get(REVISION_LABEL, "")) if owner else None
+    if revision is None or not isinstance(united, UnitedDeployment):
+        return False
+    earlier: Manifest = next(find_templates(parse_manifest(read_revision(revision).data)), {})
+    old_patch, new_patch = (
+        parse_manifest(annotations.get(PATCH_ANNOTATION, ""))
+        for annotations in (workload.annotations, rendered["metadata"]["annotations"])
+    )
+    return can_update_in_place(earlier, united.pod_template) and can_update_in_place(old_patch, new_patch)
+
+
+def _keep_defaults(kind: str, stored: Manifest, wanted: Manifest) -> Manifest:
+    images = {container.get("name"): {"image": container.get("image")} for container in list_containers(wanted)}
+    containers = [container | images.get(container.get("name"), {}) for container in list_containers(stored)]
+    kept = wanted | {"spec": get_nested(stored, "spec") | {"containers": containers}}
+    return kept if includes_template(kind, kept, wanted) else wanted
 
 
 def _is_stored_alike(kind: str, stored: Manifest, wanted: Manifest) -> bool:

@@ -3,13 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from typing import cast
 
 import msgspec
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.adoption import adopt_and_release, compute_ownership, write_owner_references
-from scheduler.engine.controllers.creation import ReconcileFailed, generate_name, record_event, validate_and_add
+from scheduler.engine.controllers.creation import (
+    ReconcileFailed,
+    generate_name,
+    record_event,
+    spec_of,
+    validate_and_add,
+)
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.revisions import KIND as REVISION_KIND
 from scheduler.engine.controllers.revisions import create_revision
@@ -33,6 +40,7 @@ from scheduler.engine.uniteddeployment.observation import SubsetsUnreadable, obs
 from scheduler.engine.uniteddeployment.reconcile import ObservedState, ReconcileResult, reconcile
 from scheduler.engine.uniteddeployment.revisions import Revision
 from scheduler.engine.uniteddeployment.state import ExistingSubset
+from scheduler.engine.uniteddeployment.templates import has_same_settings
 from scheduler.engine.validation import validate
 
 FAIL_ANNOTATION_PREFIX = "podium.dev/fail-"
@@ -199,7 +207,9 @@ def _update(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> N
     old = state.cluster.get(*key)
     assert isinstance(old, Workload)
     manifest = manifest | {"spec": manifest["spec"] | {"template": find_stored_template(state, key, old, manifest)}}
-    if old != decode(kind.label, manifest):
+    new = cast(Workload, decode(kind.label, manifest))
+    is_changed = old.metadata != new.metadata or old.pod_template != new.pod_template
+    if is_changed or not has_same_settings(kind.label, spec_of(old), spec_of(new)):
         if errors := validate(kind.label, manifest):
             raise errors[0]
         update(state, UpdateObject(kind.label, manifest))

@@ -57,7 +57,7 @@ def _is_still_current(
         return True
     if (ud.metadata.generation or 1) > (ud.status.observed_generation or 1):
         return False
-    recorded = _parse_template(running) if running else {}
+    recorded = parse_manifest(running.data) if running else {}
     if running is not None and recorded != running.imported:  # Podium has recorded it, so no default is missing
         return False
     if not includes_template(_KIND, ud.spec.template or {}, recorded):
@@ -66,13 +66,14 @@ def _is_still_current(
 
 
 def _holds_template(ud: UnitedDeployment, revision: Revision) -> bool:
-    templates = filter(None, (_parse_template(revision), revision.imported))
+    templates = filter(None, (parse_manifest(revision.data), revision.imported))
     return any(is_same_template(_KIND, template, ud.spec.template) for template in templates)
 
 
-def _parse_template(revision: Revision) -> Manifest:
+def parse_manifest(text: str) -> Manifest:
+    """Return a JSON object, or an empty one for any other text."""
     try:
-        return msgspec.json.decode(revision.data, type=Manifest)
+        return msgspec.json.decode(text, type=Manifest)
     except msgspec.DecodeError:
         return {}
 

@@ -6,6 +6,7 @@ Source: kruise apis/apps/defaults, and pkg/util/inplaceupdate with the default f
 
 from typing import Any
 
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.uniteddeployment import WorkloadKind
 from scheduler.engine.uniteddeployment.defaulting import get_nested
@@ -17,6 +18,10 @@ from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 CHANGED_VALUES_ANNOTATION = "podium.dev/changed-values"
 """Marks a pod template that has changed, perhaps in values that were dropped from the earlier one."""
 _AMOUNTS = ("maxUnavailable", "maxSurge", "revisionHistoryLimit", "partition")  # pointers, so 0 is a value
+_DEFAULT_BUDGETS: dict[str, Manifest] = {
+    "CloneSet": {"maxUnavailable": "20%", "maxSurge": 0},
+    "Deployment": {"maxUnavailable": "25%", "maxSurge": "25%"},
+}
 
 
 def is_same_template(kind: str, stored: Any, new: Any) -> bool:
@@ -56,6 +61,19 @@ def normalize_settings(spec: Manifest) -> Manifest:
     return settings
 
 
+def has_same_settings(kind: str, stored: Manifest, new: Manifest) -> bool:
+    """Return whether two specs of a subset's workload are equal with their defaults, apart from the pod template."""
+    rolling = {"partition": 0, "podUpdatePolicy": "ReCreate", "maxUnavailable": 1} | _DEFAULT_BUDGETS.get(kind, {})
+    defaults = {
+        "strategy" if kind == "Deployment" else "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": rolling},
+        "podManagementPolicy": "OrderedReady",
+        "progressDeadlineSeconds": 600,
+        "replicas": 1,
+        "revisionHistoryLimit": 10,
+    }
+    return normalize_settings(merge_patch(defaults, stored)) == normalize_settings(merge_patch(defaults, new))
+
+
 def _drop_zero_values(struct: Manifest) -> Manifest:
     fields = {name: _drop_zero_values(value) if isinstance(value, dict) else value for name, value in struct.items()}
     return {name: value for name, value in fields.items() if value or (value == 0 and name in _AMOUNTS)}
@@ -81,7 +99,7 @@ def _select_known(kind: str, template: Manifest) -> Manifest:
 def _normalize(kind: str, template: Manifest) -> Any:
     if kind == "UnitedDeployment":
         return {field: _normalize_workload(field, workload) for field, workload in template.items() if workload}
-    return normalize_value(_default_pull_policy(template) if kind in IN_PLACE_KINDS else template, "template")
+    return normalize_value(_add_defaults(template) if kind in IN_PLACE_KINDS else template, "template")
 
 
 def _normalize_workload(field: str, workload: Any) -> Manifest:
@@ -89,7 +107,7 @@ def _normalize_workload(field: str, workload: Any) -> Manifest:
     pod = get_nested(workload, "spec", "template")
     is_defaulted = field == WorkloadKind.STATEFUL_SET.field
     if is_defaulted:
-        pod = _default_pull_policy(pod)
+        pod = _add_defaults(pod)
     return {
         "metadata": normalize_value(get_nested(workload, "metadata"), "metadata") or {},
         "settings": normalize_settings(get_nested(workload, "spec")),
@@ -97,13 +115,25 @@ def _normalize_workload(field: str, workload: Any) -> Manifest:
     }
 
 
-def _default_pull_policy(template: Manifest) -> Manifest:
-    """Unlike in Kubernetes, the default is Always for any tag. Init containers follow Kubernetes."""
-    containers = [
+def _add_defaults(template: Manifest) -> Manifest:
+    """Unlike in Kubernetes, the pull policy is Always for any tag, except in init containers.
+
+    On the host's network, some versions also fill in `hostPort`, which the pods get in any case.
+    """
+    spec = dict(get_nested(template, "spec"))
+    spec["containers"] = [
         container | {"imagePullPolicy": container.get("imagePullPolicy") or "Always"}
         for container in list_containers(template)
     ]
-    return template | {"spec": get_nested(template, "spec") | {"containers": containers}}
+    if spec.get("hostNetwork"):
+        for field in ("containers", "initContainers"):
+            spec[field] = list(map(_add_host_ports, read_field(spec.get(field), list[Manifest], [])))
+    return template | {"spec": spec}
+
+
+def _add_host_ports(container: Manifest) -> Manifest:
+    ports = read_field(container.get("ports"), list[Manifest], [])
+    return container | {"ports": [{"hostPort": port.get("containerPort")} | port for port in ports]}
 
 
 def _includes(whole: Any, part: Any) -> bool:

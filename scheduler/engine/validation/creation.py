@@ -15,6 +15,7 @@ import msgspec
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import LabelSelector, ObjectMeta, copy_without_nulls
 from scheduler.engine.objects.base import Manifest, Value, read_field
+from scheduler.engine.validation.kruise import KruiseSpec, validate_kruise_spec
 from scheduler.engine.validation.metadata import validate_labels
 from scheduler.engine.validation.rules import check_syntax, forbidden, invalid_value, one_of, required, wrong_type
 from scheduler.engine.validation.services import ServiceFields, validate_service
@@ -240,6 +241,7 @@ def _validate_ingress(kind: str, spec: _IngressSpec) -> Iterator[Invalid]:
 _RULES: dict[str, tuple[type[Value], Callable[[str, Any], Iterator[Invalid]]]] = {
     **dict.fromkeys((*_STRATEGIES, "ReplicaSet", "Job"), (_WorkloadSpec, _validate_workload)),
     **dict.fromkeys(("ConfigMap", "Secret"), (_Data, _validate_data)),
+    **dict.fromkeys(("CloneSet", "AdvancedStatefulSet"), (KruiseSpec, validate_kruise_spec)),
     "CronJob": (_CronJobSpec, _validate_cron_job),
     "HorizontalPodAutoscaler": (_AutoscalerSpec, _validate_autoscaler),
     "Ingress": (_IngressSpec, _validate_ingress),

@@ -55,9 +55,9 @@ class DesiredCloneSet(msgspec.Struct, frozen=True):
 
 
 def _partition(given: int | str | None, replicas: int) -> int:
-    """Resolve the partition to a pod count. A percentage rounds up, but below 100% at least one pod is updated."""
+    """Resolve the partition to a pod count. A percentage rounds up, but below 100% one of several pods is updated."""
     kept = resolve_int_or_percent(given, replicas, up=True)
-    if isinstance(given, str) and given != "100%" and kept == replicas:
+    if isinstance(given, str) and given != "100%" and kept == replicas > 1:
         kept -= 1
     return max(min(kept, replicas), 0)
 
@@ -71,23 +71,25 @@ def plan_clone_set(
     """
     given = as_owned_pods(pods)
     old = len(given.active) - given.at(updated).active
-    missing = asked.replicas + _surge(asked, old) - len(given.active)
+    to_update = min(old, asked.replicas - given.at(updated).active) - asked.partition
+    missing = asked.replicas + _surge(asked, to_update) - len(given.active)
     down = len(given.active) - given.available(asked.min_ready_seconds, now_us)
     limit = BURST if asked.coming is None else min(BURST, max(asked.coming - down, 0))
     creates, deletes = _plan_creations(asked, old, min(missing, limit), current, updated), []
     if missing < 0:
-        deletes = _plan_scale_down(asked, given, -missing, updated, now_us)
-    elif not creates:
-        deletes = _plan_replacements(asked, given, old - asked.partition, updated, now_us)
+        surplus = _choose_surplus(asked, given, -missing, updated, now_us)
+        deletes = _plan_scale_down(surplus, asked.unavailable + len(given.active) - asked.replicas - down)
+    if not creates and not deletes:
+        deletes = _plan_replacements(asked, given, to_update, updated, now_us)
     status = _status(asked, given, old, current, updated, now_us)
     return ReconcileActions(tuple(creates), tuple(deletes), status, given.wait_us(asked.min_ready_seconds, now_us))
 
 
-def _surge(desired: DesiredCloneSet, old: int) -> int:
-    """Return the number of extra pods allowed above the desired replicas while `old` pods remain to be replaced."""
+def _surge(desired: DesiredCloneSet, to_update: int) -> int:
+    """Return the number of extra pods allowed above the desired replicas."""
     if desired.paused or desired.on_delete:
         return 0
-    return max(min(desired.surge, old - desired.partition), 0)
+    return max(min(desired.surge, to_update), 0)
 
 
 def _plan_creations(desired: DesiredCloneSet, old: int, missing: int, current: str, updated: str) -> list[PodCreation]:
@@ -101,9 +103,15 @@ def _list_outdated_pods(given: OwnedPods, updated: str) -> list[OwnedPod]:
     return [pod for pod in given.active.values() if pod.revision != updated]
 
 
-def _plan_scale_down(
+def _plan_scale_down(surplus: list[OwnedPod], ready_limit: int) -> list[PodDeletion]:
+    """Delete the surplus pods, but no more ready ones than maxUnavailable allows."""
+    spared = set([pod.name for pod in surplus if pod.ready][max(ready_limit, 0) :])
+    return [PodDeletion(pod.name, "scaled down") for pod in surplus if pod.name not in spared]
+
+
+def _choose_surplus(
     desired: DesiredCloneSet, given: OwnedPods, count: int, updated: str, now_us: int
-) -> list[PodDeletion]:
+) -> list[OwnedPod]:
     """Choose `count` pods to delete when scaling down: old pods beyond the partition, then updated pods, then
     the rest.
     """
@@ -113,7 +121,7 @@ def _plan_scale_down(
     names = {pod.name for pod in first}
     new = [pod for pod in in_deletion_order(given.active.values(), now_us) if pod.revision == updated]
     kept = [pod for pod in in_deletion_order(old, now_us) if pod.name not in names]
-    return [PodDeletion(pod.name, "scaled down") for pod in [*first, *new, *kept][:count]]
+    return [*first, *new, *kept][:count]
 
 
 def _plan_replacements(
@@ -150,9 +158,9 @@ def _count_unavailable_updated(given: OwnedPods, updated: str, min_ready_seconds
 def _status(
     desired: DesiredCloneSet, given: OwnedPods, old: int, current: str, updated: str, now_us: int
 ) -> dict[str, int | str]:
-    """Compute the CloneSet's status. The updated revision becomes current once all pods are updated and ready."""
+    """Compute the CloneSet's status. The updated revision becomes current once all pods have it, ready or not."""
     active = len(given.active)
-    is_done = not old and given.ready == active == desired.replicas
+    is_done = not old and active == desired.replicas
     return {
         "replicas": active,
         "readyReplicas": given.ready,

@@ -67,6 +67,7 @@ class OwnedPods:
     def __init__(self, pods: Iterable[OwnedPod] = ()) -> None:
         self._pods: dict[str, OwnedPod] = {}
         self.active: dict[str, OwnedPod] = {}
+        self.updating_in_place: set[str] = set()
         self.revisions: dict[str, RevisionCounts] = {}
         self._moments: list[tuple[int, str]] = []  # (ready since, name) of each active ready pod, sorted
         for pod in pods:
@@ -86,6 +87,7 @@ class OwnedPods:
         other = OwnedPods()
         other._pods, other.active, other._moments = dict(self._pods), dict(self.active), list(self._moments)
         other.revisions = {revision: msgspec.structs.replace(counts) for revision, counts in self.revisions.items()}
+        other.updating_in_place = set(self.updating_in_place)
         return other
 
     def put(self, pod: OwnedPod) -> None:
@@ -139,6 +141,8 @@ class OwnedPods:
         if pod.is_active:
             self.active[pod.name] = pod
             found.active += 1
+            if pod.updating_in_place:
+                self.updating_in_place.add(pod.name)
             if pod.ready:
                 found.ready += 1
                 insort(self._moments, (pod.ready_since_us, pod.name))
@@ -148,6 +152,7 @@ class OwnedPods:
         found.all -= 1
         if self.active.pop(pod.name, None) is not None:
             found.active -= 1
+            self.updating_in_place.discard(pod.name)
             if pod.ready:
                 found.ready -= 1
                 del self._moments[bisect_left(self._moments, (pod.ready_since_us, pod.name))]

@@ -253,7 +253,7 @@ class _Planner:
     def _choose_batch(self, order: list[int], updated: str) -> list[str]:
         """Return an Advanced StatefulSet's outdated pods to replace, highest first, until maxUnavailable is reached."""
         names, down = list[str](), set(self.wanted) - self.healthy
-        for at in order:
+        for at in order[: max(self.asked.replicas - self.asked.partition, 0)]:  # fewer only with reserved ordinals
             pod = self.pods.get(at)
             if pod is None or pod.revision == updated or not pod.is_active:
                 continue

@@ -11,6 +11,7 @@ from scheduler.analysis.workload_changes import list_waiting
 from scheduler.analysis.workloads import (
     summarize_workload,
 )
+from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.united_deployments import preview_reconcile
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
@@ -21,9 +22,13 @@ from scheduler.engine.objects import (
     Workload,
 )
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.uniteddeployment.defaulting import get_nested
+from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
+from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 from scheduler.what_if.assessment import Assessment, choose_pending, describe_shortfall, find_creation_obstacle
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.checks import judge_release
@@ -38,7 +43,7 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
     before, state = assessment.run.before, assessment.run.after
     for key in [key for key in assessment.required if key[0] in MANAGED and state.cluster.get(*key)]:
         summary = summarize_workload(state, key)
-        if refusal := _explain_refused_update(state, key):
+        if refusal := _explain_refused_update(state, key) or _explain_invalid_subset(assessment, key):
             assessment.failures[key] = refusal
         partitions = strip_markup(describe_partitions(state, key))
         if partitions:
@@ -109,6 +114,28 @@ def _explain_refused_update(state: SimulationState, key: ObjectKey) -> str:
         return ""
     subset = next((update.subset for update in result.updates if update.failed), "")
     return f"The workload of subset {subset} cannot be updated: {result.error}." if subset else ""
+
+
+def _explain_invalid_subset(assessment: Assessment, key: ObjectKey) -> str:
+    """Return why OpenKruise accepts a UnitedDeployment but refuses a workload that it writes, or ""."""
+    accepted = _find_subset_errors(assessment.run.before, key)
+    for error, subset in _find_subset_errors(assessment.run.after, key).items():
+        if error not in accepted:
+            return f"OpenKruise refuses the workload of subset {subset}: {error}."
+    return ""
+
+
+def _find_subset_errors(state: SimulationState, key: ObjectKey) -> dict[str, str | None]:
+    if not isinstance(united := state.cluster.get(*key), UnitedDeployment):
+        return {}
+    # While pods are reserved, the controller overrides maxUnavailable, so the template's strategy is judged.
+    strategy = get_nested({"spec": united.spec}, *united.spec_path, "updateStrategy")
+    errors: dict[str, str | None] = {}
+    for (kind, _, _), workload in summarize_workload(state, key).members.items():
+        if kind in IN_PLACE_KINDS:
+            for error in validate_new_object(kind, {"spec": spec_of(workload) | {"updateStrategy": strategy}}):
+                errors.setdefault(str(error), get_subset_name(workload))
+    return errors
 
 
 def _explain_hold(key: ObjectKey, workload: Workload, *, names_partition: bool) -> str:

@@ -13,6 +13,7 @@ pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
 def test_the_plan_and_the_flow_show_it_and_pods_keep_their_other_fields(admin_client):
     strategy = {"rollingUpdate": {"podUpdatePolicy": "InPlaceOnly", "inPlaceUpdateStrategy": {"gracePeriodSeconds": 5}}}
     spec = {"template": change_container(workingDir="/app"), "updateStrategy": strategy}
+    spec["template"]["spec"]["readinessGates"] = [{"conditionType": "InPlaceUpdateReady"}]
     cluster = made(template={"cloneSetTemplate": {"metadata": {"labels": {"app": "web"}}, "spec": spec}})
     run(cluster.pk, 5)
     plan = admin_client.get(ADDRESS, {"image": "app:2"}, SERVER_NAME="localhost")
@@ -21,6 +22,9 @@ def test_the_plan_and_the_flow_show_it_and_pods_keep_their_other_fields(admin_cl
     run(cluster.pk, 2)
     assert b"1 pod updating in place" in admin_client.get(ADDRESS, SERVER_NAME="localhost").content
     run(cluster.pk, 15)
+    assert (
+        b"0/1" not in admin_client.get(ADDRESS.split("uniteddeployments")[0] + "pods/", SERVER_NAME="localhost").content
+    )
     containers = [pod.manifest["spec"]["containers"][0] for pod in Pod.objects.all()]
     assert [(container["image"], container["workingDir"]) for container in containers] == [("app:2", "/app")] * 4
 
