@@ -3,11 +3,12 @@
 from collections.abc import Iterable
 from typing import Any, NoReturn
 
+from django.core.exceptions import ValidationError
 from django.core.validators import RegexValidator
 from django.db import models
 from django.urls import reverse
 
-from scheduler.engine.errors import Refused
+from scheduler.engine.errors import Invalid, Refused
 from scheduler.models.fields import OrderedJSONField
 from scheduler.models.tracking import TrackedModel
 from scheduler.models.transactions import record_pending_write
@@ -28,9 +29,19 @@ def _refuse_head_columns(names: Iterable[str]) -> None:
             )
 
 
+def _check_name(name: str) -> None:
+    """Pages link to each cluster by its name, so one without a URL would break them."""
+    try:
+        DNS_LABEL(name)
+    except ValidationError as error:
+        raise Invalid(error.messages[0], "name") from None
+
+
 class _ClusterQuerySet(models.QuerySet["Cluster"]):
     def update(self, **values: Any) -> int:
         _refuse_head_columns(values)
+        if isinstance(values.get("name"), str):
+            _check_name(values["name"])
         return super().update(**values)
 
     def bulk_update(self, objs: Iterable["Cluster"], fields: Iterable[str], batch_size: int | None = None) -> int:
@@ -47,6 +58,8 @@ class Cluster(TrackedModel):
 
     `seq` is the number of the last event written. The writer that advances it from n to m owns events n+1 to m.
     """
+
+    editable_columns = ("name", "description")
 
     class Wanted(models.TextChoices):
         PAUSED = "paused"
@@ -110,7 +123,7 @@ class Cluster(TrackedModel):
         """Start a new cluster's log, or write the fields that were changed on this instance, but never the head."""
         is_new = not self.pk or self._state.adding or force_insert
         if is_new and update_fields is None and not force_update:
-            if self._read_values:
+            if self._was_stored:
                 raise Refused("save() cannot copy a cluster. Call scheduler.services.cluster_branch().")
             _refuse_head_columns(name for name in _HEAD_COLUMNS if getattr(self, name))
             get_writer().create_cluster(self)
@@ -119,6 +132,8 @@ class Cluster(TrackedModel):
         names = changed if update_fields is None else list(update_fields)
         _refuse_head_columns(name for name in names if name in changed)
         names = [name for name in names if name not in _HEAD_COLUMNS]
+        if "name" in names:
+            _check_name(self.name)
         super().save(using=using, update_fields=names)
         record_pending_write()
         self._mark_saved(self._list_columns(names))

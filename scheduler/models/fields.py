@@ -3,6 +3,7 @@
 from typing import TYPE_CHECKING, Any
 
 import msgspec
+from django.core.exceptions import ValidationError
 from django.db import models
 
 if TYPE_CHECKING:  # Django's class is not subscriptable at runtime
@@ -21,7 +22,10 @@ class OrderedJSONField(TextField):
         return None if value is None else msgspec.json.decode(value)
 
     def to_python(self, value: Any) -> Any:
-        return msgspec.json.decode(value) if isinstance(value, str) else value
+        try:
+            return msgspec.json.decode(value) if isinstance(value, str) else value
+        except msgspec.DecodeError as error:
+            raise ValidationError(f"Enter valid JSON: {error}", code="invalid") from None
 
     def get_prep_value(self, value: Any) -> str | None:
         return None if value is None else msgspec.json.encode(value).decode()

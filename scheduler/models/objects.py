@@ -1,13 +1,14 @@
 """Models for a cluster's current Kubernetes objects: one row each, with the manifest and columns to filter by."""
 
-from collections.abc import Iterable
-from typing import Any, ClassVar, Self
+from collections.abc import Collection, Iterable
+from typing import Any, Self
 
 import msgspec
 from django.db import DEFAULT_DB_ALIAS, models
 from django.db.models.signals import post_save, pre_save
 from django.urls import reverse
 
+from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.models.cluster import Cluster
 from scheduler.models.fields import OrderedJSONField
@@ -16,9 +17,11 @@ from scheduler.models.writes import DerivedModel, ObjectQuerySet, get_writer
 
 
 class ObjectModel(DerivedModel, TrackedModel):
-    """A Kubernetes object. Saving or deleting it is an edit of its cluster."""
+    """A Kubernetes object. Saving or deleting it is an edit of its cluster.
 
-    editable_columns: ClassVar[tuple[str, ...]] = ()  # those with one place in the manifest
+    Its editable columns are those with one place in the manifest.
+    """
+
     write_advice = "Call create(), save() or update(), or scheduler.services.objects_apply() for many manifests."
 
     cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE)
@@ -36,7 +39,8 @@ class ObjectModel(DerivedModel, TrackedModel):
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self._given_names = tuple(kwargs)  # `milli_cpu=0` asks for none, and not for the default
+        if kwargs:  # `milli_cpu=0` asks for none, and not for the default
+            self._mark_assigned(kwargs.keys() & self.editable_columns)
 
     def save(
         self,
@@ -68,6 +72,12 @@ class ObjectModel(DerivedModel, TrackedModel):
         self.pk = None
         return counts
 
+    def clean_fields(self, exclude: Collection[str] | None = None) -> None:
+        """Skip what `save()` fills in for a new object."""
+        optional = ("kind", "namespace", "name") if self.manifest else ("namespace", "manifest")
+        unset = [name for name in optional if self._state.adding and not getattr(self, name, "")]
+        super().clean_fields({*(exclude or ()), *unset})
+
     @property
     def object_key(self) -> ObjectKey:
         """The object's (kind, namespace, name)."""
@@ -82,12 +92,12 @@ class ObjectModel(DerivedModel, TrackedModel):
     def _create_object(self) -> None:
         if cluster := getattr(self, "cluster", None):  # it may have been saved after it was assigned
             self.cluster = cluster
-        if self._read_values:  # a copy of a stored object
+        if self._was_stored:  # a copy of a stored object
             columns = {"manifest", *self._list_changed_columns()} - {"id"}
         else:
             fields = self._meta.concrete_fields
             columns = {field.attname for field in fields if field.value_from_object(self) != field.get_default()}
-            columns.update(name for name in self._given_names if name in self.editable_columns)
+            columns.update(self._read_values)  # only the assigned ones
         stored = get_writer().create_row(self, {name: getattr(self, name) for name in self._list_columns(columns)})
         self._state.adding, self._state.db = False, DEFAULT_DB_ALIAS
         self._overwritten = ()
@@ -194,6 +204,12 @@ class Pod(ObjectModel):
     def node(self) -> Node | None:
         """The node that `node_name` names, or None."""
         return Node.objects.filter(cluster_id=self.cluster_id, name=self.node_name).first()
+
+    @node.setter
+    def node(self, node: Node | None) -> None:
+        if node and self.cluster_id not in (None, node.cluster_id):
+            raise Invalid("must be in the pod's cluster", "node")
+        self.node_name = node.name if node else ""
 
     @property
     def key(self) -> str:

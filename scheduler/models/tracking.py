@@ -2,10 +2,13 @@
 
 from collections.abc import Collection, Iterable
 from functools import cache
-from typing import Any, Self
+from typing import Any, ClassVar, Self
 
 import msgspec
 from django.db import models
+from django.db.models.query_utils import DeferredAttribute
+from django.db.models.signals import class_prepared
+from django.dispatch import receiver
 
 from scheduler.engine.errors import Invalid
 from scheduler.models.fields import OrderedJSONField
@@ -13,6 +16,8 @@ from scheduler.models.transactions import PendingWrite, find_pending_write, is_i
 
 
 class TrackedModel(models.Model):
+    editable_columns: ClassVar[tuple[str, ...]] = ()  # assigning to one is a change, whatever the value
+
     # Both are replaced and never changed in place, because a copy of the instance shares them.
     _read_values: dict[str, Any] = {}
     _overwritten: tuple[tuple[PendingWrite | None, dict[str, Any]], ...] = ()
@@ -37,6 +42,22 @@ class TrackedModel(models.Model):
             (write, {name: value for name, value in values.items() if name not in columns})
             for write, values in self._overwritten
         )
+
+    def clean_fields(self, exclude: Collection[str] | None = None) -> None:
+        """Django assigns each cleaned value, which must not count as a change."""
+        self.refresh_from_db(fields=self.get_deferred_fields())
+        known = self._read_values
+        try:
+            super().clean_fields(exclude)
+        finally:
+            self._read_values = known
+
+    @property
+    def _was_stored(self) -> bool:
+        return "id" in self._read_values
+
+    def _mark_assigned(self, columns: Iterable[str]) -> None:
+        self._read_values = self._read_values | dict.fromkeys(columns, ...)  # equal to no column's value
 
     def _list_columns(self, names: Collection[str] | None = None) -> list[str]:
         """Return the attribute names of the given fields, or of all, without the deferred ones."""
@@ -75,6 +96,25 @@ class TrackedModel(models.Model):
         earlier = {name: value for name, value in self._read_values.items() if name in columns}
         self._overwritten = (*(entry for entry in pending if is_in_effect(entry[0])), (find_pending_write(), earlier))
         self._remember_values(columns)
+
+
+class _EditableAttribute(DeferredAttribute):
+    """Notes an assignment, because the value that a stale or new instance holds need not be the stored one."""
+
+    def __set__(self, instance: TrackedModel, value: Any) -> None:
+        name, values = self.field.attname, instance.__dict__
+        if name in values:
+            instance._mark_assigned([name])
+        values[name] = value
+
+    def __delete__(self, instance: TrackedModel) -> None:
+        instance.__dict__.pop(self.field.attname, None)
+
+
+@receiver(class_prepared)
+def _track_assignments(sender: Any, **_: object) -> None:
+    for name in sender.editable_columns if issubclass(sender, TrackedModel) else ():
+        setattr(sender, name, _EditableAttribute(sender._meta.get_field(name)))
 
 
 @cache

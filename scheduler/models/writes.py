@@ -95,6 +95,9 @@ class DerivedModel(models.Model):
     def save(self, *args: Any, **kwargs: Any) -> None:
         _refuse_write(type(self), "save()")
 
+    def save_base(self, *args: Any, **kwargs: Any) -> None:
+        _refuse_write(type(self), "save_base()")
+
     def delete(self, *args: Any, **kwargs: Any) -> tuple[int, dict[str, int]]:
         _refuse_write(type(self), "delete()")
 

@@ -11,7 +11,7 @@ MISSING = object()  # a field that is not there
 
 def changed_paths(before: Any, after: Any, path: str = "") -> list[str]:
     """Return the paths of the fields that differ, such as `metadata.labels[team]`. Lists are compared as a whole."""
-    return [where for where, _, _ in _changes(before, after, path)]
+    return [where for where, _, _ in compare_fields(before, after, path)]
 
 
 def merge_edits(base: Any, mine: Any, theirs: Any) -> tuple[Any, list[str]]:
@@ -70,14 +70,15 @@ def _get_condition_type(item: Any) -> Any:
     return found(item, ("status",)) and found(item, ("type",))
 
 
-def _changes(before: Any, after: Any, path: str) -> Iterator[tuple[str, Any, Any]]:
+def compare_fields(before: Any, after: Any, path: str) -> Iterator[tuple[str, Any, Any]]:
+    """Yield the path and both values of each field that differs. An absent one is `MISSING`."""
     if before == after:
         return
     if not (isinstance(before, dict) and isinstance(after, dict)):
         yield path, before, after
         return
     for name in [*before, *(name for name in after if name not in before)]:
-        yield from _changes(before.get(name, MISSING), after.get(name, MISSING), join_path(path, name))
+        yield from compare_fields(before.get(name, MISSING), after.get(name, MISSING), join_path(path, name))
 
 
 def join_path(path: str, name: str) -> str:

@@ -11,7 +11,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.node_drafts import draft_node
 from scheduler.engine.state.nodes import with_cordon
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.quantity import format_bytes
+from scheduler.engine.values.quantity import compare, format_bytes
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 from scheduler.manifests.drafts import derive_hostname, draft_pod_spec, draft_united_deployment
 from scheduler.manifests.kinds import API_VERSIONS
@@ -116,11 +116,12 @@ def _format_quantity(column: str, amount: int) -> str:
 
 
 def _set_allocatable(node: Manifest, resource: str, quantity: str) -> None:
-    """Capacity follows, unless the node reserves a part of it."""
+    """Capacity follows, unless the node reserves a part of it and the quantity fits."""
     capacity, allocatable = ("status", "capacity"), ("status", "allocatable")
     if not found(node, allocatable):  # the API server's default
         put(node, allocatable, deepcopy(found(node, capacity)))
-    if found(node, (*capacity, resource)) == found(node, (*allocatable, resource)):
+    total = found(node, (*capacity, resource))
+    if total == found(node, (*allocatable, resource)) or (total and compare(quantity, str(total)) > 0):
         put(node, (*capacity, resource), quantity)
     put(node, (*allocatable, resource), quantity)
 

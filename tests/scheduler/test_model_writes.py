@@ -8,10 +8,12 @@ from pathlib import Path
 
 import pytest
 from django.core import serializers
+from django.core.exceptions import ValidationError
 from django.core.management import CommandError, call_command
 from django.db import connection, transaction
 from django.db.models import F
 from django.db.models.signals import post_delete, post_save
+from django.forms import modelform_factory
 
 from scheduler import execution, store
 from scheduler.engine.errors import Invalid, PodiumError, Refused
@@ -59,7 +61,8 @@ def expect_no_change(cluster):
 
 
 def save(row, **values):
-    vars(row).update(values)
+    for name, value in values.items():
+        setattr(row, name, value)
     row.save()
 
 
@@ -134,6 +137,63 @@ def test_a_stale_instance_writes_only_its_own_changes(cluster, node):
     assert (pod.node, pod.phase, pod.labels) == (node, "Running", ",app=web,team=a,")
 
 
+def test_a_stale_instance_writes_a_value_that_is_assigned_again(cluster, node):
+    save(node, unschedulable=True)
+    undo(cluster.pk)
+    save(node, unschedulable=True)
+    Cluster.objects.update(description="theirs")
+    save(cluster, description="")
+    assert Node.objects.get(unschedulable=True, cluster__description="") == node
+
+
+def test_cleaning_and_reloading_are_not_changes(cluster, node):
+    node.refresh_from_db()
+    del node.zone
+    node.full_clean()
+    Node.objects.update(unschedulable=True, zone="moved")
+    with expect_no_change(cluster):
+        node.save()
+
+
+def test_a_model_form_can_ask_for_the_default_of_a_column(cluster):
+    values = {"cluster": cluster.pk, "name": "web", "replicas": 1}
+    assert modelform_factory(UnitedDeployment, fields=list(values))(values).save().replicas == 1
+
+
+def test_full_clean_accepts_what_save_fills_in(cluster):
+    pod = Pod(cluster=cluster, name="new")
+    pod.full_clean()
+    pod.save()
+    assert pod.milli_cpu == 250
+    with pytest.raises(ValidationError, match="valid JSON"):
+        Pod(cluster=cluster, manifest="kind: Pod").full_clean()
+
+
+def test_a_pod_is_created_on_a_node_of_its_cluster(cluster, node):
+    assert cluster.pod_set.create(name="new", node=node) == node.pods.get()
+    with pytest.raises(Invalid, match="pod's cluster"):
+        a_cluster().pod_set.create(name="new", node=node)
+
+
+@pytest.mark.parametrize(("milli_cpu", "capacity"), [(4500, "5"), (9000, "9")])
+def test_capacity_is_never_below_allocatable(node, milli_cpu, capacity):
+    node.manifest["status"]["capacity"] = {"cpu": "5"}
+    save(node, milli_cpu=milli_cpu)
+    assert node.manifest["status"]["capacity"]["cpu"] == capacity
+
+
+def test_a_cluster_cannot_take_a_name_without_a_url(cluster):
+    for rename in (lambda: save(cluster, name="My cluster"), lambda: Cluster.objects.update(name="")):
+        with expect_no_change(cluster), pytest.raises(Invalid, match="lower-case"):
+            rename()
+
+
+def test_a_manifest_that_bypassed_the_log_is_reported_by_field(cluster, node):
+    node.manifest["status"]["allocatable"]["cpu"] = "1"
+    Node._base_manager.filter(pk=node.pk).update(manifest=node.manifest)
+    assert differences(cluster.pk) == ["Node node-1: manifest.status.allocatable.cpu is '1', expected '4'"]
+
+
 def test_update_fields_leaves_other_changes_for_later(node):
     node.zone, node.max_pods = "moved", 5
     node.save(update_fields=["zone"])
@@ -166,6 +226,8 @@ def test_a_refused_write_names_the_right_call_and_changes_nothing(cluster, node)
     sidecar["spec"]["initContainers"][0]["name"] = "init"
     writes = [
         (lambda: save(pods.last(), node_name="node-0"), "take_step"),
+        (lambda: save(pods.last(), node=node), "take_step"),
+        (lambda: node.save_base(), "create"),
         (lambda: pods.update(queue=""), "take_step"),
         (lambda: pods.create(name="new", attempts=3), "take_step"),
         (lambda: pods.create(manifest=sidecar, milli_cpu=1), "would be 2000, not 1"),

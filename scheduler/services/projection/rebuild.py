@@ -17,6 +17,7 @@ from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
 from scheduler.models.transactions import record_pending_write
 from scheduler.services import log
+from scheduler.services.merge import MISSING, compare_fields
 from scheduler.services.projection.changes import Changes
 from scheduler.services.projection.prepare import prepare
 from scheduler.services.projection.tables import PROJECTED, Rows, chunks
@@ -137,5 +138,11 @@ def _describe_difference(stored: dict[str, Any] | None, rebuilt: dict[str, Any] 
         return "is missing"
     if rebuilt is None:
         return "is not in the event log"
-    names = [name for name in stored if stored[name] != rebuilt[name]]
-    return ", ".join(f"{name} is {stored[name]!r}, expected {rebuilt[name]!r}"[:300] for name in names)
+    return ", ".join(
+        f"{path} is {_format_value(actual)}, expected {_format_value(expected)}"
+        for path, actual, expected in compare_fields(stored, rebuilt, "")
+    )
+
+
+def _format_value(value: Any) -> str:
+    return "unset" if value is MISSING else repr(value)[:150]

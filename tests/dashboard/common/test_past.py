@@ -60,7 +60,7 @@ def test_rows_of_the_past_are_those_that_the_tables_held_then():
     cluster = a_cluster(pods=4)
     cycle_step(cluster.pk)
     cluster.refresh_from_db()
-    skipped = {"id", "_state", "cpu_share", "memory_share", "_cluster_cache", "_read_values", "_given_names"}
+    skipped = {"id", "_state", "cpu_share", "memory_share", "_cluster_cache", "_read_values"}
 
     def plain(rows):
         return [{k: v for k, v in vars(row).items() if k not in skipped} for row in rows]
