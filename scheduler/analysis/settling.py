@@ -51,6 +51,8 @@ _LOOP_US = 60 * SECOND_US
 """For how long a run looks for a quiet moment among pods that are replaced for ever."""
 CONTROLLER_WAIT_US, EVICTION_WAIT_US = 60 * SECOND_US, 86_400 * SECOND_US
 """The early end of `--until idle`: its wait for controllers after the last binding, and its wait for evictions."""
+_RETRIED_WAIT_US = 86_400 * SECOND_US
+"""The longest wait during which unschedulable pods get their periodic retries, which would fill the log."""
 _LESSON_QUIET_US = 10 * SECOND_US
 MAX_FAILED_ATTEMPTS = 3
 
@@ -141,7 +143,7 @@ class Ending:
     ) -> None:
         self._is_watched, self._failures = is_watched, failures
         self._progress_us = failures.get_last_bound_us(state.now_us) if failures else state.now_us
-        self._loop_us: int | None = None  # when a pod is first replaced by one that will fare alike
+        self._loops_us: dict[ObjectKey, int] = {}  # when each workload first replaces a pod by one that will fare alike
         self.is_out_of_time = False  # whether `find_next_us` has last passed over a timer beyond the horizon
 
     def find_next_us(self, state: Simulation) -> int | None:
@@ -154,11 +156,24 @@ class Ending:
             if timer.action == "reconcile" and timer.due_us > horizon_us:
                 self.is_out_of_time = True
                 continue
-            next_us = state.next_timer_us
+            next_us = self._find_end_of_long_wait(state, timer) or state.next_timer_us
             if next_us is not None and self._is_progress(state, timer):
                 self._progress_us = next_us
             return next_us
         return None
+
+    def _find_end_of_long_wait(self, state: Simulation, awaited: Timer) -> int | None:
+        """Return the time of the next change, if it is far off and only retries that must fail come before it."""
+        soon_us = state.now_us + _RETRIED_WAIT_US
+        if self._failures is None or awaited.due_us <= soon_us or len(state.agenda):
+            return None
+        end_us = awaited.due_us
+        for timer in self._iterate_all(state):
+            if not (timer.repeats and timer.key in state.work.failures):
+                end_us = min(end_us, timer.due_us)
+            if end_us <= soon_us:
+                return None
+        return end_us if end_us <= LATEST_US else None
 
     def is_reached(self, state: Simulation) -> bool:
         return not state.can_schedule and self.find_next_us(state) is None
@@ -206,19 +221,21 @@ class Ending:
 
     def _is_progress(self, state: Simulation, timer: Timer) -> bool:
         if timer.action == "start":
-            return self._loop_us is None
+            return not self._loops_us
         if timer.action == "reconcile":
             is_own_timer = timer.key[0] not in (*AUTOSCALING_KINDS, "UnitedDeployment")
-            return self._loop_us is None and is_own_timer and timer.due_us > state.now_us + SECOND_US
+            return not self._loops_us and is_own_timer and timer.due_us > state.now_us + SECOND_US
         return timer.action != "retry"
 
     def _find_spent_loops(self, state: Simulation, loops: list[Timer]) -> set[ObjectKey]:
         """Return the workloads that replace their pods for ever, once that has gone on for long enough."""
-        if loops:
-            self._loop_us = min(self._loop_us or LATEST_US, min(loops).due_us)
-        if self._loop_us is None or state.now_us < max(self._loop_us, self._progress_us) + _LOOP_US:
-            return set()
-        return {find_top_owner(state, timer.key) for timer in loops}
+        spent = set()
+        for timer in loops:
+            owner = find_top_owner(state, timer.key)
+            first_us = self._loops_us[owner] = min(self._loops_us.get(owner, LATEST_US), timer.due_us)
+            if state.now_us >= max(first_us, self._progress_us) + _LOOP_US:
+                spent.add(owner)
+        return spent
 
     def _iterate_reconciles(self, state: Simulation) -> Iterator[Timer]:
         work, doubtful = state.work, []
@@ -354,6 +371,12 @@ def _format_delay(state: Simulation, timer: Timer) -> str:
 def follows_change(timer: Timer) -> bool:
     """Return whether a dry run watches the timer. It does not wait for a scenario, or count on pods finishing."""
     return timer.action not in ("step", "finish")
+
+
+def list_stuck_drains(state: Simulation) -> list[str]:
+    """Return the nodes whose drains are blocked, if nothing is to come that might let them go on."""
+    names = sorted(state.node_timers.drains.blocked)
+    return names if names and Ending(state).judge(state) is not End.CUT_SHORT else []
 
 
 def list_busy_workloads(state: Simulation) -> set[ObjectKey]:

@@ -4,11 +4,10 @@ from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.expansion import is_expandable
-from scheduler.analysis.idle import is_settled
 from scheduler.analysis.preparation import Preparation, PreparingAction, prepare_object
 from scheduler.analysis.settling import Ending, Failures
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
-from scheduler.engine.commands import AdvanceToNextTimer
+from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.controllers.deletions import has_incomplete_deletions
 from scheduler.engine.controllers.handlers import SCAN_US
 from scheduler.engine.controllers.injection import inherit_sidecars
@@ -47,12 +46,13 @@ class SnapshotFacts(NamedTuple):
 
     `stuck` has the workloads that they could not complete, each with what an edit might change. A simulated controller
     may lack the cause, such as a webhook, and would then seem to fix them. `changes` are those of a `Preparation`.
-    `workloads` has the keys of all its top-level owners.
+    `workloads` has the keys of all its top-level owners, and `pending` those of its queued pods.
     """
 
     stuck: Mapping[ObjectKey, object] = {}
     changes: Sequence[tuple[PreparingAction, ObjectKey, Manifest]] = ()
     workloads: Container[ObjectKey] = ()
+    pending: Container[str] = ()
 
 
 LoadFacts = Callable[[Simulation], SnapshotFacts]
@@ -78,8 +78,10 @@ def wait_for_change(state: Simulation, failures: Failures, load_facts: LoadFacts
     events = start_needed_controllers(state, load_facts)
     if any(map(is_visible, events)):
         return events
-    while len(events) < _MAX_QUIET_EVENTS and not state.can_schedule and not is_settled(state, failures):
-        instant = state.handle(AdvanceToNextTimer())
+    while len(events) < _MAX_QUIET_EVENTS and not state.can_schedule:
+        if (next_us := failures.get_ending(state).find_next_us(state)) is None:
+            break
+        instant = state.handle(AdvanceClock(next_us))
         failures.observe(instant)
         events += instant
         if not instant or any(map(is_visible, instant)):
@@ -110,7 +112,7 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     """Switch the controllers on if the scheduler has nothing to do and one of them has. Return the events."""
     if state.settings.controllers or state.can_schedule:
         return []
-    needs_autoscaler = _awaits_autoscaler(state)
+    needs_autoscaler = _awaits_autoscaler(state, load_facts)
     has_leftovers = has_incomplete_deletions(state) or bool(state.node_timers.drains.blocked)
     if not needs_autoscaler and not has_leftovers and not any(state.cluster.objects.get(kind) for kind in MANAGED):
         return []
@@ -136,12 +138,20 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     return []
 
 
-def _awaits_autoscaler(state: Simulation) -> bool:
-    """Return whether a pod fits nowhere, and the user has set up an autoscaler. Those run with the controllers."""
+def _awaits_autoscaler(state: Simulation, load_facts: LoadFacts) -> bool:
+    """Return whether a pod fits nowhere, and an autoscaler should see it. Those run with the controllers.
+
+    NodePools alone are no reason for a pod of the snapshot, which the real Karpenter has left Pending.
+    """
     autoscaling = state.settings.get_autoscaling()
     if autoscaling.mode == "off" or len(state.queue) == state.queue.counts()[GATED]:
         return False
-    return autoscaling.mode == "detected" or bool(autoscaling.node_groups)
+    if autoscaling.mode == "detected" or autoscaling.node_groups:
+        return True
+    if not state.cluster.objects.get("NodePool"):
+        return False
+    pending = load_facts(state).pending
+    return any(queued.place != GATED and queued.key not in pending for queued in state.queue)
 
 
 def _wake_autoscalers(state: Simulation) -> list[Event]:
@@ -182,7 +192,7 @@ def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:
         prepare_object(trial, action, key, body)
 
     Preparation(trial, record_change)
-    return SnapshotFacts(stuck, changes, {key for key, _ in summaries})
+    return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, {queued.key for queued in snapshot.queue})
 
 
 def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:

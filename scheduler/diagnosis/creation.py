@@ -25,9 +25,10 @@ from scheduler.diagnosis.reason_lists import list_refused_fields
 from scheduler.diagnosis.rollouts import format_resume, suggest_no_surge
 from scheduler.diagnosis.suspensions import trace_suspension
 from scheduler.engine.admission.rejections import Rejected, RejectionCode, decode_rejection
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.formatting import count, list_names
+from scheduler.engine.formatting import age, count, list_names
 from scheduler.engine.framework.failures import Party
 from scheduler.engine.objects import ObjectKey, Pod, Service, Workload
 from scheduler.engine.objects.base import get_controller, get_key, read_field
@@ -89,7 +90,27 @@ def trace_missing(
         )
     ended = (pod for pod in evidence.inactive.get(summary.key, ())[::-1] if pod.is_terminating or has_failed(pod))
     latest = evidence.follow_problem(get_key("Pod", pod) for pod in islice(ended, 3))
-    return latest or trace_holders(evidence, summary.key) or trace_inaction(evidence, summary)
+    cause = latest or trace_holders(evidence, summary.key) or trace_inaction(evidence, summary)
+    return cause or (None if obstacle else _trace_slow_start(evidence, summary))
+
+
+def _trace_slow_start(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
+    """Return the cause if a simulated StatefulSet waits for one pod to become available before it creates the next."""
+    state = evidence.state
+    for key, workload in summary.members.items():
+        if not key[0].endswith("StatefulSet") or not isinstance(workload, Workload) or key in state.work.failures:
+            continue
+        if summary.pods and workload.spec.min_ready_seconds and state.work.reconciles.get_due_us(key) is not None:
+            wait = age(workload.spec.min_ready_seconds * SECOND_US)
+            return RootCause(
+                f"{format_key(key)} creates each pod once the one before has been ready for {wait} (minReadySeconds).",
+                code="pods-missing",
+                subject=summary.key,
+                title=f"{format_key(summary.key)} is starting its pods",
+                source="simulated",
+                progress=Progress.WAITING,
+            )
+    return None
 
 
 def _trace_taken_name(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:

@@ -17,6 +17,7 @@ from scheduler.analysis.evidence import (
 from scheduler.analysis.reasons import NODE_CONDITIONS, classify_event
 from scheduler.analysis.reported import Report, list_conditions
 from scheduler.analysis.restarts import list_overcommitted
+from scheduler.analysis.settling import list_stuck_drains
 from scheduler.analysis.signatures import match_signature
 from scheduler.diagnosis.node_remedies import (
     format_taint_command,
@@ -30,6 +31,7 @@ from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.node_conditions import OUT_OF_SERVICE
@@ -192,7 +194,7 @@ def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
     if (removal := _find_removal(evidence, node)) is None:
         return _trace_leftover_taint(node)
     cause, pods = _describe_removal(evidence, node, removal), _list_movable(evidence, node)
-    if removal.is_edit:
+    if removal.is_edit and not _has_stuck_drain(evidence, node):
         return replace(cause, progress=Progress.NOTE)
     if blocker := _trace_drain(evidence, pods, cause.since_us, is_karpenter=POOL_LABEL in node.labels):
         if blocker.has(Trait.BLOCKS_DRAIN):
@@ -220,6 +222,13 @@ def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
         "Read the log of the autoscaler that removes it. If it has given up, remove its taint, or delete the machine."
     )
     return replace(cause, advice=advice, progress=Progress.UNEXPLAINED)
+
+
+def _has_stuck_drain(evidence: Evidence, node: Node) -> bool:
+    state = evidence.state
+    if not isinstance(state, Simulation):
+        return False
+    return node.name in evidence.remember(("stuck drains",), lambda: list_stuck_drains(state))
 
 
 def _trace_drain(evidence: Evidence, pods: list[Pod], since_us: int | None, *, is_karpenter: bool) -> RootCause | None:

@@ -193,7 +193,7 @@ class ProblemReport:
         audit, is_few = self._audit, len(shown) <= FEW_PROBLEMS
         fitting = sum(row.affected for row in audit.problems if row.diagnosis.outcome is Outcome.SCHEDULABLE)
         rest = f"{count(fitting, 'pending pod')} can be scheduled." if fitting else ""
-        lines: list[str] = [Heading(join_sentences(audit.summarize(with_rest=False), rest))]
+        lines: list[str] = [Heading(join_sentences(audit.summarize(with_rest=False), rest, audit.cut_short))]
         for number, finding in enumerate(shown, 1):
             advice, doubt = self._select_advice(finding), finding.describe_doubt()
             texts = list(filter(None, [finding.describe_briefly(), doubt and f"Note: {doubt}"]))

@@ -6,9 +6,10 @@ from functools import partial
 
 from scheduler import execution, store
 from scheduler.analysis.idle import describe_end, format_idle_reason, format_settled_reason
-from scheduler.analysis.settling import Failures
+from scheduler.analysis.settling import Ending, Failures
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.events import Event
+from scheduler.engine.formatting import join_sentences
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.driver import Decide
 from scheduler.engine.simulation.simulation import Simulation
@@ -132,8 +133,10 @@ class Run:
         return events
 
     def _describe_end(self, simulation: Simulation, stop: StopConditions) -> str:
-        if stop.on_done:  # the pages say how things stand
+        if stop.on_done and Ending(simulation).is_reached(simulation):  # the pages say how things stand
             return self._note
+        if stop.on_done:  # only this run has seen that the loop has no quiet moment
+            return join_sentences(self._note, describe_end(simulation, self._failures))
         if stop.on_settled and self._failures.get_ending(simulation).is_out_of_time:
             return describe_end(simulation, self._failures)
         return format_settled_reason(simulation) if stop.on_settled else format_idle_reason(simulation)

@@ -41,9 +41,11 @@ def run_slice(
         return not pace.flat_out and (next_due_us(simulation, stop.at_us) or 0) > pace.target_us()
 
     def wait(simulation: Simulation) -> int | None:
-        if pace.flat_out and stop.at_us is None and stop.is_done(simulation, failures, flat_out=True):
-            return None
-        return next_due_us(simulation, stop.at_us)
+        if not pace.flat_out or stop.at_us is not None:
+            return next_due_us(simulation, stop.at_us)
+        if stop.on_settled:
+            return failures.get_ending(simulation).find_next_us(simulation)
+        return None if is_idle(simulation, failures, flat_out=True) else next_due_us(simulation)
 
     try:
         for step in Driver(simulation, wait=wait, decide=decide).iterate_steps(should_yield):

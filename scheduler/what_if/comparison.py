@@ -1,6 +1,6 @@
 """Compares two states as they are, such as a cluster and its branch, in the shape of a what-if result."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec import to_builtins
@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.review import UNCHECKED_CLOUD
 from scheduler.analysis.caveats import Caveat, Level, select_level
-from scheduler.analysis.settling import End, Ending, play_to_end
+from scheduler.analysis.settling import End, Ending, list_stuck_drains, play_to_end
 from scheduler.analysis.workload_changes import WorkloadChange, find_failing, is_updated, list_lost_nodes, list_waiting
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, describe_job_end
 from scheduler.engine.commands import ChangeProfile
@@ -63,8 +63,9 @@ def compare_states(
     """
     old, new, lost = count_workloads(before), count_workloads(after), list_lost_nodes(after)
     result = Result("ok", question="What differs?")
-    end = Ending(after, lambda timer: timer.action != "finish").judge(after)
-    is_settled = not awaits_run and end is not End.CUT_SHORT
+    ending = Ending(after, lambda timer: timer.action != "finish")
+    has_work = ending.judge(after) is End.CUT_SHORT
+    is_settled = not awaits_run and not has_work
     result.existing_problems = list_short(before, old.values())
     for key in {**old, **new}:
         row = _judge(before, after, old.get(key) or WorkloadSummary(key), new.get(key), outcomes)
@@ -79,8 +80,10 @@ def compare_states(
     result.add_caveats(*(Caveat.unknown("unknown-edit", text) for text in doubts))
     result.workloads = merge_by_owner(result.workloads)
     if not is_settled:
-        text = "The later state has not settled: it has queued pods, steps to play or work for controllers."
-        result.add_caveats(Caveat.unknown("not-settled", text))
+        rest = ending.describe_rest(after) if has_work else "Its controllers have yet to run."
+        result.add_caveats(Caveat.unknown("not-settled", f"The later state has not settled. {rest}"))
+    elif not (outcomes and outcomes[-1]):  # the run of an edit has judged its drain
+        result.add_caveats(*_judge_drains(before, after))
     result.verdict = decide_verdict(result.caveats, result.workloads)
     old_nodes, new_nodes = ({node.name for node in list_nodes(state)} for state in (before, after))
     result.nodes_added, result.nodes_removed = len(new_nodes - old_nodes), sorted(old_nodes - new_nodes)
@@ -104,6 +107,12 @@ def compare_states(
         _keep_failure(result, outcomes[-1])
     result.add_caveats(*(Caveat.not_checked("edit", text) for run in outcomes if run for text in run.not_checked))
     return result
+
+
+def _judge_drains(before: Simulation, after: Simulation) -> Iterator[Caveat]:
+    for name in list_stuck_drains(after):
+        if name not in before.node_timers.drains.blocked:
+            yield Caveat.blocker("eviction", ("Node", "", name), "Its drain waits for a disruption budget.", node=name)
 
 
 def _keep_failure(result: Result, last: EditOutcome) -> None:

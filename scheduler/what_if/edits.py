@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.coverage import list_input_notices
-from scheduler.analysis.workload_changes import is_updated
+from scheduler.analysis.workload_changes import is_updated, list_lost_nodes
 from scheduler.analysis.workloads import count_all_replicas, find_controller, summarize_workload, summarize_workloads
 from scheduler.engine.commands import CompleteDeletions
 from scheduler.engine.controllers import injection
@@ -29,11 +29,12 @@ from scheduler.engine.events import (
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import plan_drain
-from scheduler.engine.state.owners import MANAGED, is_orphan
+from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.engine.state.state import ManifestLoader
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
@@ -220,6 +221,7 @@ class EditRun(Run):
         assessment = self.assessment
         ends = (event.happening for event in self.events if isinstance(event.happening, ObjectDeleted))
         assessment.deleted |= {_get_key(end) for end in ends if end.cause in ("completed", "owner deleted")}
+        self._note_lost_jobs()
         written = (change for change in self._changes if isinstance(change, ObjectAdded | ObjectUpdated))
         release = Release([change.manifest for change in written if _get_key(change) in assessment.required])
         assessment.collect(self._judge_nodes())
@@ -232,6 +234,15 @@ class EditRun(Run):
         explain_self_blocking(assessment, task.result)
         self._doubt_faulty(task.result)
         return task
+
+    def _note_lost_jobs(self) -> None:
+        """Count a pod against its Job although it stays Terminating on a lost node."""
+        self.assessment.lost = list_lost_nodes(self.after) - list_lost_nodes(self.before)
+        for name in sorted(self.assessment.lost):
+            for info in self.after.cluster.pods_on(name):
+                old, owner = self.before.pod(info.pod.key), controller_of(info.pod)
+                if old and is_active(old) and info.pod.is_terminating and owner and owner[0] == "Job":
+                    self.disrupted.setdefault(old.key, old)
 
     def _doubt_faulty(self, result: Result) -> None:
         """Make the outcome unknown for the touched workloads whose real pods fail, although simulated ones do not."""

@@ -47,6 +47,7 @@ from scheduler.engine.state.operator_pods import SWITCHOVER
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.pod_security import keep_security_defaults
+from scheduler.engine.state.termination import is_cut_off
 from scheduler.engine.values.draw import draw
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.volumes.claims import iter_claim_names
@@ -309,14 +310,16 @@ class Run(SettlingRun):
     # --- what other components would do -------------------------------------------------------------------------------
 
     def _react(self) -> None:
-        """Go on where the engine cannot know: start pods on any node, and copy those of unknown controllers.
+        """Go on where the engine cannot know: start pods on absent nodes too, and copy those of unknown controllers.
 
         The assessment doubts both.
         """
         state = self.after
         while self._pinned:
             pod = state.pod(self._pinned.pop())
-            if pod and not get_readiness(pod) and not awaits_volume(pod) and not hold_for_volume(state, pod):
+            if pod is None or is_cut_off(state, pod):
+                continue
+            if not get_readiness(pod) and not awaits_volume(pod) and not hold_for_volume(state, pod):
                 mark_ready(state, pod)
         while self._gone:
             pod = self._gone.pop(0)

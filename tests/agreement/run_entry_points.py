@@ -107,7 +107,8 @@ def ask_and_branch(cluster, question):
     analysis = Analysis(store.state_at(cluster.pk), question)
     with patch.object(Assessment, "finish", autospec=True, side_effect=Assessment.finish) as finish:
         outcome = analysis.run(analysis.plan()[0])
-    edit = BranchEdit(partial(start_branch, steps=outcome.steps, name="what-if"), "replay", "replay")
+    start = partial(start_branch, steps=outcome.steps, name="what-if", inputs=question.autoscaler_inputs)
+    edit = BranchEdit(start, "replay", "replay")
     return outcome.result, finish.call_args_list[0].args[0].run.after, services.cluster_branch(cluster.pk, edit=edit)
 
 
@@ -139,5 +140,5 @@ def play_everywhere(objects, change, folder, *, grace_periods=False, controllers
     for pods in () if controllers else counts.values():  # an eviction then recreates a StatefulSet's pods out of turn
         pods.pop("app:1 Pending", None)
     assert counts == dict.fromkeys(counts, counts["Run"]), counts
-    assert len(verdicts) <= 1, (verdicts, cluster.edits.last().outcome["text"])
+    assert len(verdicts) <= 1, (verdicts, cluster.edits.last().outcome)
     return min(verdicts, default=None), counts["Run"]

@@ -5,6 +5,8 @@ import random
 import pytest
 
 from scheduler import services, store
+from scheduler.selectors.problems import get_audit
+from scheduler.what_if.comparison import compare_states
 from tests.agreement.run_entry_points import (
     ask_and_branch,
     count_pods,
@@ -16,6 +18,7 @@ from tests.agreement.run_entry_points import (
     run_to_end,
     set_readiness,
 )
+from tests.autoscaler_inputs import a_pool
 from tests.sampling import IS_FULL
 from tests.services import no_redis
 from tests.what_if.asking import ask_command
@@ -33,6 +36,7 @@ from tests.what_if.manifests import (
     volume_and_claim,
     workload,
 )
+from tests.what_if.test_autoscalers import a_cluster
 
 __all__ = ["no_redis"]
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("no_redis")]
@@ -77,6 +81,21 @@ CASES = {
         [*running(WEB, *"ab"), quota({"pods": "2"})],
         set_readiness("a"),
         ("ok", {"app:1 b": 2, "app:1 Terminating": 1}),
+    ),
+    "a lost pod of a Job without retries": (
+        running(workload("Job", "once", fields={"backoffLimit": 0}), "a"),
+        set_readiness("a"),
+        ("fails", {"app:1 Terminating": 1, "app:1 b": 1}),
+    ),
+    "a lost pod that names its node": (
+        running(deployment("web", 1, nodeName="a"), "a"),
+        set_readiness("a"),
+        ("fails", {"app:1 Terminating": 1, "app:1 NotReady": 1}),
+    ),
+    "a long toleration beside a Pending pod": (
+        [*running(deployment("web", 1, **tolerating(20 * 86_400)), "a"), pod("large", cpu=99, image="large:1")],
+        set_readiness("a"),
+        ("ok", {"app:1 Terminating": 1, "app:1 b": 1, "large:1 Pending": 1}),
     ),
     "a slow start": ([], release(build_stateful_set(3, 1500), "add"), ("ok", {"app:1 a": 1, "app:1 b": 2})),
     "a deleted owner": ([*running(WEB, *"ab"), UNKNOWN_OWNER], delete(WEB), ("ok", {"other:1 a": 1})),
@@ -140,6 +159,47 @@ def test_a_deletion_leaves_the_pods_until_controllers_run():
     store.checkpoint(cluster.pk, every=1)
     store.forget()
     assert count_pods(run_to_end(cluster)) == {}
+
+
+@pytest.mark.parametrize(("is_drained", "nodes"), [(True, 4), (False, 3)])
+def test_run_starts_karpenter_for_a_pod_that_was_not_pending_in_the_snapshot(is_drained, nodes):
+    cluster = create_cluster([*a_cluster(a_pool()), *([] if is_drained else [pod("left", cpu=3)])])
+    if is_drained:
+        drain("a").edit(cluster)
+    assert len(list(run_to_end(cluster).objects("Node"))) == nodes
+
+
+def test_run_says_that_it_has_stopped_in_a_loop():
+    brief = build_stateful_set(5, 60, annotations={"podium.dev/duration": "100s"})
+    cluster = create_cluster([*NODES, brief], controllers=True)
+    assert ask_command("run", cluster.name, "--until", "done").startswith("Only repeating: ")
+
+
+def list_problems(cluster):
+    cluster.refresh_from_db()
+    return [finding.cause.title for finding in get_audit(cluster).findings if finding.status.is_problem]
+
+
+def test_a_stored_run_that_is_cut_short_has_no_problem():
+    cluster = create_cluster([*NODES, build_stateful_set(3, 10**8)])
+    result = compare_states(store.state_at(cluster.pk), run_to_end(cluster))
+    assert "Still to come: a reconcile of StatefulSet default/db" in result.unknowns[0]
+    assert list_problems(cluster) == []
+
+
+@pytest.mark.parametrize("controllers", [False, True])
+@pytest.mark.parametrize("case", ["a slow drain", "a blocked drain"])
+def test_a_drain_is_a_problem_only_if_it_is_stuck(case, controllers):
+    objects, change, (verdict, _) = CASES[case]
+    cluster = create_cluster([*NODES, *objects], controllers=controllers, grace_periods=True)
+    before, verdicts, problems = store.state_at(cluster.pk), set(), []
+    is_changed = change.edit(cluster)
+    while is_changed:
+        verdicts.add(compare_states(before, store.state_at(cluster.pk)).verdict)
+        problems += list_problems(cluster)
+        is_changed = services.take_step(cluster.pk)
+    assert verdicts - {"unknown"} == {verdict}
+    assert any(title.startswith("Drain of `a` is blocked") for title in problems) == (verdict == "fails")
 
 
 def draw_case(seed):

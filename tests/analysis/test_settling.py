@@ -41,6 +41,14 @@ def test_a_run_awaits_a_slow_workload_whatever_repeats_beside_it(others, end):
     assert state.pods["default/db-2"].node_name
 
 
+def test_a_loop_does_not_end_the_start_of_another_workload_with_a_duration():
+    slow = workload("StatefulSet", "db", 4, fields={"minReadySeconds": 70}, annotations={"podium.dev/duration": "9h"})
+    state = load([NODE, slow, deployment("brief", 1, annotations={"podium.dev/duration": "20s"})])
+    state.switch_controllers(on=True)
+    Driver(state, wait=Ending(state).find_next_us).run_until(budget=Budget(steps=5000))
+    assert "default/db-3" in state.pods
+
+
 def test_simulate_and_diagnose_await_a_long_start(capsys, tmp_path):
     files = written(tmp_path, [NODE, build_slow_set(20, 120)])
     for command in ("simulate", "diagnose"):
@@ -50,7 +58,9 @@ def test_simulate_and_diagnose_await_a_long_start(capsys, tmp_path):
 def test_a_run_that_is_cut_short_says_what_remains_and_finds_no_problem(capsys, tmp_path):
     objects, rest = [NODE, build_slow_set(2, 10**8)], "Still to come: a reconcile of StatefulSet default/db in"
     assert f"the run was cut short. {rest}" in run(capsys, "simulate", *written(tmp_path, objects)).err
-    assert " down" not in run(capsys, "diagnose", *written(tmp_path, objects)).out
+    diagnosis = run(capsys, "diagnose", *written(tmp_path, objects)).out
+    assert rest in diagnosis
+    assert " down" not in diagnosis
     result = ask([NODE], "apply", objects[1:])
     assert (result.verdict, result.exhausted) == ("unknown", False)
     assert rest in result.unknowns[0]
