@@ -90,8 +90,8 @@ def trace_missing(
         )
     ended = (pod for pod in evidence.inactive.get(summary.key, ())[::-1] if pod.is_terminating or has_failed(pod))
     latest = evidence.follow_problem(get_key("Pod", pod) for pod in islice(ended, 3))
-    cause = latest or trace_holders(evidence, summary.key) or trace_inaction(evidence, summary)
-    return cause or (None if obstacle else _trace_slow_start(evidence, summary))
+    traced = latest or trace_holders(evidence, summary.key) or trace_inaction(evidence, summary)
+    return traced or (None if obstacle else _trace_slow_start(evidence, summary))
 
 
 def _trace_slow_start(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:

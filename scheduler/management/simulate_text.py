@@ -8,6 +8,7 @@ from scheduler.analysis.idle import describe_blocked_drains
 from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.events import ScenarioStepPlayed
 from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.explain.unknown import is_unsupported
@@ -106,13 +107,17 @@ def _format_evictions(run: Run) -> list[str]:
     return align_columns(rows[:MAX_PENDING_SHOWN]) + more if rows else []
 
 
+def describe_refused_steps(steps: list[ScenarioStepPlayed]) -> Iterator[str]:
+    for step in steps[:MAX_PENDING_SHOWN]:
+        yield f"warning: the scenario could not {step.action} {step.object_kind} {step.name}: {step.refused}"
+    if unlisted := len(steps[MAX_PENDING_SHOWN:]):
+        yield f"warning: the scenario could not play {count(unlisted, 'more step')}"
+
+
 def list_run_notes(run: Run) -> Iterator[str]:
     """Yield the steps that had no effect, assumptions, and what would still happen to pods after the run."""
     state = run.simulation
-    for step in run.journal.refused[:MAX_PENDING_SHOWN]:
-        yield f"warning: the scenario could not {step.action} {step.object_kind} {step.name}: {step.refused}"
-    if unlisted := len(run.journal.refused[MAX_PENDING_SHOWN:]):
-        yield f"warning: the scenario could not play {count(unlisted, 'more step')}"
+    yield from describe_refused_steps(run.journal.refused)
     for job in state.objects("Job"):
         if JOB_BACKOFF in job.annotations and (assumption := describe_assumed_exit(state, get_key("Job", job))):
             yield f"Assumed: {assumption}"

@@ -6,6 +6,8 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
+import msgspec
+
 from scheduler import store
 from scheduler.analysis.idle import describe_end
 from scheduler.analysis.settling import Failures
@@ -13,12 +15,13 @@ from scheduler.analysis.stepping import preview_change
 from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.cycle.phases import MAIN_PHASES
-from scheduler.engine.events import CycleFinished, CycleStarted, Event, ProfileChanged
+from scheduler.engine.events import CycleFinished, CycleStarted, Event, ProfileChanged, ScenarioStepPlayed
 from scheduler.engine.explain.queue_order import explain_first_place
 from scheduler.engine.formatting import age, count, format_name, join_sentences, list_names
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
+from scheduler.models import Event as EventRow
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import History, Position, Step
 from scheduler.selectors.step_wording import describe_events
@@ -79,6 +82,12 @@ def describe_finished_run(cluster: Cluster) -> str:
     with store.reading(cluster.pk) as state:
         outlook = _predict_step(cluster, state, _get_phase(state), by_phase=False)
     return outlook.text if outlook.is_done else ""
+
+
+def load_refused_steps(cluster: Cluster, after_seq: int) -> list[ScenarioStepPlayed]:
+    rows = EventRow.objects.filter(cluster=cluster, seq__gt=after_seq, kind="ScenarioStepPlayed").order_by("seq")
+    payloads = rows.values_list("payload", flat=True).iterator()
+    return [msgspec.convert(payload, ScenarioStepPlayed) for payload in payloads if payload.get("refused")]
 
 
 def _get_phase(state: Simulation) -> str:

@@ -1,5 +1,6 @@
 """A change has one outcome, whichever way it is played."""
 
+import json
 import random
 
 import pytest
@@ -20,6 +21,7 @@ from tests.agreement.run_entry_points import (
 )
 from tests.autoscaler_inputs import a_pool
 from tests.sampling import IS_FULL
+from tests.scheduler.commands import run
 from tests.services import no_redis
 from tests.what_if.asking import ask_command
 from tests.what_if.custom_resources import postgres
@@ -173,6 +175,14 @@ def test_run_says_that_it_has_stopped_in_a_loop():
     brief = build_stateful_set(5, 60, annotations={"podium.dev/duration": "100s"})
     cluster = create_cluster([*NODES, brief], controllers=True)
     assert ask_command("run", cluster.name, "--until", "done").startswith("Only repeating: ")
+
+
+def test_run_reports_a_refused_step(capsys, tmp_path):
+    cluster, path = create_cluster(NODES), tmp_path / "steps.json"
+    path.write_text(json.dumps([{"at": "1s", "action": "drain", "object": drain("a").manifest}]))
+    ask_command("scenario", cluster.name, "-f", path)
+    delete(NODES[0]).edit(cluster)
+    assert "the scenario could not drain Node a: " in run(capsys, "run", cluster.name).err
 
 
 def list_problems(cluster):

@@ -11,8 +11,9 @@ from scheduler.engine.formatting import join_sentences, strip_markup
 from scheduler.engine.simulation import until
 from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named, wait_until_paused
+from scheduler.management.simulate_text import describe_refused_steps
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
-from scheduler.selectors.steps import describe_finished_run
+from scheduler.selectors.steps import describe_finished_run, load_refused_steps
 from scheduler.services import run_pause, run_start
 from scheduler.services.profiles import change_version
 from scheduler.services.write_failures import STOP_REASON
@@ -53,6 +54,7 @@ class Command(PodiumCommand):
         if (max_cycles := options["max_cycles"]) is not None:
             options["until"].append(f"cycle=+{max_cycles}")
         warn_if_unsupported(options["kube_version"])
+        first_seq = cluster.seq
         try:
             if options["kube_version"]:
                 change_version(cluster.pk, options["kube_version"])
@@ -64,6 +66,8 @@ class Command(PodiumCommand):
             sys.exit(INTERRUPTED)
         if cluster.wanted_reason == STOP_REASON:
             raise CommandError(STOP_REASON)
+        for warning in describe_refused_steps(load_refused_steps(cluster, first_seq)):
+            self.stderr.write(warning)
         ending = strip_markup(describe_finished_run(cluster)) if until.DONE in conditions.split(",") else ""
         self.stdout.write(join_sentences(cluster.wanted_reason, ending) or "Paused by a user.")
         self.stdout.write(f"{cluster.name}: event {cluster.seq}, cycle {cluster.cycle}, {to_rfc3339(cluster.now_us)}.")
