@@ -82,7 +82,7 @@ def compare_states(
     if not is_settled:
         rest = ending.describe_rest(after) if has_work else "Its controllers have yet to run."
         result.add_caveats(Caveat.unknown("not-settled", f"The later state has not settled. {rest}"))
-    elif not (outcomes and outcomes[-1]):  # the run of an edit has judged its drain
+    elif outcomes and outcomes[-1] is None:  # otherwise an analysis or the run of an edit has judged the drains
         result.add_caveats(*_judge_drains(before, after))
     result.verdict = decide_verdict(result.caveats, result.workloads)
     old_nodes, new_nodes = ({node.name for node in list_nodes(state)} for state in (before, after))

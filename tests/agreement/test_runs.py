@@ -205,7 +205,7 @@ def test_a_drain_is_a_problem_only_if_it_is_stuck(case, controllers):
     before, verdicts, problems = store.state_at(cluster.pk), set(), []
     is_changed = change.edit(cluster)
     while is_changed:
-        verdicts.add(compare_states(before, store.state_at(cluster.pk)).verdict)
+        verdicts.add(compare_states(before, store.state_at(cluster.pk), outcomes=[None]).verdict)
         problems += list_problems(cluster)
         is_changed = services.take_step(cluster.pk)
     assert verdicts - {"unknown"} == {verdict}
