@@ -8,6 +8,7 @@ from playwright.sync_api import Page, expect
 
 from scheduler import services
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.models import Cluster
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, WIDE
 from tests.browser.pages import press_and_wait
@@ -35,6 +36,17 @@ def lane(page: Page, name: str) -> Any:
 def step_phase(page: Page) -> None:
     page.get_by_role("switch", name="by phase").check()
     press_and_wait(page, "s")
+
+
+def test_an_open_board_follows_writes_through_the_models(visit, writer):
+    cluster = elsewhere(lambda: Cluster.objects.create(name="demo"))
+    page = board(visit().log_in())
+    elsewhere(lambda: cluster.node_set.create(name="a"))
+    elsewhere(lambda: cluster.pod_set.create(name="web"))
+    elsewhere(services.take_step, cluster.pk)
+    expect(page.locator("cycle-says")).to_contain_text("default/web was scheduled to a")
+    elsewhere(lambda: cluster.node_set.update(unschedulable=True))
+    expect(page.locator(".node-tile-why")).to_have_text("cordoned")
 
 
 def test_step_and_see(visit, cluster, writer):

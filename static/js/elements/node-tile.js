@@ -63,7 +63,8 @@ function stateOf(tile) {
 
 function whyOf(tile, state) {
   const stopping = tile.terminating && `${tile.terminating} stopping`;
-  const text = [{ out: tile.verdict, cordon: 'cordoned', down: 'not ready' }[state], stopping].filter(Boolean).join(', ');
+  const condition = { cordoned: 'cordoned', not_ready: 'not ready' }[tile.state];
+  const text = [state === 'out' ? tile.verdict : condition, stopping].filter(Boolean).join(', ');
   return text ? h('span', { class: 'node-tile-why' }, text) : null;
 }
 
