@@ -3,6 +3,7 @@
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
+from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.preparation import Preparation, PreparingAction, prepare_object
 from scheduler.analysis.settling import Ending, Failures
@@ -141,14 +142,14 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
 def _awaits_autoscaler(state: Simulation, load_facts: LoadFacts) -> bool:
     """Return whether a pod fits nowhere, and an autoscaler should see it. Those run with the controllers.
 
-    NodePools alone are no reason for a pod of the snapshot, which the real Karpenter has left Pending.
+    One that only the input shows is no reason for a pod of the snapshot, which it has really left Pending.
     """
     autoscaling = state.settings.get_autoscaling()
     if autoscaling.mode == "off" or len(state.queue) == state.queue.counts()[GATED]:
         return False
     if autoscaling.mode == "detected" or autoscaling.node_groups:
         return True
-    if not state.cluster.objects.get("NodePool"):
+    if not detect_autoscalers(state):
         return False
     pending = load_facts(state).pending
     return any(queued.place != GATED and queued.key not in pending for queued in state.queue)
@@ -163,6 +164,8 @@ def _wake_autoscalers(state: Simulation) -> list[Event]:
 
 def _start_controllers(state: Simulation, facts: SnapshotFacts, held: Iterable[ObjectKey]) -> list[Event]:
     events = state.switch_controllers(on=True)
+    if _has_undeclared_autoscaler(state):
+        events += state.change_settings(state.settings.change_autoscaling(mode="detected"))
     for change in facts.changes:
         events += prepare_object(state, *change)
     for key in summarize_workloads(state) if facts.changes else ():
@@ -171,6 +174,13 @@ def _start_controllers(state: Simulation, facts: SnapshotFacts, held: Iterable[O
     for key in sorted(held):
         state.emit(Reconciled(*key))  # takes it off the work queue until it changes
     return events + state.take_emitted()
+
+
+def _has_undeclared_autoscaler(state: Simulation) -> bool:
+    """Return whether the input shows an autoscaler that what-if runs, and the default settings would not."""
+    autoscaling = state.settings.get_autoscaling()
+    declared = {KARPENTER: state.cluster.objects.get("NodePool"), CLUSTER_AUTOSCALER: autoscaling.node_groups}
+    return autoscaling.mode == "declared" and not all(declared[key] for key in detect_autoscalers(state))
 
 
 def _is_controllable(summary: WorkloadSummary) -> bool:

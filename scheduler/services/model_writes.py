@@ -148,6 +148,8 @@ def _check_manifest(kind: str, manifest: Manifest, stored: Manifest) -> ObjectKe
     """Validate a manifest as the admin's forms do, and return its key."""
     if kind_of(manifest) != kind:
         raise Invalid(f"must be {kind}, not {kind_of(manifest)}", "kind")
+    if not found(manifest, ("metadata", "name")):
+        raise Invalid("Required value", "metadata.name")
     if errors := [*refused_fields(manifest, stored), *validate_manifest(kind, manifest)]:
         raise InvalidObject(errors)
     return key_of(kind, manifest)

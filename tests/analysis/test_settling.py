@@ -61,6 +61,7 @@ def test_a_run_that_is_cut_short_says_what_remains_and_finds_no_problem(capsys, 
     diagnosis = run(capsys, "diagnose", *written(tmp_path, objects)).out
     assert rest in diagnosis
     assert " down" not in diagnosis
+    assert f'"cut_short": "{rest}' in run(capsys, "simulate", *written(tmp_path, objects), "-o", "json").out
     result = ask([NODE], "apply", objects[1:])
     assert (result.verdict, result.exhausted) == ("unknown", False)
     assert rest in result.unknowns[0]

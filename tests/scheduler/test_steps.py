@@ -150,6 +150,21 @@ def test_step_starts_the_autoscalers_that_the_user_chose():
     assert not said[-1].has_problems
 
 
+@pytest.mark.parametrize(("mode", "nodes"), [("declared", 2), ("off", 1)])
+def test_step_runs_the_cluster_autoscaler_that_the_input_shows(mode, nodes):
+    container = {"name": "main", "image": "cluster-autoscaler:v1.34.0", "args": ["--nodes=1:5:web"]}
+    autoscaler = a_pod("cluster-autoscaler-1", namespace="kube-system", nodeName="a", containers=[container])
+    objects = [
+        a_node("a", **{"eks.amazonaws.com/nodegroup": "web"}),
+        autoscaler,
+        *running(deployment("web", 1, 3), "a"),
+    ]
+    cluster = a_cluster(0, 0, 0, more=objects, settings=Settings().change_autoscaling(mode=mode))
+    workloads_scale(cluster.pk, [("Deployment", "default", "web")], 2)
+    step_to_end(cluster)
+    assert cluster.node_set.count() == nodes
+
+
 def test_steps_end_where_a_run_ends_although_a_controller_retries_for_ever(runner):
     quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}}
     stepped, run = (a_cluster(1, 0, 0, more=[quota, deployment("api", 1)]) for _ in range(2))

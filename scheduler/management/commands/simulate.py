@@ -136,6 +136,8 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         outcome = run.outcome() | {key: value for key, value in extra.items() if value}
         if run.journal.refused:
             outcome["refused_steps"] = list(map(_report_refusal, run.journal.refused))
+        if run.ending and run.is_cut_short:
+            outcome["cut_short"] = run.ending.describe_rest(run.simulation)
         if run.journal.moves is not None:
             outcome["moves"] = [move._asdict() for move in run.journal.moves]
         rest = [f"{_json(key)}: {_json(value)}" for key, value in outcome.items()]
