@@ -36,6 +36,7 @@ class Life:
             (1, self.add_node),
             (1, self.change_node),
             (1, self.delete_node),
+            (1, self.drain_node),
             (6, self.schedule),
             (2, self.step_phase),
             (1, self.pop),
@@ -104,6 +105,21 @@ class Life:
 
     def delete_node(self) -> None:
         services.object_delete(self.cluster_id, "Node", *self.pick("Node"))
+
+    def drain_node(self) -> None:
+        """A budget blocks the drain. If the budget is then deleted, a retry evicts the pods."""
+        node, name = self.pick("Node")[1], self.new_name("guarded")
+        budget = {
+            "apiVersion": "policy/v1",
+            "kind": "PodDisruptionBudget",
+            "metadata": {"name": name, "namespace": "default"},
+            "spec": {"minAvailable": 100, "selector": {}},
+        }
+        status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+        services.objects_apply(self.cluster_id, [budget, {**a_pod(name, nodeName=node), "status": status}])
+        services.nodes_drain(self.cluster_id, [node], ignore_budgets=False)
+        if self.chance.random() < 0.7:
+            services.object_delete(self.cluster_id, "PodDisruptionBudget", "default", name)
 
     def schedule(self) -> None:
         services.execute(self.cluster_id, *[Schedule()] * self.chance.randint(1, 4))
