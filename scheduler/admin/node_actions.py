@@ -18,10 +18,11 @@ from scheduler.admin.undoing import record_commit
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects import Taint, merge_patch
 from scheduler.engine.objects.base import Manifest, get_controller
 from scheduler.engine.objects.pods import is_static
 from scheduler.engine.state.evictions import Fate, PodEviction
+from scheduler.engine.values.taints import format_taint
 from scheduler.models import Cluster, Node
 from scheduler.selectors.evictions import preview_evictions
 from scheduler.services import nodes_cordon, nodes_drain, objects_change
@@ -162,8 +163,7 @@ def _list_taints(manifest: Manifest) -> list[Manifest]:
 
 
 def _format_taint(entry: Manifest) -> str:
-    value = f"={entry['value']}" if entry.get("value") else ""
-    return f"{entry.get('key')}{value}:{entry.get('effect')}"
+    return format_taint(Taint(entry.get("key", ""), value=entry.get("value") or "", effect=entry.get("effect", "")))
 
 
 def _remove_taints(manifest: Manifest, taints: list[str]) -> Manifest:

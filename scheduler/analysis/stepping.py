@@ -114,7 +114,8 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     if state.settings.controllers or state.can_schedule:
         return []
     needs_autoscaler = _awaits_autoscaler(state, load_facts)
-    has_leftovers = has_incomplete_deletions(state) or bool(state.node_timers.drains.blocked)
+    has_deletions = has_incomplete_deletions(state)
+    has_leftovers = has_deletions or bool(state.node_timers.drains.blocked)
     if not needs_autoscaler and not has_leftovers and not any(state.cluster.objects.get(kind) for kind in MANAGED):
         return []
     facts = load_facts(state)
@@ -125,9 +126,11 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
             held += summary.members
     if needs_autoscaler:
         return _start_controllers(state, facts, held) + _wake_autoscalers(state)
+    if has_deletions:
+        return _start_controllers(state, facts, held)
     trial = fork(state)
     _start_controllers(trial, facts, held)
-    if has_incomplete_deletions(state) or list_unblocked_drains(trial):
+    if list_unblocked_drains(trial):
         return _start_controllers(state, facts, held)
     last_seq = trial.seq + _MAX_QUIET_EVENTS + 10 * len(trial.work.reconciles)
     ending = Ending(trial, lambda timer: timer.action == "reconcile")

@@ -21,6 +21,7 @@ from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
+from scheduler.engine.workloads.in_place import flatten_update_strategy
 from scheduler.fixes.kubectl import build_merge_arguments, describe_ownership, format_kubectl
 from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion
 
@@ -59,8 +60,7 @@ def trace_held_volume(evidence: Evidence, pod: Pod, holder: Pod) -> RootCause | 
 
 
 def _get_partition(workload: Workload) -> int:
-    strategy = workload.spec.update_strategy or {}
-    settings = strategy | read_field(strategy.get("rollingUpdate"), dict[str, Any], {})  # a v1alpha1 CloneSet is flat
+    settings = flatten_update_strategy(workload.spec.update_strategy)
     return read_field(settings.get("partition"), int, 0)
 
 

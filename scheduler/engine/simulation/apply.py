@@ -83,8 +83,7 @@ def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None
             track_stop(state, new)
     elif isinstance(new, Node) and len(state.node_timers.stops):
         _track_stops(state, new)
-    if state.deleted_pods:
-        state.deleted_pods.pop(identify(kind, new), None)
+    state.deleted_pods.pop(key, None)
     handlers.on_added(state, kind, new)
 
 

@@ -18,10 +18,14 @@ class _Policy(NamedTuple):
     grace_seconds: int
 
 
-def read_in_place_policy(update_strategy: Any) -> _Policy:
-    """Read an update strategy in either API version."""
+def flatten_update_strategy(update_strategy: Any) -> Manifest:
+    """Return the strategy with the fields of `rollingUpdate` at its top, where a v1alpha1 CloneSet has them."""
     strategy = read_field(update_strategy, Manifest, {})
-    settings = strategy | read_field(strategy.get("rollingUpdate"), Manifest, {})
+    return strategy | read_field(strategy.get("rollingUpdate"), Manifest, {})
+
+
+def read_in_place_policy(update_strategy: Any) -> _Policy:
+    settings = flatten_update_strategy(update_strategy)
     name = settings.get("podUpdatePolicy") or settings.get("type")
     grace = read_field(settings.get("inPlaceUpdateStrategy"), Manifest, {}).get("gracePeriodSeconds")
     grace_seconds = min(max(read_field(grace, int, 0), 0), _MAX_GRACE_SECONDS)
