@@ -1,7 +1,8 @@
 """The JSON endpoint behind the board's buttons: POST /c/<cluster>/commands/ with `{"command": …}`.
 
 Commands: next (the page's Step, with `by_phase`), step (a cycle), step-phase, event (the next cycle or timer),
-run (with `speed`, `until`), pause, speed (with `speed`), advance (to `to_us`, or the next timer), undo and redo
+run (with `until`) and speed (both with `speed` or `steps_per_second`), pause,
+advance (to `to_us`, or the next timer), undo and redo
 (`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`),
 early-pop-on and early-pop-off, weights (`profile`, and `weights` by score plugin).
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
@@ -25,6 +26,7 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write
 from scheduler.services.profiles import set_early_pop
+from scheduler.services.runs import set_run_pace
 
 BODY_LIMIT = 10_000
 NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."
@@ -45,6 +47,7 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     by_phase: bool = False
     profile: str = ""
     weights: dict[str, int] = {}
+    steps_per_second: int | None = None
 
 
 @require_POST
@@ -113,7 +116,7 @@ def _take_step(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, 
 def _start_run(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
     if execution.alive("runner") is False:
         raise Refused(NO_RUNNER)
-    services.run_start(cluster_id, order.speed, order.until)
+    services.run_start(cluster_id, order.speed, order.until, steps_per_second=order.steps_per_second)
     return _read_head_seq(cluster_id)
 
 
@@ -151,9 +154,12 @@ def _pause_run(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, 
 
 
 def _set_speed(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
-    if order.speed is None:
+    if order.steps_per_second is not None:
+        set_run_pace(cluster_id, order.steps_per_second)
+    elif order.speed is not None:
+        services.run_speed(cluster_id, order.speed)
+    else:
         raise Invalid("is required", "speed")
-    services.run_speed(cluster_id, order.speed)
     return _read_head_seq(cluster_id)
 
 

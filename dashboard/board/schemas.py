@@ -62,6 +62,7 @@ class ClusterState(TypedDict):
     is_settled: bool  # it stopped with pods that cannot be scheduled
     until: list[Until]  # stop conditions of the current run; any of them stops it
     speed: float
+    steps_per_second: int | None  # if set, the run ignores the speed and its rate is 0
     rate: float  # virtual seconds a real second now: the speed, or more while a run below 1 waits
     kube_version: str
     version_note: str

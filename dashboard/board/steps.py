@@ -39,14 +39,14 @@ def get_step(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 def find_position(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the position `?to=` the `start`, one step `back` or `forward`, or at the `end` of the present step.
 
-    `at` is null for the latest state. Going forward takes steps until `?span_ms=` of virtual time have passed.
+    `at` is null for the latest state. Going forward takes `?steps=` steps, and more within `?span_ms=` of virtual time.
     """
     history = History(cluster, _read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
     direction = request.GET.get("to", "end")
     if direction == "start":
         target = history.start
     elif direction == "forward":
-        target = _go_forward(history, 1_000 * read_number(request, "span_ms", 0))
+        target = _go_forward(history, 1_000 * read_number(request, "span_ms", 0), read_number(request, "steps", 1))
     elif direction not in ("back", "end"):
         raise Http404("`to` must be start, back, forward or end.")
     elif behind := history.find_last_step():
@@ -61,12 +61,15 @@ def find_position(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     return json_response({"at": None if is_latest else target.seq, "upto": target.phase, "has_moved": has_moved})
 
 
-def _go_forward(history: History, span_us: int) -> Position:
+def _go_forward(history: History, span_us: int, min_steps: int) -> Position:
     target, first_us = history.here, None
-    for step in islice(history.iterate_next_steps(), _MAX_SKIPPED):
+    for number, step in enumerate(islice(history.iterate_next_steps(), _MAX_SKIPPED), 1):
+        if number < min_steps:
+            target = step.end
+            continue
         if step.events:
             first_us = first_us or step.events[0].at_us
-            if target != history.here and step.events[-1].at_us - first_us > span_us:
+            if number > max(1, min_steps) and step.events[-1].at_us - first_us > span_us:
                 break
         target = step.end
         if not span_us or not step.events:

@@ -34,7 +34,7 @@ def state_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     passing = live_clock.present_us(cluster.pk)  # the clock advances between events during a run
     etag = quote_etag(
         f"{cluster.pk}.{cluster.seq}.{at}.{writes}.{cluster.wanted}.{cluster.speed}.{cluster.until}"
-        f".{cluster.wanted_reason}.{passing}"
+        f".{cluster.wanted_reason}.{passing}.{cluster.steps_per_second}"
     )
     if request.headers.get("If-None-Match") == etag:
         return HttpResponse(status=304, headers={"ETag": etag})

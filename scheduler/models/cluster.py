@@ -93,6 +93,9 @@ class Cluster(TrackedModel):
 
     wanted = models.CharField(max_length=8, choices=Wanted.choices, default=Wanted.PAUSED, editable=False)
     speed = models.FloatField(default=1.0, editable=False, help_text="Virtual seconds per second; 0 is maximum speed.")
+    steps_per_second = models.PositiveIntegerField(
+        null=True, editable=False, help_text="Pace of the latest run, in place of the speed; 0 is at once."
+    )
     wanted_reason = models.CharField(max_length=200, blank=True, editable=False, help_text="Why the run stopped.")
     until = models.CharField(max_length=400, blank=True, editable=False, help_text="Conditions that stop the run.")
     until_seq = models.BigIntegerField(

@@ -15,6 +15,13 @@ def is_watchable(speed: float, cycle_us: int) -> bool:
     return 0 < speed * 1_000_000 <= MAX_WATCHABLE_CYCLES_PER_SECOND * cycle_us
 
 
+def is_run_watchable(speed: float, steps_per_second: int | None, cycle_us: int) -> bool:
+    """Return the same for a run that may be paced by steps."""
+    if steps_per_second is None:
+        return is_watchable(speed, cycle_us)
+    return 0 < steps_per_second <= MAX_WATCHABLE_CYCLES_PER_SECOND
+
+
 def is_stepwise(speed: float, cycle_us: int) -> bool:
     """Return whether a run makes at most one cycle a second, so that its cycles are split into tasks as steps are."""
     return 0 < speed * 1_000_000 <= cycle_us

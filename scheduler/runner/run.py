@@ -1,5 +1,6 @@
 """Drive one running cluster in time slices for as long as this runner holds its lease."""
 
+import math
 import time
 from collections.abc import Sequence
 from functools import partial
@@ -17,7 +18,7 @@ from scheduler.execution import live_clock, precedence
 from scheduler.execution.ranges import choose_range_size
 from scheduler.models import Cluster
 from scheduler.runner import lease
-from scheduler.runner.pace import Pace, is_stepwise, is_watchable
+from scheduler.runner.pace import Pace, is_run_watchable, is_stepwise
 from scheduler.runner.slices import SLICE_SECONDS, StopConditions, next_due_us, run_slice
 from scheduler.services import run_pause, write
 from scheduler.services.steps import load_snapshot_facts
@@ -30,12 +31,19 @@ LONGEST_WAIT_SECONDS = 3.0
 WAIT_SECONDS = 0.02
 
 
+def _count_slice_steps(steps_per_second: int) -> int:
+    return math.ceil(steps_per_second * COMMIT_SECONDS)
+
+
 class Run:
+    """A run that is paced by steps is one at full speed that rests between slices, so both write the same log."""
+
     def __init__(self, cluster_id: int, holder: str) -> None:
         self.cluster_id, self._holder = cluster_id, holder
         self._renewed = time.monotonic()
         self._pace: Pace | None = None
         self._failures = Failures()
+        self._stop: StopConditions | None = None
         self._tries, self._seconds = 0, SLICE_SECONDS
         self._seq = 0
         self._began = self._sleep_until = 0.0
@@ -68,20 +76,32 @@ class Run:
 
     def advance(self) -> bool:
         """Run and commit one time slice. Return False if the run is over: paused, deleted, stopped or idle."""
-        cluster = Cluster.objects.only("wanted", "speed", "until", "until_seq").filter(pk=self.cluster_id).first()
+        requests = Cluster.objects.only("wanted", "speed", "steps_per_second", "until", "until_seq")
+        cluster = requests.filter(pk=self.cluster_id).first()
         if cluster is None:
             return False
         if cluster.wanted != Cluster.Wanted.RUNNING:
             self._record_elapsed_time()
             return False
-        if self._should_yield_to_writer():
+        if self._should_rest(cluster.steps_per_second) or self._should_yield_to_writer():
             return True
         self._began, self._tries = time.monotonic(), 0
-        committed = write(self.cluster_id, lambda simulation: self._slice(simulation, cluster), by_run=True)
+        try:
+            committed = write(self.cluster_id, lambda simulation: self._slice(simulation, cluster), by_run=True)
+        except Exception:
+            self._stop = None  # it has seen events that were not stored
+            raise
         self._seq = self._looked_seq = committed.last_seq
         if self._over:
             run_pause(self.cluster_id, self._reason, is_settled=self._is_settled)
         return not self._over
+
+    def _should_rest(self, steps_per_second: int | None) -> bool:
+        """Return whether it is too early for the next step, and if so sleep until then."""
+        if not steps_per_second:
+            return False
+        self._sleep_until = self._began + _count_slice_steps(steps_per_second) / steps_per_second
+        return self.seconds_to_sleep() > 0
 
     def _should_yield_to_writer(self) -> bool:
         """Return whether to skip this slice so that a writer that lost a race against this run can write first.
@@ -114,14 +134,18 @@ class Run:
             if self._tries == 1
             else max(SHORTEST_SLICE_SECONDS, self._seconds / 4)
         )
-        pace = self._update_pace(simulation, cluster.speed)
+        is_by_steps = cluster.steps_per_second is not None
+        max_steps = _count_slice_steps(cluster.steps_per_second) if cluster.steps_per_second else None
+        pace = self._update_pace(simulation, 0 if is_by_steps else cluster.speed)
         stop = self._load_stop_conditions(simulation, cluster)
-        decide = self._choose_decide(pace.speed, simulation.settings.cycle_us)
+        decide = self._choose_decide(cluster, simulation.settings.cycle_us)
         had_controllers = simulation.settings.controllers
-        events = run_slice(simulation, pace, self._failures, self._seconds, stop, decide)
+        events = run_slice(simulation, pace, self._failures, self._seconds, stop, decide, max_steps)
         if simulation.settings.controllers and not had_controllers:
             self._note = "Controllers were switched on, because a workload needed them."
-        done = stop.is_done(simulation, self._failures, pace.flat_out)
+        # Looking for the end starts its time limits, which must not depend on where slices end.
+        may_be_done = not (is_by_steps and events)
+        done = may_be_done and stop.is_done(simulation, self._failures, pace.flat_out)
         idle = done and not events
         self._over = idle or stop.met is not None
         self._is_settled = idle and stop.met is None and stop.on_settled and len(simulation.queue) > 0
@@ -141,11 +165,12 @@ class Run:
             return describe_end(simulation, self._failures)
         return format_settled_reason(simulation) if stop.on_settled else format_idle_reason(simulation)
 
-    def _choose_decide(self, speed: float, cycle_us: int) -> Decide | None:
+    def _choose_decide(self, cluster: Cluster, cycle_us: int) -> Decide | None:
         """Return the function that decides a cycle on the workers, or None if the run is too fast for them."""
-        if not is_watchable(speed, cycle_us):
+        if not is_run_watchable(cluster.speed, cluster.steps_per_second, cycle_us):
             return None
-        size = None if is_stepwise(speed, cycle_us) else choose_range_size(per_node=False)
+        is_slow = cluster.steps_per_second == 1 if cluster.steps_per_second else is_stepwise(cluster.speed, cycle_us)
+        size = None if is_slow else choose_range_size(per_node=False)
         return lambda cycle: execution.decide(cycle, cluster_id=self.cluster_id, range_size=size).decision
 
     def _load_stop_conditions(self, simulation: Simulation, cluster: Cluster) -> StopConditions:
@@ -153,7 +178,12 @@ class Run:
 
         Those events come from other writers, or from a previous runner that died.
         """
-        stop = StopConditions(until.parse(cluster.until, simulation), partial(load_snapshot_facts, self.cluster_id))
+        conditions = until.parse(cluster.until, simulation)
+        is_undisturbed = simulation.seq == self._seq and self._tries == 1
+        stop = self._stop if is_undisturbed else None
+        if stop is None or stop.conditions != conditions:  # a new one examines every workload again
+            stop = StopConditions(conditions, partial(load_snapshot_facts, self.cluster_id))
+        self._stop = stop
         since = cluster.until_seq if self._looked_seq is None else self._looked_seq
         unseen = store.events_between(self.cluster_id, since, simulation.seq) if stop.reads_log else ()
         stop.check(simulation, list(unseen))

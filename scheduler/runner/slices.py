@@ -7,9 +7,15 @@ from collections.abc import Sequence
 
 from scheduler.analysis.idle import is_idle, is_settled
 from scheduler.analysis.settling import Failures
-from scheduler.analysis.stepping import LoadFacts, SnapshotFacts, may_concern_controllers, start_needed_controllers
+from scheduler.analysis.stepping import (
+    LoadFacts,
+    SnapshotFacts,
+    is_visible,
+    may_concern_controllers,
+    start_needed_controllers,
+)
 from scheduler.engine.errors import Refused
-from scheduler.engine.events import Event
+from scheduler.engine.events import CycleFinished, Event
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.driver import Decide, Driver
 from scheduler.engine.simulation.simulation import Simulation
@@ -26,17 +32,20 @@ def run_slice(
     seconds: float = SLICE_SECONDS,
     stop: StopConditions | None = None,
     decide: Decide | None = None,
+    max_steps: int | None = None,
 ) -> list[Event]:
     """Drive the simulation until nothing is due or `seconds` of real time have passed, and return the events.
 
+    The slice also ends after `max_steps` steps as Step takes them: cycles, and waits for a visible change.
     Raises Refused only if the first step is refused; otherwise the steps before it count.
     """
     stop = stop or StopConditions()
     events = stop.start_controllers(simulation, ())
     deadline = time.monotonic() + seconds
+    steps_taken = 0
 
     def should_yield() -> bool:
-        if stop.met is not None or time.monotonic() >= deadline:
+        if stop.met is not None or steps_taken == max_steps or time.monotonic() >= deadline:
             return True
         return not pace.flat_out and (next_due_us(simulation, stop.at_us) or 0) > pace.target_us()
 
@@ -53,10 +62,16 @@ def run_slice(
             events += step
             events += stop.start_controllers(simulation, step)
             stop.check(simulation, step)
+            if max_steps is not None and any(map(_ends_step, step)):
+                steps_taken += 1
     except Refused:
         if not events:
             raise
     return events
+
+
+def _ends_step(event: Event) -> bool:
+    return isinstance(event.happening, CycleFinished) or is_visible(event)
 
 
 def next_due_us(simulation: Simulation, stop_us: int | None = None) -> int | None:

@@ -17,26 +17,39 @@ PAUSE_CHECKPOINT = 200  # minimum number of new events for which pausing saves a
 _log = logging.getLogger(__name__)
 
 
-def run_start(cluster_id: int, speed: float | None = None, until: str = "") -> str:
+def run_start(
+    cluster_id: int, speed: float | None = None, until: str = "", *, steps_per_second: int | None = None
+) -> str:
     """Ask the runner to run the simulation, and return the stop conditions in normalized form.
 
     `speed` is in virtual seconds per real second; 0 is the maximum and None keeps the current speed. `until` lists
-    conditions, any of which stops the run (see `engine.simulation.until`). Raises `Invalid`.
+    conditions, any of which stops the run (see `engine.simulation.until`). With `steps_per_second`, this run skips
+    waits and ignores the speed; 0 is at once. Raises `Invalid`.
     """
     with store.reading(cluster_id) as simulation:
         seq, conditions = simulation.seq, stopping.parse(until, simulation)
     understood = ",".join(map(str, conditions))
     columns: dict[str, object] = {"wanted": Cluster.Wanted.RUNNING, "wanted_reason": ""}
-    columns |= {"until": understood, "until_seq": seq}
+    columns |= {"until": understood, "until_seq": seq, "steps_per_second": _validate_pace(steps_per_second)}
     if speed is not None:
         columns["speed"] = _validate_speed(speed)
     _update_run_request(cluster_id, **columns)
     return understood
 
 
+def run_to_end(cluster_id: int) -> None:
+    """Ask the runner to run at once until nothing is left to step. The speed of later runs stays as it is."""
+    run_start(cluster_id, until=stopping.DONE, steps_per_second=0)
+
+
+def set_run_pace(cluster_id: int, steps_per_second: int) -> None:
+    """Change the pace of the run that is under way."""
+    _update_run_request(cluster_id, steps_per_second=_validate_pace(steps_per_second))
+
+
 def run_speed(cluster_id: int, speed: float) -> None:
     """Set the simulation's speed without starting or pausing it."""
-    _update_run_request(cluster_id, speed=_validate_speed(speed))
+    _update_run_request(cluster_id, speed=_validate_speed(speed), steps_per_second=None)
 
 
 def run_pause(cluster_id: int, reason: str = "", *, is_settled: bool = False) -> None:
@@ -56,6 +69,12 @@ def _validate_speed(speed: float) -> float:
     if not 0 <= speed <= FASTEST:
         raise Invalid(f"must be 0 (maximum speed) or a number up to {FASTEST:.0f}", "speed")
     return speed
+
+
+def _validate_pace(steps_per_second: int | None) -> int | None:
+    if steps_per_second is not None and not 0 <= steps_per_second <= FASTEST:
+        raise Invalid(f"must be 0 (at once) or a number up to {FASTEST:.0f}", "steps_per_second")
+    return steps_per_second
 
 
 def _update_run_request(cluster_id: int, **columns: object) -> None:

@@ -8,7 +8,7 @@ export function csrf() {
 // Why a command cannot be given now; '' if it can.
 export function blocked(state, name) {
   const { cluster } = state;
-  if (state.past && name !== 'branch' && name !== 'speed') return IN_THE_PAST;
+  if (state.past && name !== 'branch') return IN_THE_PAST;
   if (state.past) return document.documentElement.dataset.user ? '' : LOG_IN;
   if (!cluster.can_write) return mayNot();
   if (isMirror() && name !== 'branch' && !ON_A_BRANCH.includes(name)) return 'A mirror is read-only. Step or edit it in a branch';
@@ -73,11 +73,9 @@ async function give(store, base, body) {
     return null;
   }
   store.dispatch({ type: 'command', command: { pending: body.command, error: '' } });
-  const answer = await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);
+  const answer = await postCommand(base, body.command === 'run' ? { until: 'done', steps_per_second: store.state.pace, ...body } : body);
   const error = answer.ok ? '' : answer.error;
   store.dispatch({ type: 'command', command: { pending: '', error, seq: answer?.seq ?? 0 } });
-  if (answer?.ok && body.command === 'speed' && store.state.past) // no news reaches the past
-    store.dispatch({ type: 'part', part: { cluster: { ...store.state.cluster, speed: body.speed } } });
   return answer;
 }
 

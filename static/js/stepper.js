@@ -3,13 +3,13 @@
 import { isMirror, runs, send } from './commands.js';
 import { locatePosition, showPosition } from './past.js';
 import { fetchWithRetry } from './retry.js';
+import { AT_ONCE, savePace } from './speeds.js';
 
 /** @typedef {{at: number | null, upto?: string, has_moved?: boolean}} Position */
 
 const BY_PHASE = 'podium-by-phase';
 const RESUME = '#run';
 const FRAME_MS = 250;
-const LONGEST_FRAME_MS = 1000;
 const NEWS_MS = 1500; // a short run may end before anybody hears that it began
 const UNREACHABLE = 'The history could not be loaded. Try again.';
 
@@ -81,6 +81,23 @@ export class Stepper {
     });
   }
 
+  /** Run from the latest state until nothing is left, whatever pace is chosen. */
+  runToEnd() {
+    this.enqueue(async () => {
+      this.stopReplay();
+      await this.load({ at: null });
+      await send(this.store, this.live.base, { command: 'run', steps_per_second: AT_ONCE });
+    });
+  }
+
+  /** @param {number} pace in steps a second */
+  setPace(pace) {
+    const { store, live } = this;
+    savePace(pace);
+    store.dispatch({ type: 'part', part: { pace } });
+    if (!store.state.past && runs(store.state)) send(store, live.base, { command: 'speed', steps_per_second: pace });
+  }
+
   /** @param {boolean} byPhase */
   setByPhase(byPhase) {
     sessionStorage.setItem(BY_PHASE, String(byPhase));
@@ -126,16 +143,16 @@ export class Stepper {
     if (this.store.state.isReplaying) this.store.dispatch({ type: 'part', part: { isReplaying: false } });
   }
 
-  /** Show the next frame of the history at the chosen speed. At its end, start the simulation. */
+  /** Show the next frame of the history at the chosen pace. At its end, start the simulation. */
   async replay() {
-    const { cluster, isReplaying, byPhase } = this.store.state;
+    const { isReplaying, pace } = this.store.state;
     if (!isReplaying) return;
-    const span = byPhase ? 0 : Math.floor(cluster.speed * FRAME_MS);
-    await this.load(cluster.speed ? await this.find({ to: 'forward', span_ms: String(span) }) : { at: null });
+    const steps = Math.ceil((pace * FRAME_MS) / 1000);
+    const began = performance.now();
+    await this.load(pace === AT_ONCE ? { at: null } : await this.find({ to: 'forward', steps: String(steps) }));
     const { past, cluster: shown } = this.store.state;
     if (past) {
-      const realMs = (shown.now_us - cluster.now_us) / 1000 / cluster.speed;
-      const delay = Math.min(LONGEST_FRAME_MS, Math.max(FRAME_MS, realMs));
+      const delay = began + (1000 * steps) / pace - performance.now();
       this.replayTimer = setTimeout(() => this.enqueue(() => this.replay()), delay);
       return;
     }

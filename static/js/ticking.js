@@ -5,7 +5,7 @@ const HEARD = new Set(['news', 'loaded']);
 // Virtual µs, `ms` of real time after the cluster said `now_us`; null where time does not pass by itself.
 // A slow run that waits goes faster, and stops at what it waits for.
 export function presentUs({ wanted, speed, rate = speed, now_us: now, next_timer_us: next }, ms) {
-  if (wanted !== 'running' || speed <= 0) return null;
+  if (wanted !== 'running' || rate <= 0) return null;
   const passed = now + Math.round(ms * 1000 * rate);
   return rate === speed ? passed : Math.max(now, Math.min(passed, next ?? passed));
 }

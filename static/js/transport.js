@@ -9,6 +9,7 @@ import { startWaysBack } from './way-back.js';
 import { startTicking } from './ticking.js';
 import { cordonAndSettle, startEditMenu } from './edits.js';
 import { asked } from './query.js';
+import { loadPace } from './speeds.js';
 import { Stepper, wasByPhase } from './stepper.js';
 import './elements/cluster-clock.js';
 import './elements/connection-chip.js';
@@ -33,7 +34,7 @@ export function startTransport(
 ) {
   const { base, at, stepping } = document.documentElement.dataset;
   const past = Boolean(at);
-  const store = new Store({ ...initial(server, ui), past, upto: (past && asked().get('upto')) || '', byPhase: wasByPhase() });
+  const store = new Store({ ...initial(server, ui), past, upto: (past && asked().get('upto')) || '', byPhase: wasByPhase(), pace: loadPace() });
   const live = new Live(store, base, whole);
   const stepper = new Stepper(store, live, inPlace);
   const room = { base, live, stepper, explain: explain?.(store, base) };
@@ -66,6 +67,7 @@ export function startTransport(
   bind('End', 'go to the latest state', () => stepper.goTo(null), () => store.state.past);
   offer('create a branch from here', () => branch(store, base));
   document.addEventListener('click', (event) => store.state.past && handlePastClick(event, store, room), true);
+  document.addEventListener('click', ({ target }) => target.closest?.('button[data-run-to-end]') && stepper.runToEnd());
   for (const command of ['cordon', 'uncordon'])
     order(command, 'node', (node) => cordonAndSettle(command, node) || send(store, base, { command, node }));
   for (const verb of ['drain', 'edit', 'clone', 'delete'])
@@ -90,7 +92,7 @@ function handlePastClick(event, store, { base, stepper }) {
 const isSubmitted = (button) => button?.type === 'submit' && button.form?.method === 'post' && !button.closest('.topbar');
 
 function fromHtml() {
-  const { seq, at, now, start, wanted, speed, rate, write } = document.documentElement.dataset;
+  const { seq, at, now, start, wanted, speed, rate, pace, write } = document.documentElement.dataset;
   return {
     seq: Number(at ?? seq),
     head_seq: Number(seq),
@@ -99,7 +101,8 @@ function fromHtml() {
     wanted,
     wanted_reason: '',
     speed: Number(speed),
-    rate: Number(rate),
+    steps_per_second: pace ? Number(pace) : null,
+    rate: pace ? 0 : Number(rate),
     can_write: write === 'yes',
     profiles: [],
   };

@@ -7,7 +7,7 @@ const WORTH_SAYING = 1; // real seconds; a shorter wait is over before it is rea
 // `shortened`: the run goes slowly, but does not slow its waits.
 export function waitOf({ cluster, lanes, past }) {
   const { wanted, speed, rate = speed, now_us: now, next_timer_us: at } = cluster;
-  if (past || !lanes || wanted !== 'running' || !speed || at === null || at === undefined) return null;
+  if (past || !lanes || wanted !== 'running' || !rate || at === null || at === undefined) return null;
   const busy = lanes.some((lane) => (lane.name === 'active' || lane.name === 'in_flight') && lane.count > 0);
   const seconds = (at - now) / SECOND / rate;
   if (busy || seconds < WORTH_SAYING) return null;

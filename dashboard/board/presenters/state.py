@@ -20,7 +20,7 @@ from scheduler.engine.simulation import until
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.until import DONE, SETTLED
 from scheduler.models import Cluster
-from scheduler.runner.pace import is_watchable, waiting_rate
+from scheduler.runner.pace import is_run_watchable, waiting_rate
 from scheduler.selectors.clock import present_us
 from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import reveal_values
@@ -134,7 +134,8 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "is_settled": cluster.wanted != Cluster.Wanted.RUNNING and cluster.until == SETTLED,
         "until": until,
         "speed": cluster.speed,
-        "rate": _compute_clock_rate(cluster.speed, seen, until),
+        "steps_per_second": cluster.steps_per_second,
+        "rate": _compute_clock_rate(cluster.speed, seen, until) if cluster.steps_per_second is None else 0,
         "kube_version": seen.settings.behavior.version,
         "version_note": seen.settings.describe_version(),
         "profiles": seen.profiles,
@@ -166,7 +167,8 @@ def _find_executor(cluster: Cluster, seen: BoardSnapshot) -> Literal["celery", "
     if seen.cycle and (report := execution.load_report(cluster.pk, seen.cycle["number"])):
         return report["executor"]
     is_finished = seen.cycle is not None and seen.cycle["finished_seq"] is not None
-    if is_finished and not is_watchable(cluster.speed, seen.settings.cycle_us):  # fast runs keep no reports
+    is_watchable = is_run_watchable(cluster.speed, cluster.steps_per_second, seen.settings.cycle_us)
+    if is_finished and not is_watchable:  # fast runs keep no reports
         return "in_process"
     return execution.executor_now()
 

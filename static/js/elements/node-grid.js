@@ -100,10 +100,10 @@ class NodeGrid extends HTMLElement {
   }
 
   // A run does not scroll the nodes away from the pointer or the focus, nor at full speed.
-  follow(landing, ui, { wanted, speed }) {
+  follow(landing, ui, { wanted, speed, steps_per_second: pace }) {
     const target = landing && [landing.node, landing.title, ui.map, ui.tab].join();
     if (target === this.followed) return;
-    if (wanted === 'running' && (!speed || this.matches(':hover, :focus-within'))) return;
+    if (wanted === 'running' && (!(pace ?? speed) || this.matches(':hover, :focus-within'))) return;
     this.followed = target;
     requestAnimationFrame(() => revealLanding(this.zones.parentElement));
   }

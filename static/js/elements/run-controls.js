@@ -1,10 +1,10 @@
 // @ts-check
 // Restart, Back, Step and Run, the "by phase" switch and the speed. A control that cannot be used says why.
-import { blocked, runs, send } from '../commands.js';
+import { blocked, runs } from '../commands.js';
 import { h, icon, setProps } from '../dom.js';
 import { shortcut, withKey } from '../keyboard.js';
 import { morph } from '../morph.js';
-import { SPEED_TITLE, offerSpeeds } from '../speeds.js';
+import { SPEED_TITLE, describeSpeed, offerSpeeds } from '../speeds.js';
 
 const PHASE_TITLE = 'Step and Back move by one phase of a cycle';
 
@@ -20,15 +20,15 @@ class RunControls extends HTMLElement {
   speed = h('select', { class: 'select select-quiet run-speed', 'aria-label': 'Speed', title: SPEED_TITLE });
   drawn = '';
 
-  /** @param {import('../store.js').Store} store @param {{base: string, stepper: import('../stepper.js').Stepper}} room */
-  start(store, { base, stepper }) {
+  /** @param {import('../store.js').Store} store @param {{stepper: import('../stepper.js').Stepper}} room */
+  start(store, { stepper }) {
     const [restart, back, step, run] = this.buttons;
     restart.onclick = () => stepper.restart();
     back.onclick = () => stepper.back();
     step.onclick = () => stepper.step();
     run.onclick = () => stepper.toggleRun();
     this.byPhase.onchange = () => stepper.setByPhase(this.byPhase.checked);
-    this.speed.onchange = () => send(store, base, { command: 'speed', speed: Number(this.speed.value) });
+    this.speed.onchange = () => stepper.setPace(Number(this.speed.value));
     this.speed.onkeydown = (/** @type {KeyboardEvent} */ event) => {
       if (event.key !== ' ') return;
       event.preventDefault(); // Space runs here too; the arrow keys choose a speed
@@ -46,7 +46,8 @@ class RunControls extends HTMLElement {
     const { cluster, past, byPhase } = state;
     const isRunning = past ? state.isReplaying : runs(state);
     const atStart = state.step?.last === '' && !isRunning ? 'This is the start' : '';
-    const key = [isRunning, atStart, past, byPhase, cluster.speed, cluster.can_write].join('|');
+    const speed = describeSpeed(state);
+    const key = [isRunning, atStart, past, byPhase, speed, cluster.can_write].join('|');
     if (key === this.drawn) return;
     this.drawn = key;
     const [restart, back, step, run] = this.buttons;
@@ -55,7 +56,7 @@ class RunControls extends HTMLElement {
     labelButton(step, 'step', 'Step', 'S', past ? '' : blocked(state, 'next'));
     labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', 'Space', past ? '' : blocked(state, 'run'));
     this.byPhase.checked = byPhase;
-    offerSpeeds(this.speed, cluster.speed, blocked(state, 'speed'));
+    offerSpeeds(this.speed, speed, past ? '' : blocked(state, 'speed'));
   }
 }
 

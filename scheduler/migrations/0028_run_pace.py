@@ -1,0 +1,15 @@
+from django.db import migrations, models
+
+
+class Migration(migrations.Migration):
+    dependencies = [("scheduler", "0026_base_managers")]
+
+    operations = [
+        migrations.AddField(
+            model_name="cluster",
+            name="steps_per_second",
+            field=models.PositiveIntegerField(
+                editable=False, help_text="Pace of the latest run, in place of the speed; 0 is at once.", null=True
+            ),
+        ),
+    ]
