@@ -82,6 +82,8 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `autoscaling`: read it with `get_autoscaling`.
     `grace_periods`: a deleted pod is Terminating for its grace period. If False, it stops at once. If unset, as in
     the logs of earlier releases, it also stops at once, and node conditions and NoExecute taints have no effects.
+    `keyed_draws`: generated names and ties depend on the objects concerned, not on event and cycle numbers, and pods
+    of equal priority and time are queued by name. A change then does not redraw the choices for other pods.
     """
 
     cycle_us: int = 10_000
@@ -106,6 +108,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     autoscaling: Autoscaling | msgspec.UnsetType = msgspec.UNSET
     simulated_version: str | msgspec.UnsetType = msgspec.UNSET
     grace_periods: bool | msgspec.UnsetType = msgspec.UNSET
+    keyed_draws: bool | msgspec.UnsetType = msgspec.UNSET
 
     @property
     def has_node_lifecycle(self) -> bool:
@@ -119,6 +122,10 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def drop_grace_periods(self) -> Settings:
         """Return the settings with pods that stop at once."""
         return msgspec.structs.replace(self, grace_periods=False) if self.grace_periods else self
+
+    def switch_keyed_draws(self, *, on: bool) -> Settings:
+        """Return the settings with or without keyed draws. If that changes nothing, an unset value stays unset."""
+        return self if on == bool(self.keyed_draws) else msgspec.structs.replace(self, keyed_draws=on)
 
     def get_autoscaling(self) -> Autoscaling:
         return self.autoscaling or _DEFAULT_AUTOSCALING
@@ -188,7 +195,7 @@ PRESETS: dict[str, tuple[Settings, dict[str, int]]] = {
 def keep_non_preset_settings(settings: Settings, of: Settings) -> Settings:
     """Return `settings` with the controller settings, version and coverage of `of`, which a preset must not change."""
     names: tuple[str, ...] = ("controllers", "controller_us", "ready_us", "omissions", "coverage", "autoscaling")
-    names += ("kube_version", "kube_version_source", "simulated_version", "grace_periods")
+    names += ("kube_version", "kube_version_source", "simulated_version", "grace_periods", "keyed_draws")
     return msgspec.structs.replace(settings, **{name: getattr(of, name) for name in names})
 
 

@@ -34,6 +34,8 @@ def profile_change(
         )
         if wanted and simulation.settings.has_node_lifecycle:
             wanted = wanted.default_grace_periods(simulation.has_grace_periods)
+        if wanted and wanted.keyed_draws is msgspec.UNSET:
+            wanted = wanted.switch_keyed_draws(on=bool(simulation.settings.keyed_draws))
         return simulation.handle(ChangeProfile(configuration, msgspec.to_builtins(wanted)))
 
     return write(cluster_id, decide, actor=actor)

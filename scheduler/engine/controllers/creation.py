@@ -1,4 +1,4 @@
-"""Creates pods, claims and other objects for controllers, with generated names that are deterministic for a seed."""
+"""Creates pods, claims and other objects for controllers."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from scheduler.engine.cluster.pod_groups import POD_GROUP
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.injection import get_injected, inject
 from scheduler.engine.controllers.kubelet import start_assigned_pod
+from scheduler.engine.controllers.names import generate_uid
 from scheduler.engine.controllers.volumes import CLAIM, sync_claim
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import EventRecorded
@@ -37,7 +38,7 @@ from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
-from scheduler.engine.values.draw import draw
+from scheduler.engine.values.suffixes import encode_suffix
 from scheduler.engine.volumes.claims import claim_name
 from scheduler.engine.workloads.actions import PodCreation
 
@@ -46,10 +47,6 @@ MAX_PODS = 150_000
 
 MESSAGE_LENGTH = 1024
 """The maximum length of a Kubernetes event's message, as in the API server."""
-
-_LETTERS = "bcdfghjklmnpqrstvwxz2456789"
-_SUFFIX = 5
-_MAX_PREFIX_LENGTH = 58
 
 
 class ReconcileFailed(Invalid):
@@ -71,25 +68,7 @@ def digest(*parts: Any) -> str:
     """Return a deterministic 10-character hash of the arguments, used to name the revisions of a template."""
     text = msgspec.json.encode(parts, order="sorted")
     value = int.from_bytes(hashlib.blake2b(text, digest_size=8).digest(), "little")
-    return _encode_suffix(value, 10)
-
-
-def generate_name(state: SimulationState, prefix: str, kind: str, namespace: str) -> str:
-    """Generate an unused name from `prefix` and five random characters, derived from the seed and next event number."""
-    for number in range(100):
-        suffix = _encode_suffix(draw(state.seed, state.seq + 1, number, len(_LETTERS) ** _SUFFIX), _SUFFIX)
-        name = f"{prefix[:_MAX_PREFIX_LENGTH]}{suffix}"
-        if state.cluster.get(kind, namespace, name) is None:
-            return name
-    raise Invalid(f"no free name begins with {prefix}", "metadata.name")
-
-
-def _encode_suffix(value: int, length: int) -> str:
-    characters = []
-    for _ in range(length):
-        value, index = divmod(value, len(_LETTERS))
-        characters.append(_LETTERS[index])
-    return "".join(characters)
+    return encode_suffix(value, 10)
 
 
 def owner_reference(kind: str, owner: KubernetesObject) -> Manifest:
@@ -121,7 +100,8 @@ def make_pod(
         if like is None or len(state.pods) >= MAX_PODS:
             admitted = admit_pod(state, policies, build_pod(state, owner, template, name, labels))
         else:
-            admitted = {**like, "metadata": {**like["metadata"], "name": name, "uid": _make_uid(state, owner[1], name)}}
+            uid = generate_uid(state, "Pod", owner[1], name)
+            admitted = {**like, "metadata": {**like["metadata"], "name": name, "uid": uid}}
             _check_policies(state, policies, admitted)
     except Invalid as error:
         record_event(state, owner, "Warning", "FailedCreate", f"Error creating: {error}")
@@ -176,10 +156,6 @@ def _check_policies(state: SimulationState, policies: Policies, pod: Manifest) -
     has_policies = state.cluster.objects.get("ResourceQuota") or state.cluster.objects.get("LimitRange")
     if has_policies:
         policies.charge(cast(Pod, decode("Pod", pod)))
-
-
-def _make_uid(state: SimulationState, namespace: str, name: str) -> str:
-    return f"uid-{namespace}-{name}-{state.seq + 1}"
 
 
 def admit_claim(state: SimulationState, policies: Policies, template: Manifest, **metadata: Any) -> Manifest | None:
@@ -240,7 +216,7 @@ def build_pod(
             "labels": {**(metadata.get("labels") or {}), **labels},
             **({"annotations": metadata["annotations"]} if metadata.get("annotations") else {}),
             "ownerReferences": [owner_reference(kind, controller)],
-            "uid": _make_uid(state, namespace, name),
+            "uid": generate_uid(state, "Pod", namespace, name),
         },
         "spec": spec,
         "status": {"phase": "Pending"},

@@ -6,7 +6,8 @@ from collections.abc import Container, Sequence
 from typing import Any, cast
 
 from scheduler.engine.controllers import revisions
-from scheduler.engine.controllers.creation import generate_name, make_pod, spec_of
+from scheduler.engine.controllers.creation import make_pod, spec_of
+from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.writing import apply_actions
 from scheduler.engine.labels import RequiredNodeAffinity
@@ -38,7 +39,7 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     policies = Policies(state)
 
     def make(new: PodCreation) -> None:
-        name = generate_name(state, f"{workload.name}-", "Pod", key[1])
+        name = generate_name(state, f"{workload.name}-", "Pod", key[1], node=new.node)
         make_pod(state, policies, key, pod_template(template, new.node), name, {REVISION_HASH: new.revision})
 
     waits = apply_actions(state, key, wanted, make)

@@ -8,6 +8,7 @@ from msgspec import to_builtins
 
 from scheduler.engine.clock import from_rfc3339, to_rfc3339
 from scheduler.engine.controllers.creation import digest, list_hash_salts, owner_reference, validate_and_add
+from scheduler.engine.controllers.names import generate_uid
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import write_counts
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload
@@ -189,7 +190,7 @@ def _manifest(state: SimulationState, key: ObjectKey, workload: Workload, name: 
             "annotations": {REVISION: str(max(numbers, default=0) + 1)},
             "creationTimestamp": to_rfc3339(state.now_us),
             "ownerReferences": [owner_reference(key[0], workload)],
-            "uid": f"uid-{key[1]}-{name}-{state.seq + 1}",
+            "uid": generate_uid(state, "ReplicaSet", key[1], name),
         },
         "spec": {
             "replicas": 0,

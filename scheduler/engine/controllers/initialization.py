@@ -12,11 +12,11 @@ from scheduler.engine.cluster.resource_claims import TEMPLATE
 from scheduler.engine.commands import AddObject, Command, InitializeObjects
 from scheduler.engine.controllers.creation import (
     create_ephemeral_claims,
-    generate_name,
     owner_reference,
     record_event,
     validate_and_add,
 )
+from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claim, sync_claims
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import PersistentVolume, Pod, PodDisruptionBudget, key_of

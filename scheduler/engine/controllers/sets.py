@@ -12,8 +12,10 @@ from typing import Any
 from msgspec.structs import replace
 
 from scheduler.engine.controllers import revisions
-from scheduler.engine.controllers.creation import create_claim, generate_name, make_first_replica, make_pod, spec_of
+from scheduler.engine.controllers.creation import create_claim, make_first_replica, make_pod, spec_of
+from scheduler.engine.controllers.deployments import HASH, REVISION
 from scheduler.engine.controllers.in_place import resume_imported_updates, update_pods_in_place
+from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.writing import apply_actions, delete_pods, read_status_count, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload
@@ -123,16 +125,22 @@ def _build_pod_creator(state: SimulationState, key: ObjectKey, workload: Workloa
     """Return a function that creates one pod of a ReplicaSet or Job, whose pods differ only in their names."""
     labels = dict.fromkeys(JOB_NAME_LABELS, workload.name[:63].rstrip("-.")) if key[0] == "Job" else {}
     policies, first = Policies(state), None
+    alias = _name_by_revision(workload)
 
     def make(new: PodCreation) -> None:
         nonlocal first
-        name = generate_name(state, f"{workload.name}-", "Pod", key[1])
+        name = generate_name(state, f"{workload.name}-", "Pod", key[1], alias=alias)
         if first is None:
             first = make_first_replica(state, policies, key, workload, name, labels)
         else:
             make_pod(state, policies, key, workload.spec.template or {}, name, labels, first)
 
     return make
+
+
+def _name_by_revision(workload: Workload) -> str:
+    """Return the name with the revision in place of a ReplicaSet's template hash, which masking changes."""
+    return workload.name.removesuffix(workload.labels.get(HASH, "")) + workload.annotations.get(REVISION, "")
 
 
 def _create_pod_at_revision(

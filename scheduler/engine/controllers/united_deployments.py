@@ -12,11 +12,11 @@ from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.adoption import adopt_and_release, compute_ownership, write_owner_references
 from scheduler.engine.controllers.creation import (
     ReconcileFailed,
-    generate_name,
     record_event,
     spec_of,
     validate_and_add,
 )
+from scheduler.engine.controllers.names import generate_name, generate_uid
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.revisions import KIND as REVISION_KIND
 from scheduler.engine.controllers.revisions import create_revision
@@ -190,7 +190,7 @@ def _create(state: SimulationState, kind: WorkloadKind, namespace: str, manifest
     name = metadata["name"] = generate_name(state, metadata["generateName"], kind.label, namespace)
     metadata["namespace"] = namespace
     metadata["creationTimestamp"] = to_rfc3339(state.now_us)
-    metadata["uid"] = f"uid-{namespace}-{name}-{state.seq + 1}"
+    metadata["uid"] = generate_uid(state, kind.label, namespace, name)
     validate_and_add(state, kind.label, {**manifest, "metadata": metadata})
 
 

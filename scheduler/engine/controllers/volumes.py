@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Any, cast
 
 from scheduler.engine.admission.default_class import default_class
+from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.commands import AddObject
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import CSINode, Node, ObjectKey, PersistentVolume, PersistentVolumeClaim, StorageClass
@@ -13,7 +14,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.storage import CLASS
 from scheduler.engine.state.objects import add, patch
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.draw import draw
+from scheduler.engine.values.draw import draw, draw_lots, hash_key
 from scheduler.engine.volumes.claims import BIND_COMPLETED, SELECTED_NODE, WAIT_FOR_FIRST_CONSUMER, class_name, is_bound
 from scheduler.engine.volumes.csi import BY_PLUGIN
 from scheduler.engine.volumes.matching import (
@@ -136,8 +137,19 @@ def _choose_provisioning_node(state: SimulationState, claim: PersistentVolumeCla
     if not is_installed or claim.spec.selector is not None or get_volume(state, volume_name(claim)) is not None:
         return ""
     nodes = [
-        node.name
+        node
         for node in cast(Iterable[Node], state.objects("Node"))
         if not terms or any(matches_topology(term, node) for term in terms)
     ]
-    return nodes[draw(state.seed, state.seq + 1, 0, len(nodes))] if nodes else ""
+    return _draw_node(state, claim, nodes) if nodes else ""
+
+
+def _draw_node(state: SimulationState, claim: PersistentVolumeClaim, nodes: list[Node]) -> str:
+    """Return a random node's name. Keyed draws choose the zone first, so that another node in a zone changes none."""
+    if not state.settings.keyed_draws:
+        return nodes[draw(state.seed, state.seq + 1, 0, len(nodes))].name
+    key = hash_key(f"{claim.namespace}/{claim.name}")
+    zones = sorted(set(map(zone_of, nodes)) - {""}) or [""]
+    zone = zones[draw_lots(state.seed, key, zones).argmin()]
+    names = [node.name for node in nodes if zone_of(node) == zone]
+    return names[draw_lots(state.seed, key, names).argmin()]

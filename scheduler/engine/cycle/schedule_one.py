@@ -54,6 +54,7 @@ class Cycle(CycleContext):
     `nominated` has the nominated pods by node name, and `percentage` overrides the profile's percentageOfNodesToScore.
     `draws_nomination`: preemption breaks ties between nodes randomly, instead of by name.
     `draws_at_each_tie`: ties between the best nodes are broken by reservoir sampling, as in v1.14 to v1.17.
+    `has_keyed_draws`: random numbers depend on the names of the pod and the nodes, and not on `number`.
     `collects_errors`: scoring continues after an error, and all errors are reported together, as in v1.14 to v1.17.
     They accumulate in `score_errors`, which is otherwise None.
 
@@ -79,6 +80,7 @@ class Cycle(CycleContext):
         draws_at_each_tie: bool = False,
         collects_errors: bool = False,
         now_us: int = 0,
+        has_keyed_draws: bool = False,
     ) -> None:
         is_classic = profile.behavior.is_classic
         super().__init__(
@@ -92,6 +94,7 @@ class Cycle(CycleContext):
             nominated or {},
             draws_nomination,
             now_us,
+            has_keyed_draws,
         )
         self.percentage = profile.percentage_of_nodes_to_score if percentage is None else percentage
         self.extra_scores = tuple(extra_scores)
@@ -135,6 +138,7 @@ class Cycle(CycleContext):
             draws_at_each_tie=self.draws_at_each_tie,
             collects_errors=self.score_errors is not None,
             now_us=self.now_us,
+            has_keyed_draws=self.has_keyed_draws,
         )
         other.checks_gang = self.checks_gang
         return other

@@ -5,18 +5,20 @@ Source: kube-scheduler v1.34.1 framework/runtime/framework.go, RunScorePlugins.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import MAX_NODE_SCORE, Int64Array
 from scheduler.engine.runtime.cache import LocalScores, normalize_scores
 from scheduler.engine.runtime.overrides import run_score as raw_of
 from scheduler.engine.values.arrays import find_max
-from scheduler.engine.values.draw import build_intn, draw
+from scheduler.engine.values.draw import build_intn, draw, draw_lots
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.memo import Memo
@@ -92,16 +94,23 @@ def select_node(
 ) -> Scores:
     """Select the node with the highest total.
 
-    Ties are broken by one random number, or by reservoir sampling if configured.
+    Ties are broken by one random number, or by reservoir sampling if configured. With keyed draws, both come to
+    the node with the lowest lot.
     """
     tied = (totals == find_max(totals)).nonzero()[0]
     drawn = 0
-    if len(tied) > 1 and cycle.draws_at_each_tie:
+    if len(tied) > 1 and cycle.has_keyed_draws:
+        drawn = int(_draw_node_lots(cycle, cycle.found.feasible[tied]).argmin())
+    elif len(tied) > 1 and cycle.draws_at_each_tie:
         place = sample_reservoir(totals.tolist(), build_intn(cycle.seed, cycle.number))
         drawn = int(tied.searchsorted(place))
     elif len(tied) > 1:
         drawn = draw(cycle.seed, cycle.number, 0, len(tied))
     return Scores(raw, normalized, weights, totals, tied, drawn, int(tied[drawn]))
+
+
+def _draw_node_lots(cycle: Cycle, rows: Int64Array) -> NDArray[np.uint64]:
+    return draw_lots(cycle.seed, cycle.draw_key, map(cycle.snapshot.names.__getitem__, rows.tolist()))
 
 
 def _compute_extra_scores(cycle: Cycle) -> dict[str, Int64Array]:
@@ -136,9 +145,24 @@ def _check_range(name: str, row: Int64Array) -> None:
 
 def list_draws(cycle: Cycle, totals: Int64Array) -> list[Draw]:
     """Return the draws of reservoir sampling in this cycle, including those for a lead that a higher total ends."""
+    if cycle.has_keyed_draws:
+        return list(_rank_lots(totals.tolist(), _draw_node_lots(cycle, cycle.found.feasible).tolist()))
     draws: list[Draw] = []
     sample_reservoir(totals.tolist(), build_intn(cycle.seed, cycle.number), draws)
     return draws
+
+
+def _rank_lots(scores: Sequence[int], lots: Sequence[int]) -> Iterator[Draw]:
+    """Yield each lot's rank among the ties so far. It is uniform, and 0 takes the lead, as in reservoir sampling."""
+    best, tied_lots = scores[0], list[int]()
+    for place, (score, lot) in enumerate(zip(scores, lots, strict=True)):
+        if score > best:
+            best, tied_lots = score, []
+        if score == best:
+            rank = bisect_left(tied_lots, lot)
+            tied_lots.insert(rank, lot)
+            if len(tied_lots) > 1:
+                yield Draw(place, len(tied_lots), rank)
 
 
 def sample_reservoir(scores: Sequence[int], intn: Intn, draws: list[Draw] | None = None) -> int:

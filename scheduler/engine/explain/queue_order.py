@@ -22,7 +22,8 @@ def _explain_order(head: QueuedPod, second: QueuedPod) -> str:
         return (
             f"`{second.key}` has the same priority {head.pod.priority:,} and was queued {_format_span(earlier)} later"
         )
-    return f"`{second.key}` has the same priority and timestamp but comes later in the heap"
+    order = "by name" if head.tie else "in the heap"
+    return f"`{second.key}` has the same priority and timestamp but comes later {order}"
 
 
 def _format_span(us: int) -> str:

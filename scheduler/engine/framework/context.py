@@ -20,7 +20,10 @@ from scheduler.engine.framework.results import Filtered
 from scheduler.engine.framework.sampling import Search
 from scheduler.engine.framework.status import SUCCESS, Status
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.base import get_controller
 from scheduler.engine.values.arrays import Int64Array
+from scheduler.engine.values.draw import hash_key
+from scheduler.engine.values.suffixes import split_suffix
 
 if TYPE_CHECKING:
     from scheduler.engine.framework.enabled_plugins import EnabledPlugins
@@ -44,7 +47,9 @@ class CycleContext:
         nominated: Mapping[str, Sequence[Pod]],
         draws_nomination: bool,
         now_us: int = 0,
+        has_keyed_draws: bool = False,
     ) -> None:
+        self.has_keyed_draws = has_keyed_draws
         self.now_us = now_us
         # For a past cycle: the message in the log, if it ended because of a feature that was not simulated then.
         self.logged_unsupported = ""
@@ -68,6 +73,11 @@ class CycleContext:
         self.diagnosis: Any = None  # see `runtime.diagnosis.diagnose`
         self.own_nomination: tuple[int, Status] | None = None
         self.error, self.failed_phase = "", ""
+
+    @property
+    def draw_key(self) -> int:
+        """What the cycle's random numbers depend on besides the seed: the pod with keyed draws, else the cycle."""
+        return hash_key(_drop_template_hash(self.pod.pod)) if self.has_keyed_draws else self.number
 
     def at(self, point: str) -> tuple[Plugin, ...]:
         """Return the plugins that run at an extension point, in order."""
@@ -145,3 +155,12 @@ class ScoreContext:
     @property
     def nodes(self) -> Nodes:
         return Nodes(self.columns, self.rows)
+
+
+def _drop_template_hash(pod: Pod) -> str:
+    """Return the pod's key without its ReplicaSet's template hash, so that a masked copy of the pod draws the same."""
+    controller, template_hash = get_controller(pod), pod.labels.get("pod-template-hash")
+    _, suffix = split_suffix(pod.name)
+    if controller is None or not template_hash or not suffix:
+        return pod.key
+    return f"{pod.namespace}/{controller.name.removesuffix(template_hash)}{suffix}"

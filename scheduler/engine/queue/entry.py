@@ -35,26 +35,28 @@ NAMES = {
 class QueuedPod:
     """A queued or in-flight pod with its queue entry.
 
-    `place` is the name of its queue. `entry` and `pod` are immutable values.
+    `place` is the name of its queue. `entry` and `pod` are immutable values. `tie` orders pods of equal priority and
+    time: it is the key with `by_name`, and otherwise "", which leaves their order to the heap.
     """
 
-    __slots__ = ("_likeness", "entry", "key", "order", "place", "pod")
+    __slots__ = ("_likeness", "entry", "key", "order", "place", "pod", "tie")
 
-    def __init__(self, pod: Pod, entry: Entry, place: str) -> None:
+    def __init__(self, pod: Pod, entry: Entry, place: str, *, by_name: bool = False) -> None:
         self.key = pod.key
+        self.tie = self.key if by_name else ""
         self.place = place
         self.replace(pod, entry)
 
     def replace(self, pod: Pod, entry: Entry) -> None:
         self.pod = pod
         self.entry = entry
-        self.order = (-pod.priority, entry.timestamp_us)
+        self.order = (-pod.priority, entry.timestamp_us, self.tie)
         self._likeness: bytes | None = None
 
     def copy(self) -> QueuedPod:
         other = object.__new__(QueuedPod)
         other.key, other.place, other.pod, other.entry = self.key, self.place, self.pod, self.entry
-        other.order, other._likeness = self.order, self._likeness
+        other.order, other.tie, other._likeness = self.order, self.tie, self._likeness
         return other
 
     @property
@@ -95,4 +97,5 @@ def by_expiry_then_priority(a: QueuedPod, b: QueuedPod) -> bool:
 
 
 def by_expiry(a: QueuedPod, b: QueuedPod) -> bool:
-    return a.entry.backoff_expiry_us < b.entry.backoff_expiry_us
+    first, second = a.entry.backoff_expiry_us, b.entry.backoff_expiry_us
+    return a.tie < b.tie if first == second else first < second

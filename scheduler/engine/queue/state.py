@@ -53,12 +53,21 @@ class SchedulingQueue:
 
     def reconfigure(self, settings: Settings, backoff: Backoff) -> None:
         """Apply new settings. Queued pods stay in their queues and keep their backoff expiry times."""
+        if bool(settings.keyed_draws) != bool(self.settings.keyed_draws):
+            self._reorder_ties(by_name=bool(settings.keyed_draws))
         self.settings, self.backoff = settings, backoff
         order = by_expiry_then_priority if settings.pop_from_backoff else by_expiry
         if not self.backing_off.orders_by(order):
             waiting = self.backing_off.in_order()
             self.backing_off = Heap(order, _key)
             self.backing_off.heapify(waiting)
+
+    def _reorder_ties(self, *, by_name: bool) -> None:
+        for queued in self:
+            queued.tie = queued.key if by_name else ""
+            queued.replace(queued.pod, queued.entry)
+        for heap in self.heaps().values():
+            heap.heapify(list(heap))
 
     # --- reading ------------------------------------------------------------------------------------------------------
 
@@ -116,7 +125,7 @@ class SchedulingQueue:
         """Add a pod to the queue named `place`, and remove it from its previous queue."""
         queued = self._waiting.get(pod.key)
         if queued is None:
-            queued = self._waiting[pod.key] = QueuedPod(pod, entry, place)
+            queued = self._waiting[pod.key] = QueuedPod(pod, entry, place, by_name=bool(self.settings.keyed_draws))
         else:
             self._take_out(queued)
             queued.replace(pod, entry)
@@ -188,7 +197,7 @@ class SchedulingQueue:
 
     def restore(self, pod: Pod, entry: Entry, place: str) -> QueuedPod:
         """Restore a queued pod from a checkpoint. The caller must load the heaps separately."""
-        queued = self._waiting[pod.key] = QueuedPod(pod, entry, place)
+        queued = self._waiting[pod.key] = QueuedPod(pod, entry, place, by_name=bool(self.settings.keyed_draws))
         if place in (UNSCHEDULABLE, GATED):
             self.unschedulable.add(queued)
         return queued

@@ -10,6 +10,7 @@ import msgspec
 from scheduler.engine import clock, events
 from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.deletions import track_deletion
+from scheduler.engine.controllers.names import record_name
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import KubernetesObject, Node, Pod, PodStatus, decode, key_of, patch_object
@@ -77,6 +78,8 @@ def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None
     key = identify(kind, new)
     state.changes.objects.add(key)
     state.record_manifest(key, happening.manifest)
+    if state.settings.keyed_draws:
+        record_name(state, key, new)
     if isinstance(new, Pod):
         _track_bound_pod(state, new)
         if new.is_terminating:
@@ -260,6 +263,7 @@ def _cycle_started(state: SimulationState, happening: events.CycleStarted) -> No
         attempt=happening.attempt,
         source=happening.source,
         popped_seq=state.seq,
+        has_keyed_draws=bool(state.settings.keyed_draws),
         popped_us=state.now_us,
         profile=state.get_profile(pod),
         configuration=state.configuration,

@@ -41,6 +41,7 @@ def fork(of: Simulation, *, autoscalers: bool = False) -> Simulation:
     copy.owners = None if of.owners is None else of.owners.copy()
     copy.work = _copy_work(of, autoscalers)
     copy.garbage, copy.deleted_pods = dict(of.garbage), dict(of.deleted_pods)
+    copy.name_histories = dict(of.name_histories)
     copy.paused_autoscalers = frozenset() if autoscalers else _ALL_AUTOSCALERS
     copy.ignored_workloads, copy.unseen_quota_usage = of.ignored_workloads, dict(of.unseen_quota_usage)
     copy.defaulting_namespaces = of.defaulting_namespaces

@@ -34,6 +34,7 @@ class OpenCycle:
     nominated: Mapping[str, Sequence[Pod]]
     start_index: int
     phase: str = ""
+    has_keyed_draws: bool = False
 
 
 class Departures:

@@ -69,6 +69,7 @@ class SimulationState(ABC):
         self.work = Work()
         self.garbage: dict[ObjectKey, ObjectKey] = {}  # objects and their owners, deleted while controllers were off
         self.deleted_pods: dict[ObjectKey, Pod] = {}  # which their operators have yet to replace
+        self.name_histories: dict[str, int] = {}  # see `controllers.names`
         # Only simulations of files set these three; they are not part of the log.
         self.ignored_workloads: frozenset[ObjectKey] = frozenset()
         self.unseen_quota_usage: dict[tuple[str, str], ResourceList] = {}
@@ -231,6 +232,7 @@ class SimulationState(ABC):
             start_index,
             self.nominated_pods(),
             self.now_us,
+            bool(self.settings.keyed_draws),
             100 if all_nodes else None,
         )
 
@@ -245,6 +247,7 @@ class SimulationState(ABC):
             opened.start_index,
             opened.nominated,
             opened.popped_us,
+            opened.has_keyed_draws,
         )
 
     def get_open_cycle(self) -> OpenCycle:
@@ -262,6 +265,7 @@ class SimulationState(ABC):
         start_index: int,
         nominated: Mapping[str, Sequence[Pod]],
         now_us: int,
+        has_keyed_draws: bool,
         percentage: int | None = None,
     ) -> Cycle:
         return Cycle(
@@ -277,4 +281,5 @@ class SimulationState(ABC):
             draws_at_each_tie=self.settings.draw_at_each_tie,
             collects_errors=self.settings.collect_score_errors,
             now_us=now_us,
+            has_keyed_draws=has_keyed_draws,
         )

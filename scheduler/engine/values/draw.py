@@ -1,15 +1,20 @@
-"""Deterministic random numbers. Each is a hash of the seed, the cycle and a counter, so replays and forks are exact."""
+"""Deterministic random numbers. Each is a hash of the seed and of a cycle or key, so replays and forks are exact."""
 
 from __future__ import annotations
 
 import hashlib
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from functools import lru_cache
 from itertools import count
+
+import numpy as np
+from numpy.typing import NDArray
 
 _DIGEST_BITS = 128
 _MASK = 2**64 - 1
 _pack = struct.Struct("<3Q").pack
+_MIX_ROUNDS = (np.uint64(30), np.uint64(0xBF58476D1CE4E5B9)), (np.uint64(27), np.uint64(0x94D049BB133111EB))
 
 
 def draw(seed: int, cycle: int, number: int, bound: int) -> int:
@@ -29,3 +34,24 @@ def build_intn(seed: int, cycle: int, first: int = 0) -> Callable[[int], int]:
     """Return a function like Go's `rand.Intn` that gives a cycle's random numbers in sequence, from index `first`."""
     numbers = count(first)
     return lambda bound: draw(seed, cycle, next(numbers), bound)
+
+
+def hash_key(key: str) -> int:
+    """Return a 64-bit hash of a text, which keyed draws use in place of a cycle's number."""
+    return int.from_bytes(hashlib.blake2b(key.encode(), digest_size=8).digest(), "little")
+
+
+_hash_candidate = lru_cache(1 << 14)(hash_key)
+
+
+def draw_lots(seed: int, key: int, candidates: Iterable[str]) -> NDArray[np.uint64]:
+    """Return a random number for each candidate that depends only on the seed, the key and the candidate's name.
+
+    The lowest one is thus a uniform choice that no losing candidate affects. The mixing steps are SplitMix64's.
+    """
+    lots = np.fromiter(map(_hash_candidate, candidates), np.uint64)
+    lots ^= np.uint64(draw(seed, key, 0, 2**64))
+    for shift, factor in _MIX_ROUNDS:
+        lots ^= lots >> shift
+        lots *= factor
+    return lots

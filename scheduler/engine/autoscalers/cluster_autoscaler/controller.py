@@ -19,8 +19,9 @@ from scheduler.engine.autoscalers.node_starts import resume_starts, start_node
 from scheduler.engine.autoscalers.presence import is_unavailable
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.cluster.node_tree import zone_of
-from scheduler.engine.controllers.creation import generate_name, record_event, record_pod_events
+from scheduler.engine.controllers.creation import record_event, record_pod_events
 from scheduler.engine.controllers.handlers import SCAN_US
+from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.node_copies import build_node_copy

@@ -20,7 +20,8 @@ from scheduler.engine.autoscalers.karpenter.results import PlannedClaim
 from scheduler.engine.autoscalers.node_starts import create_object, plan_reconcile, start_node
 from scheduler.engine.autoscalers.presence import is_unavailable
 from scheduler.engine.clock import to_rfc3339
-from scheduler.engine.controllers.creation import generate_name, record_event
+from scheduler.engine.controllers.creation import record_event
+from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.framework.fixes.node_models import is_control_plane, is_virtual
 from scheduler.engine.objects import Node, ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest, to_json_data

@@ -38,7 +38,7 @@ from scheduler.engine.plugins.default_preemption.record import (
     Preemption,
 )
 from scheduler.engine.runtime.diagnosis import diagnose, fit_error, histogram
-from scheduler.engine.values.draw import draw
+from scheduler.engine.values.draw import draw, draw_lots
 
 _NEVER = "not eligible due to preemptionPolicy=Never."
 VICTIMS_TERMINATING = "not eligible due to a terminating pod on the nominated node."
@@ -89,7 +89,7 @@ class DefaultPreemption(Plugin):
             len(rows), args.min_candidate_nodes_percentage, args.min_candidate_nodes_absolute
         )
         # If every node is tried, the order does not matter, so no random offset is needed.
-        offset = draw(cycle.seed, cycle.number, _OFFSET, len(rows)) if wanted < len(rows) else 0
+        offset = draw(cycle.seed, cycle.draw_key, _OFFSET, len(rows)) if wanted < len(rows) else 0
         return find_candidates(cycle, rows[offset:] + rows[:offset], wanted)
 
     def _run_dry_run(self, cycle: CycleContext) -> Preemption:
@@ -124,7 +124,7 @@ def _nominate_node(cycle: CycleContext, record: Preemption) -> Preemption:
         decided_by = RANDOM_TIE_BREAK if cycle.draws_nomination else SMALLEST_NAME
     else:
         decided_by = comparisons[-1].rule if comparisons else ONLY_CANDIDATE
-    place = draw(cycle.seed, cycle.number, _TIE, len(tied)) if cycle.draws_nomination else 0
+    place = _draw_nomination(cycle, tied) if cycle.draws_nomination else 0
     return Preemption(
         potential=record.potential,
         wanted=record.wanted,
@@ -135,6 +135,12 @@ def _nominate_node(cycle: CycleContext, record: Preemption) -> Preemption:
         nominated=tied[place],
         decided_by=decided_by,
     )
+
+
+def _draw_nomination(cycle: CycleContext, tied: list[str]) -> int:
+    if cycle.has_keyed_draws:
+        return int(draw_lots(cycle.seed, cycle.draw_key, tied).argmin())
+    return draw(cycle.seed, cycle.number, _TIE, len(tied))
 
 
 def _format_fit_error(cycle: CycleContext, record: Preemption) -> str:

@@ -81,6 +81,7 @@ class OpenCycleData(msgspec.Struct, array_like=True):
     configuration: dict[str, Any]
     cluster: ClusterData | None
     version: str = DEFAULT_VERSION
+    has_keyed_draws: bool = False
 
 
 class WorkData(msgspec.Struct, array_like=True):
@@ -120,6 +121,7 @@ class Checkpoint(msgspec.Struct, array_like=True):
     node_timers: NodeTimersData = NodeTimersData()
     garbage: list[tuple[ObjectKey, ObjectKey]] = []
     deleted_pods: list[tuple[ObjectKey, Pod]] = []
+    name_histories: dict[str, int] = {}
 
 
 def build_checkpoint(state: Simulation) -> Checkpoint:
@@ -148,6 +150,7 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
         node_timers=state.node_timers.dump(),
         garbage=list(state.garbage.items()),
         deleted_pods=list(state.deleted_pods.items()),
+        name_histories=state.name_histories,
     )
 
 
@@ -171,6 +174,7 @@ def restore(data: Checkpoint) -> Simulation:
     _restore_work(state, data.work)
     state.node_timers = NodeTimers(data.node_timers)
     state.garbage, state.deleted_pods = dict(data.garbage), dict(data.deleted_pods)
+    state.name_histories = dict(data.name_histories)
     if data.open_cycle is not None:
         state.open_cycle = _restore_cycle(state, data.open_cycle)
     state.take_changes()
@@ -253,6 +257,7 @@ def _dump_cycle(state: Simulation, opened: OpenCycle) -> OpenCycleData:
         configuration=opened.configuration,
         version=opened.profile.behavior.version,
         cluster=None if is_current else codec_cluster.dump_snapshot(opened.snapshot),
+        has_keyed_draws=opened.has_keyed_draws,
     )
 
 
@@ -274,4 +279,5 @@ def _restore_cycle(state: Simulation, data: OpenCycleData) -> OpenCycle:
         nominated=data.nominated,
         start_index=data.start_index,
         phase=data.phase,
+        has_keyed_draws=data.has_keyed_draws,
     )
