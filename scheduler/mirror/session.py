@@ -18,7 +18,6 @@ from scheduler.mirror.inbox import Inbox
 from scheduler.mirror.source import Source
 from scheduler.mirror.streams import Stream
 from scheduler.mirror.writer import Writer
-from scheduler.models import Cluster
 from scheduler.models.mirror import STALE_AFTER, Mirror
 from scheduler.services.mirrors import begin_history, save_progress
 from scheduler.services.retention import limit_history, prune_history
@@ -31,12 +30,15 @@ SCAN_SECONDS = 10.0  # between searches for the custom kinds that objects refer 
 CUSTOM_WAIT_SECONDS = 3.0  # how long a new mirror's first sync waits for custom resources
 PRUNE_SECONDS = 3600.0
 _MEASURE_SECONDS = 10.0
+_PRUNER_WAIT_SECONDS = 3.0  # a longer pruning is one transaction, which the exit rolls back
 logger = logging.getLogger(__name__)
 
 
 class Session:
     def __init__(self, mirror: Mirror, holder: str, source: Source) -> None:
         self._mirror, self._holder, self._source = mirror, holder, source
+        self._name = mirror.cluster.name
+        self._pruner = threading.Thread(target=self._keep_pruning, name="_keep_pruning", daemon=True)
         self._inbox, self._writer = Inbox(), Writer(mirror, holder, source.check_stopping)
         self._synced = mirror.synced.timestamp() if mirror.synced else None
         self._streams = [
@@ -58,10 +60,16 @@ class Session:
         self._writer.configure(self._version, configuration)
         self._source.read_node_groups()
         polls = self._source.keep_probing, self._source.keep_reading_node_groups
-        for target in (*polls, self._keep_pruning, self._custom.keep_selecting):
+        for target in (*polls, self._custom.keep_selecting):
             threading.Thread(target=target, name=target.__name__, daemon=True).start()
         for stream in self._streams:
             stream.start()
+        self._pruner.start()
+
+    def wait_for_pruning(self) -> None:
+        """Once the source is stopping, give the only other thread that uses the database time to end."""
+        if self._pruner.is_alive():
+            self._pruner.join(_PRUNER_WAIT_SECONDS)
 
     def advance(self) -> bool:
         """Store one batch of received changes and save the sync status if due. Return
@@ -160,10 +168,17 @@ class Session:
                     prune_history(self._mirror.pk, int((pruned - retention) * SECOND_US))
                 if time.time() - measured > _MEASURE_SECONDS and limit_history(self._mirror.pk):
                     measured = time.time()
-            except (Mirror.DoesNotExist, Cluster.DoesNotExist):
-                break
-            except (DatabaseError, PodiumError, LookupError) as error:
-                logger.warning("Cannot prune the history of %s: %s", self._mirror.cluster, error)
-                measured = time.time()
+            except Exception as error:  # the log of a mirror that is being deleted can end at any point
                 connection.close()
+                if self._is_deleted():
+                    break
+                is_expected = isinstance(error, DatabaseError | PodiumError | LookupError)
+                logger.warning("Cannot prune the history of %s: %s", self._name, error, exc_info=not is_expected)
+                measured = time.time()
         connection.close()
+
+    def _is_deleted(self) -> bool:
+        try:
+            return not Mirror.objects.filter(pk=self._mirror.pk).exists()
+        except DatabaseError:
+            return False

@@ -97,7 +97,7 @@ class Watcher:
         except Refused:
             self._failed_logins += 1
             raise
-        self._failed_logins = 0
+        self._failed_logins, session = 0, None
         try:
             source.probe()
             is_identified = source.check_identity() and bool(mirror.source_uid)
@@ -116,6 +116,8 @@ class Watcher:
         finally:
             self._ending.set()
             source.api.disconnect()
+            if session is not None:
+                session.wait_for_pruning()
 
     def _report_error(self, error: str) -> None:
         self._show([f"{error} Retrying."])

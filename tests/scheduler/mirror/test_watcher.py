@@ -211,3 +211,19 @@ def test_the_pause_between_failed_logins_doubles_up_to_a_limit(api, mirror, monk
     monkeypatch.setattr(watcher.stopping, "wait", record)
     watcher.run()
     assert pauses == [1, 2, 4, 8, 16, 30, 30]
+
+
+@pytest.mark.sqlite_only
+@pytest.mark.parametrize("error", [LookupError, TypeError])
+def test_a_mirror_that_is_deleted_while_it_is_pruned_ends_quietly(api, mirror, monkeypatch, caplog, error):
+    def delete_mirror(*arguments):
+        services.cluster_delete(mirror.pk)
+        raise error
+
+    monkeypatch.setattr("scheduler.mirror.session.REPORT_SECONDS", 0.02)
+    with watching(api, mirror) as lines:
+        wait_until(lambda: "In sync." in lines)
+        monkeypatch.setattr("scheduler.mirror.session.prune_history", delete_mirror)
+        set_retention(mirror.pk, timedelta(seconds=1))
+        wait_until(lambda: "The mirror was deleted." in lines)
+    assert "Cannot prune" not in caplog.text
