@@ -127,7 +127,7 @@ def cancel_run(request: HttpRequest, cluster: str, number: int) -> HttpResponseB
     row = cluster_or_404(cluster)
     edit = _get_edit(row, number)
     try:
-        services.undo_to(row.pk, edit.first_seq - 1, request.user.get_username(), edit.end_seq)
+        services.undo_to(row.pk, edit.undo_seq, request.user.get_username(), edit.end_seq)
         messages.success(request, "Cancelled. The edit is undone.")
     except Refused as error:
         messages.error(request, str(error))
@@ -150,7 +150,7 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
             seq, text = log.snapshot_seq, "Reset to the snapshot."
         elif target == "last" and log.last:
             steps = ", with the steps after it" if log.is_stepped else ""
-            seq, text = log.last.first_seq - 1, f"Edit {log.total:,} is undone{steps}."
+            seq, text = log.last.undo_seq, f"Edit {log.total:,} is undone{steps}."
         elif target == "undone" and log.restorable:
             seq, text = row.seq - 1, f"Restored {count(log.restorable, 'edit')}."
         else:

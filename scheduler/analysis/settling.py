@@ -58,9 +58,10 @@ MAX_FAILED_ATTEMPTS = 3
 
 _CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged, ResetDone)
 _NO_KEY = ("", "", "")
-_Action = Literal["step", "start", "reconcile", "retry", "check", "stop", "evict", "drain", "finish"]
+_Action = Literal["step", "edit", "start", "reconcile", "retry", "check", "stop", "evict", "drain", "finish"]
 _NOUNS: dict[_Action, str] = {
     "step": "the scenario's step for",
+    "edit": "the",
     "start": "the start of",
     "reconcile": "a reconcile of",
     "retry": "a retry of",
@@ -206,6 +207,8 @@ class Ending:
     def _iterate_all(self, state: Simulation) -> Iterator[Timer]:
         if first := state.agenda.first():
             yield Timer(first[1].at_us, "step", first[1].key)
+        for _, step in state.agenda.edits[:1]:
+            yield Timer(step.at_us, "edit", ("edit", "", f"“{step.name}”"))
         loops = []
         for timer in chain(_iterate_node_timers(state), _iterate_departures(state)):
             yield timer
@@ -370,7 +373,7 @@ def _format_delay(state: Simulation, timer: Timer) -> str:
 
 def follows_change(timer: Timer) -> bool:
     """Return whether a dry run watches the timer. It does not wait for a scenario, or count on pods finishing."""
-    return timer.action not in ("step", "finish")
+    return timer.action not in ("step", "edit", "finish")
 
 
 def list_stuck_drains(state: Simulation) -> list[str]:

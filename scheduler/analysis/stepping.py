@@ -74,6 +74,11 @@ def is_visible(event: Event) -> bool:
     return isinstance(change, ScenarioStepPlayed)
 
 
+def is_same_instant(previous_us: int, at_us: int, kind: str) -> bool:
+    """Return whether no time passes before an event, apart from the 1 µs between the pods of one edit."""
+    return at_us <= previous_us + (kind == "ObjectAdded")
+
+
 def wait_for_change(state: Simulation, failures: Failures, load_facts: LoadFacts) -> list[Event]:
     """Advance from timer to timer until something visible happens or a run would end, and return the events."""
     events = start_needed_controllers(state, load_facts)

@@ -229,7 +229,10 @@ class ScenarioLoaded(_Payload, tag="ScenarioLoaded", frozen=True):
 
 
 class ScenarioStepPlayed(_Payload, tag="ScenarioStepPlayed", frozen=True):
-    """The clock reached scenario step `number`. Its effects follow as separate events; `refused` is why it had none."""
+    """The clock reached scenario step `number`. Its effects follow as separate events; `refused` is why it had none.
+
+    For a carried edit, `name` is its title and `edit_seq` its first event in the run where it was made.
+    """
 
     number: int
     action: str
@@ -237,12 +240,14 @@ class ScenarioStepPlayed(_Payload, tag="ScenarioStepPlayed", frozen=True):
     namespace: str
     name: str
     refused: str = ""
+    edit_seq: int = 0
 
 
 class ScenarioCancelled(_Payload, tag="ScenarioCancelled", frozen=True):
-    """The remaining scenario steps, `steps` in number, and the blocked drains were discarded."""
+    """The remaining scenario steps, `steps` in number, and the blocked drains were discarded: see `Agenda.clear`."""
 
     steps: int
+    by_step: int | None = None
 
 
 class Reconciled(_Payload, tag="Reconciled", frozen=True):

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import heapq
+from bisect import insort
+from collections.abc import Iterator
 from typing import Any
 
 import msgspec
@@ -11,6 +13,35 @@ from scheduler.engine.objects import ObjectKey
 
 DRAIN = "drain"
 """The step action with which the logs of earlier releases retry a blocked drain."""
+EDIT = "edit"
+"""The action of a step that holds a carried edit. The step's `name` is the edit's title."""
+
+
+class CarriedCommand(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A command of a carried edit. `fields` is the command as plain data, without its `manifest` or `steps`.
+
+    `base` is the manifest that an update replaced. A pod that `arrives_later` came 1 µs after what preceded it.
+    """
+
+    fields: dict[str, Any]
+    arrives_later: bool = False
+    manifest: dict[str, Any] | None = None
+    base: dict[str, Any] | None = None
+    is_unapplied: bool = False
+    steps: tuple[ScenarioStep, ...] = ()
+
+
+class CarriedEdit(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An edit that began at event `first_seq` of a replaced run, after `pops` Pops. With a `refusal`, it is skipped."""
+
+    first_seq: int
+    commands: tuple[CarriedCommand, ...] = ()
+    refusal: str = ""
+    pops: int = 0
+    is_in_cycle: bool = False
+
+    def build_step(self, at_us: int, title: str) -> ScenarioStep:
+        return ScenarioStep(at_us, EDIT, "", "", title, edit=self)
 
 
 class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -32,6 +63,19 @@ class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
     is_unapplied: bool = False
     grace_seconds: int = 0
     keeps_status: bool = False
+    edit: CarriedEdit | None = None
+
+    def get_edit(self) -> CarriedEdit:
+        assert self.edit is not None
+        return self.edit
+
+    def iterate_manifests(self) -> Iterator[dict[str, Any]]:
+        if self.manifest:
+            yield self.manifest
+        for command in self.edit.commands if self.edit else ():
+            yield from filter(None, (command.base, command.manifest))
+            for step in command.steps:
+                yield from step.iterate_manifests()
 
     @property
     def key(self) -> ObjectKey:
@@ -44,32 +88,47 @@ class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Agenda:
-    """The scenario steps that have not been executed yet, ordered by time and then by insertion."""
+    """The scenario steps that have not been executed yet, ordered by time and then by insertion.
+
+    Carried edits are apart in `edits`, because they wait for the end of a cycle, and must hold up no other step.
+    """
 
     def __init__(self) -> None:
         self.planned = 0
+        self.edits: list[tuple[int, ScenarioStep]] = []
         self._steps: dict[int, ScenarioStep] = {}
         self._heap: list[tuple[int, int]] = []
 
     def __len__(self) -> int:
-        return len(self._steps)
+        return len(self._steps) + len(self.edits)
 
     def add(self, step: ScenarioStep, number: int | None = None) -> None:
         """Add a step under the next unused step number, or under `number` when restoring one."""
         number = self.planned if number is None else number
         self.planned = max(self.planned, number + 1)
+        if step.edit is not None:
+            insort(self.edits, (number, step), key=_get_order)
+            return
         self._steps[number] = step
         heapq.heappush(self._heap, (step.at_us, number))
 
     def mark_played(self, number: int) -> None:
-        del self._steps[number]
+        if self.edits and self.edits[0][0] == number:
+            del self.edits[0]
+        else:
+            del self._steps[number]
 
-    def clear(self) -> None:
+    def list_edits_after(self, number: int) -> list[tuple[int, ScenarioStep]]:
+        return [entry for entry in self.edits if entry[0] > number]
+
+    def clear(self, by_step: int | None = None) -> None:
+        """Discard the steps. A carried edit that does so, step `by_step`, keeps the edits that were made after it."""
+        self.edits = [] if by_step is None else self.list_edits_after(by_step)
         self._steps.clear()
         self._heap.clear()
 
     def first(self) -> tuple[int, ScenarioStep] | None:
-        """Return the number and the step that is due next, or None if none is left."""
+        """Return the number and the step that is due next, other than an edit, or None if none is left."""
         while self._heap and self._heap[0][1] not in self._steps:
             heapq.heappop(self._heap)
         return (number := self._heap[0][1], self._steps[number]) if self._heap else None
@@ -80,4 +139,8 @@ class Agenda:
 
     def steps(self) -> list[tuple[int, ScenarioStep]]:
         """Return all remaining steps with their numbers, in execution order."""
-        return [(number, self._steps[number]) for _, number in sorted(self._heap) if number in self._steps]
+        return sorted([*self._steps.items(), *self.edits], key=_get_order)
+
+
+def _get_order(entry: tuple[int, ScenarioStep]) -> tuple[int, int]:
+    return entry[1].at_us, entry[0]

@@ -2,7 +2,7 @@ from django.db import migrations, models
 
 
 class Migration(migrations.Migration):
-    dependencies = [("scheduler", "0026_base_managers")]
+    dependencies = [("scheduler", "0027_past_edits")]
 
     operations = [
         migrations.AddField(

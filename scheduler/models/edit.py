@@ -7,12 +7,17 @@ from scheduler.models.fields import OrderedJSONField
 
 
 class Edit(models.Model):
-    """One change, and the run that followed it. An edit that was undone stays, like its events."""
+    """One change, and the run that followed it. An edit that was undone stays, like its events.
+
+    An edit in the past follows a `Reset`. Its events after `last_seq` plan the later edits of the old run.
+    """
 
     cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE, related_name="edits")
     first_seq = models.BigIntegerField()
     last_seq = models.BigIntegerField(help_text="Last event of the change itself.")
     end_seq = models.BigIntegerField(help_text="Last event of its run, or else of the change.")
+    replaced_seq = models.BigIntegerField(null=True, help_text="For an edit in the past, the end of the old run.")
+    commands = OrderedJSONField(null=True, help_text="Each command's first event and options, to repeat the edit.")
     is_drain = models.BooleanField(default=False, help_text="A drain that evicts nothing has the events of a cordon.")
     outcome = OrderedJSONField(null=True, help_text="Result of the run, once it has ended.")
     progress = models.CharField(max_length=200, blank=True, help_text="What a long run has done so far.")
@@ -24,3 +29,13 @@ class Edit(models.Model):
 
     def __str__(self) -> str:
         return f"edit of {self.cluster} at event {self.first_seq}"
+
+    @property
+    def undo_seq(self) -> int:
+        """The event to which Undo returns."""
+        return self.replaced_seq or self.first_seq - 1
+
+    @property
+    def recorded_seq(self) -> int:
+        """The last event that was written together with the change."""
+        return self.last_seq if self.outcome else self.end_seq

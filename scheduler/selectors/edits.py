@@ -2,26 +2,26 @@
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
-from datetime import datetime
 
 from scheduler import store
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.selectors.edit_wording import Change, describe_change
 from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_wording import Change, describe_edit
 from scheduler.services.history import is_in_lineage
 from scheduler.services.withholding import screen_outcome
-from scheduler.store.cache import LRUCache
 from scheduler.what_if.edit_outcome import EditOutcome
 
 _LISTED = 20
-_changes: LRUCache[tuple[int, datetime, int], Change] = LRUCache(2_000)
 
 
 @dataclass(frozen=True, slots=True)
 class ListedEdit:
-    """The events `first_seq` to `end_seq` are the change and, if it has an `outcome`, its run."""
+    """The events `first_seq` to `end_seq` are the change and, if it has an `outcome`, its run.
+
+    For an edit in the past they include the planning of later edits, and `replaced_seq` is the end of the old run.
+    """
 
     number: int
     action: str
@@ -31,6 +31,12 @@ class ListedEdit:
     first_seq: int
     end_seq: int
     outcome: EditOutcome | None
+    replaced_seq: int | None = None
+
+    @property
+    def undo_seq(self) -> int:
+        """The event to which Undo returns."""
+        return self.replaced_seq or self.first_seq - 1
 
     @property
     def warning(self) -> str:
@@ -98,7 +104,7 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
     numbers = {first: number for number, first in enumerate(kept, 1)}
     listed = rows.filter(first_seq__in=kept[-_LISTED:])
     edits = tuple(
-        _build_edit(cluster, numbers[row.first_seq], _describe_edit(cluster, row), row, lineage) for row in listed
+        _build_edit(cluster, numbers[row.first_seq], describe_edit(cluster, row), row, lineage) for row in listed
     )
     runs = rows.filter(first_seq__lt=kept[-_LISTED], outcome__isnull=False) if kept[_LISTED:] else ()
     earlier = tuple(
@@ -109,7 +115,7 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
     if lineage[-1].after < seq:
         return EditLog(snapshot, seq, edits, len(kept), 0, earlier)
     previous = store.lineage(cluster_id, seq - 1)
-    restorable = max(sum(is_in_lineage(previous, first) for first in starts) - len(kept), 0)
+    restorable = sum(first > lineage[-2].last and is_in_lineage(previous, first) for first in starts)
     return EditLog(snapshot, lineage[-2].last, edits, len(kept), restorable, earlier)
 
 
@@ -122,19 +128,9 @@ def list_simulated_pods(cluster: Cluster, log: EditLog, pods: Collection[Pod]) -
     return {pod.key for pod in pods if pod.node_name and (pod.uid, pod.node_name) not in given}
 
 
-def _describe_edit(cluster: Cluster, row: Edit) -> Change:
-    if cluster.applied_fix and row.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1:
-        return Change(cluster.applied_fix)
-    key = cluster.pk, cluster.created, row.first_seq
-    change = _changes.get_or_create(key, lambda: describe_change(cluster.pk, row.first_seq, row.last_seq))
-    if row.is_drain:
-        return change._replace(action="Drain", cordons=True)
-    return Change("Run until settled") if row.outcome and not change.keys else change
-
-
 def _build_edit(
     cluster: Cluster, number: int, change: Change, row: Edit, lineage: list[store.EventRange]
 ) -> ListedEdit:
     if row.outcome and is_in_lineage(lineage, row.end_seq):
-        return ListedEdit(number, *change, row.first_seq, row.end_seq, screen_outcome(cluster, row))
-    return ListedEdit(number, *change, row.first_seq, row.last_seq, None)
+        return ListedEdit(number, *change, row.first_seq, row.end_seq, screen_outcome(cluster, row), row.replaced_seq)
+    return ListedEdit(number, *change, row.first_seq, row.recorded_seq, None, row.replaced_seq)

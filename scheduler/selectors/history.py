@@ -8,7 +8,7 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from scheduler import store
-from scheduler.analysis.stepping import is_visible
+from scheduler.analysis.stepping import is_same_instant, is_visible
 from scheduler.engine.cycle.phases import MAIN_PHASES, PHASES, SCORING_PHASES
 from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached, ProfileChanged
 from scheduler.models import Cluster
@@ -54,7 +54,8 @@ class History:
         oldest = max(get_snapshot_seq(cluster), store.pruned_seq(cluster.pk))
         self.start = Position(max(min(oldest, last) for after, last in self._ranges if after < oldest))
         self.end = Position(self._ranges[-1].last)
-        self._edits = dict(Edit.objects.filter(cluster_id=cluster.pk).values_list("first_seq", "last_seq"))
+        edits = Edit.objects.filter(cluster_id=cluster.pk).defer("commands")
+        self._edits = {edit.first_seq: edit.recorded_seq for edit in edits}
 
     def find_last_step(self) -> tuple[Position, Step] | None:
         """Return the position that Back goes to and the step from there, with its events up to here, or None."""
@@ -149,7 +150,8 @@ def _list_ranges(cluster_id: int, seq: int) -> list[store.EventRange]:
 def _begins_step(entry: Event | store.EventRange, previous: Event, is_complete: bool) -> bool:
     if not isinstance(entry, Event) or isinstance(entry.happening, CycleStarted):
         return True
-    return is_complete and (entry.at_us > previous.at_us or isinstance(entry.happening, ProfileChanged))
+    is_later = not is_same_instant(previous.at_us, entry.at_us, entry.kind)
+    return is_complete and (is_later or isinstance(entry.happening, ProfileChanged))
 
 
 def _list_later_phases(cycle: CycleFinished, reached: str) -> list[str]:

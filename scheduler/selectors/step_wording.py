@@ -1,7 +1,7 @@
 """Says what the events of a step do. The present tense suits the last step and the next one alike."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.stepping import is_visible
@@ -32,10 +32,11 @@ from scheduler.engine.queue.entry import ERROR_BACKOFF, IN_FLIGHT
 from scheduler.engine.simulation.until import QUEUE_LABELS
 from scheduler.engine.state.work import AUTOSCALER
 from scheduler.engine.workloads.in_place import is_in_place_patch
-from scheduler.selectors.edit_wording import pluralize_kind
+from scheduler.services.edit_wording import describe_carried_edit, pluralize_kind
 
 _MAX_SENTENCES = 4
 _SCENARIO: ObjectKey = ("The scenario", "", "")
+_CARRIED_EDIT: ObjectKey = ("The edit", "", "")
 _NODE_CONTROLLER: ObjectKey = ("The node controller", "", "")
 _GARBAGE_COLLECTOR: ObjectKey = ("The garbage collector", "", "")
 _QUEUES = {**QUEUE_LABELS, ERROR_BACKOFF: "BackoffQ"}
@@ -64,6 +65,7 @@ def describe_events(events: Sequence[Event], *, starts_controllers: bool = False
     for event in events:
         if isinstance(event.happening, CycleFinished):
             sentences.append(_describe_cycle(event.happening, events))
+    sentences += describe_carried_edits(events)
     groups: defaultdict[tuple[str, ...], list[_Clause]] = defaultdict(list)
     clauses = list(_iterate_clauses(events))
     created = {clause.target for clause in clauses if clause.verb == "create"}
@@ -75,6 +77,11 @@ def describe_events(events: Sequence[Event], *, starts_controllers: bool = False
     if len(sentences) > _MAX_SENTENCES + 1:
         sentences[_MAX_SENTENCES:] = [f"And {len(sentences) - _MAX_SENTENCES} other changes."]
     return " ".join(sentences) or _describe_quiet(events)
+
+
+def describe_carried_edits(events: Iterable[Event]) -> list[str]:
+    steps = (event.happening for event in events if isinstance(event.happening, ScenarioStepPlayed))
+    return [describe_carried_edit(step.name, step.refused) for step in steps if step.edit_seq]
 
 
 def _describe_cycle(cycle: CycleFinished, events: Sequence[Event]) -> str:
@@ -118,6 +125,8 @@ def _iterate_clauses(events: Sequence[Event]) -> Iterator[_Clause]:
             actor, played = _read_key(change), None
         elif isinstance(change, NodesChecked):
             actor = _NODE_CONTROLLER
+        elif isinstance(change, ScenarioStepPlayed) and change.edit_seq:
+            actor, played = _CARRIED_EDIT, None
         elif isinstance(change, ScenarioStepPlayed):
             actor, played = None, (change.object_kind, change.namespace, change.name)
             if change.refused:
@@ -148,7 +157,7 @@ def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> I
         yield _Clause(key, "complete")
     elif cause == "evicted":
         yield _Clause(key, "be evicted")
-    elif cause == "preempted":  # the cycle's sentence names it
+    elif cause == "preempted" or actor == _CARRIED_EDIT:  # the cycle's or the edit's sentence names it
         return
     elif cause == "owner deleted":
         yield _Clause(_GARBAGE_COLLECTOR, verb, key)

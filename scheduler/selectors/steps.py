@@ -24,7 +24,7 @@ from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import History, Position, Step
-from scheduler.selectors.step_wording import describe_events
+from scheduler.selectors.step_wording import describe_carried_edits, describe_events
 from scheduler.services.cycles import find_next_phase
 from scheduler.services.steps import load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
@@ -100,7 +100,7 @@ def _describe_last(cluster: Cluster, state: Simulation, step: Step, phase: str) 
     if step.edit:
         return _describe_edit(cluster, step.edit)
     if state.open_cycle is not None:
-        return f"{phase} for `{state.open_cycle.pod.key}`."
+        return " ".join([f"{phase} for `{state.open_cycle.pod.key}`.", *describe_carried_edits(step.events)])
     starts_controllers = False
     if _sets_controllers(step.events):
         before = store.borrow(cluster.pk, step.events[0].seq - 1)[1]

@@ -171,10 +171,16 @@ def _write_once(
     identity, simulation = store.borrow(cluster_id)
     expected = simulation.seq
     simulation.take_changes()
+    is_edit = not (by_run or is_step)
+    journal: list[tuple[Command, list[Happened]]] = []
     try:
         with simulation.use_manifests(partial(load_manifest, cluster_id)):
             passed = _advance_clock(simulation, present_us)
-            events = (*passed, *decide(simulation))
+            simulation.journal = journal if is_edit else None
+            try:
+                events = (*passed, *decide(simulation))
+            finally:
+                simulation.journal = None
     except Exception:
         if simulation.seq == expected:
             store.restore(identity, simulation)
@@ -182,9 +188,9 @@ def _write_once(
     if not events:
         store.restore(identity, simulation)
         return Committed(expected + 1, expected)
-    if not (by_run or is_step):
+    if is_edit:
         _refuse_placeholders(events)
-        also = partial(mark_edit, cluster_id, events[len(passed) :], is_drain)
+        also = partial(mark_edit, cluster_id, events[len(passed) :], is_drain, journal)
     name = Cluster.objects.values_list("name", flat=True).get(pk=cluster_id)  # a branch's state has its parent's name
     try:
         _append(cluster_id, simulation, expected, events, actor, by_run, also, is_step)

@@ -1,12 +1,18 @@
 """Records which events of a log are the snapshot, and which are edits."""
 
 from collections.abc import Sequence
+from typing import Any
+
+import msgspec
 
 from scheduler import store
+from scheduler.engine.commands import Command, InitializeObjects
 from scheduler.engine.events import Event, ObjectPatched, read_termination
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 
+_Journal = Sequence[tuple[Command, Sequence[Event]]]
+_LOGGED = ("manifest", "steps", "configuration", "settings")
 _CHANGES = frozenset(
     {"ObjectAdded", "ObjectUpdated", "ObjectDeleted", "ProfileChanged", "ScenarioLoaded", "ScenarioCancelled"}
 )
@@ -17,13 +23,30 @@ def get_snapshot_seq(cluster: Cluster) -> int:
     return cluster.snapshot_seq or store.find_creation_seq(cluster.pk)
 
 
-def mark_edit(cluster_id: int, events: Sequence[Event], is_drain: bool = False) -> None:
+def mark_edit(cluster_id: int, events: Sequence[Event], is_drain: bool = False, journal: _Journal = ()) -> None:
     """Record the events of a user's command as an edit, if they change an object or a setting."""
     if any(event.kind in _CHANGES or _starts_termination(event) for event in events):
         last = events[-1].seq
         Edit.objects.create(
-            cluster_id=cluster_id, first_seq=events[0].seq, last_seq=last, end_seq=last, is_drain=is_drain
+            cluster_id=cluster_id,
+            first_seq=events[0].seq,
+            last_seq=last,
+            end_seq=last,
+            is_drain=is_drain,
+            commands=_list_commands(journal, events),
         )
+
+
+def _list_commands(journal: _Journal, events: Sequence[Event]) -> list[tuple[int | None, dict[str, Any]]] | None:
+    """Return each command's first event and the fields which that lacks, or None if commands did not make them all."""
+    if sum(len(effects) for _, effects in journal) != len(events):
+        return None
+    commands = []
+    for command, effects in journal:
+        if effects or isinstance(command, InitializeObjects):  # which may have an effect in another run
+            fields = {name: value for name, value in msgspec.structs.asdict(command).items() if name not in _LOGGED}
+            commands.append((effects[0].seq if effects else None, {"command": command.__struct_config__.tag, **fields}))
+    return commands
 
 
 def _starts_termination(event: Event) -> bool:
@@ -48,6 +71,6 @@ def copy_marks(origin: Cluster, branch: Cluster) -> None:
     for edit in edits:
         edit.pk, edit.cluster = None, branch
         if edit.end_seq > branch.seq:
-            edit.last_seq = edit.end_seq = min(edit.last_seq, branch.seq)
+            edit.last_seq, edit.end_seq = min(edit.last_seq, branch.seq), min(edit.recorded_seq, branch.seq)
             edit.outcome = None
     Edit.objects.bulk_create(edits, 500)

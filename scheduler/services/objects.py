@@ -23,6 +23,7 @@ from scheduler.engine.events import ObjectAdded
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.time import separate_arrival
 from scheduler.engine.state.policies import explain_refusal
 from scheduler.services.admit import Admission, kind_of
 from scheduler.services.commit import Committed, write
@@ -86,15 +87,8 @@ def _apply_one(
         on_invalid(index, error)
         return []
     if keeps_order and kind == "Pod" and not exists:
-        _separate_arrival(simulation)
+        separate_arrival(simulation)
     return simulation.handle(UpdateObject(kind, admitted) if exists else CreateObject(kind, admitted))
-
-
-def _separate_arrival(simulation: Simulation) -> None:
-    """Let 1 µs pass, as an import does, because the queue does not keep the order of equal times. No timer is run."""
-    due_us = simulation.next_timer_us
-    if due_us is None or due_us > simulation.now_us + 1:
-        simulation.clock.now_us += 1
 
 
 def _check_policies(simulation: Simulation, kind: str, manifest: dict[str, Any], admitted: dict[str, Any]) -> None:

@@ -2,10 +2,11 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import islice, takewhile
+from itertools import islice, pairwise, takewhile
 from typing import Any
 
 from scheduler import store
+from scheduler.analysis.stepping import is_same_instant
 from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY, NODE_READY, TAINT_EVICTION
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import read_termination
@@ -30,8 +31,8 @@ BINDING = ("PersistentVolume", "PersistentVolumeClaim")
 class Undoable:
     """An action that can be undone.
 
-    `text` describes it (`cycle 12: shop/web-7 scheduled to node-3`), `to_seq` is the event just before it, and `head`
-    was the latest event at lookup.
+    `text` describes it (`cycle 12: shop/web-7 scheduled to node-3`), `to_seq` is the event just before it (for an
+    edit in the past, the end of the old run), and `head` was the latest event at lookup.
     """
 
     text: str
@@ -82,8 +83,28 @@ def check_paused(cluster_id: int) -> None:
         raise Refused("Pause first: the cluster is running.")
 
 
+def undo_range(cluster_id: int, first: int, last: int, actor: str) -> Committed:
+    """Undo the events of one change. Raises `Refused` if others follow them."""
+    reruns = Edit.objects.filter(cluster_id=cluster_id, replaced_seq__isnull=False)
+    if edit := reruns.filter(first_seq__lte=first, last_seq__gte=first).first():
+        return cluster_reset(cluster_id, edit.undo_seq, actor, head=max(last, edit.recorded_seq))
+    return cluster_reset(cluster_id, first - 1, actor, head=last)
+
+
 def _actions(cluster_id: int, head: int) -> Iterator[Undoable]:
-    """Yield the actions that can be undone, newest first.
+    """Yield the actions that can be undone, newest first. Those of the old run follow an edit in the past."""
+    reruns = Edit.objects.filter(cluster_id=cluster_id, replaced_seq__isnull=False)
+    old_heads = dict(reruns.values_list("first_seq", "replaced_seq"))
+    actions = _iterate_run_actions(cluster_id, head)
+    while action := next(actions, None):
+        old_head = old_heads.get(action.to_seq + 1)
+        yield Undoable(action.text, old_head or action.to_seq, head)
+        if old_head:
+            actions = _iterate_run_actions(cluster_id, old_head)
+
+
+def _iterate_run_actions(cluster_id: int, head: int) -> Iterator[Undoable]:
+    """Yield the actions that led to the state at `head`, newest first.
 
     An action that may begin before the `MAX_LOOKBACK` events that are read is yielded only if it is the newest.
     """
@@ -115,6 +136,8 @@ def _rows(cluster_id: int, after: int, last: int) -> list[Event]:
 
 def _find_action_start(rows: list[Event]) -> Event:
     """Return the first event of the latest action in `rows`, which are sorted newest first."""
+    if carried := _find_carried_edit(rows):
+        return carried
     for place, row in enumerate(rows):
         earlier = rows[place + 1] if place + 1 < len(rows) else None
         if row.kind == "CycleFinished":
@@ -122,6 +145,18 @@ def _find_action_start(rows: list[Event]) -> Event:
         if _starts_action(row, earlier, rows[place + 1 :]):
             return row
     return rows[-1]
+
+
+def _find_carried_edit(rows: list[Event]) -> Event | None:
+    """Return the start of the carried edit with which `rows` end, if they do. It is undone as a whole."""
+    for later, row in pairwise([rows[0], *rows]):
+        if not is_same_instant(row.at_us, later.at_us, later.kind) or row.cycle is not None:
+            break
+        if row.payload.get("edit_seq"):
+            return row
+        if row.kind in ("Reconciled", "ScenarioStepPlayed", "ProfileChanged"):
+            break
+    return None
 
 
 def _find_cycle_start(rows: list[Event], place: int) -> Event:
@@ -259,6 +294,8 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
 
 
 def _describe_scenario_step(payload: dict[str, Any]) -> str:
+    if payload.get("edit_seq"):
+        return f"the {'skipping' if payload.get('refused') else 'repetition'} of the edit “{payload['name']}”"
     name = "/".join(filter(None, (payload.get("namespace"), payload.get("name"))))
     return f"scenario step: {payload.get('action')} {payload.get('object_kind')} {name}"
 

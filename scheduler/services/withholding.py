@@ -91,5 +91,5 @@ def outcome_reads_values(state: Simulation, outcome: EditOutcome) -> bool:
     """Return whether an outcome may tell more about the values that are masked in `state` than its run's events do."""
     if not state.is_masked:
         return False
-    planned = [step.manifest for _, step in state.agenda.steps() if step.manifest]
+    planned = [manifest for _, step in state.agenda.steps() for manifest in step.iterate_manifests()]
     return has_reading_rules(state) or may_read_values(planned)

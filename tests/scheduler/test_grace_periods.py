@@ -22,9 +22,9 @@ from scheduler.manifests.scenario import read_scenario
 from scheduler.mirror.recorder import Recorder
 from scheduler.models import Cluster, Node, Pod
 from scheduler.models.edit import Edit
-from scheduler.selectors.edit_wording import describe_change
 from scheduler.services.commit import execute, write
 from scheduler.services.edit_runs import settle_edit
+from scheduler.services.edit_wording import describe_change
 from scheduler.services.fixes import fix_branch
 from scheduler.services.imports import DEMOS
 from scheduler.services.mirrors import create_mirror

@@ -32,6 +32,7 @@ from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
 from scheduler.services.autoscaling import change_autoscaling
+from scheduler.services.undo import undo_range
 
 SCENARIO_BYTES = 2 << 20
 STEPS_SHOWN = 100
@@ -256,7 +257,7 @@ def undo_events(request: HttpRequest, cluster: str) -> HttpResponseBase:
     try:
         if row.wanted == Cluster.Wanted.RUNNING:
             raise Refused("Pause the simulation first.")
-        undone = services.cluster_reset(row.pk, begun - 1, request.user.get_username(), head=ended)
+        undone = undo_range(row.pk, begun, ended, request.user.get_username())
         button = '<button class="button" form="undo" name="redo" value="{}">Redo</button>'
         template = "Change undone."
         messages.success(request, format_html("{} " + button, template, undone.last_seq))

@@ -120,7 +120,7 @@ def _prepare_edit(state: SimulationState, step: ScenarioStep) -> _Effect:
     assert change is not None
     before = read_manifest(state, step.key)
     after = change(before, step.manifest or {})
-    _check_edit(step.kind, before, after)
+    check_edit(step.kind, before, after)
     # LimitRanges and RuntimeClasses change only new pods.
     context = msgspec.structs.replace(build_admission_context(state), limit_ranges={}, runtime_classes={})
     admitted = admit(step.kind, after, context)
@@ -132,7 +132,7 @@ def _prepare_edit(state: SimulationState, step: ScenarioStep) -> _Effect:
     return partial(update_object, state, UpdateObject(step.kind, admitted))
 
 
-def _check_edit(kind: str, before: Manifest, after: Manifest) -> None:
+def check_edit(kind: str, before: Manifest, after: Manifest) -> None:
     """Raise Invalid for the errors that an edit adds. A dry run's manifests are partial, so they may have others."""
     errors = find_errors(kind, after)
     if not errors:

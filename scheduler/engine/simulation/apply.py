@@ -332,7 +332,7 @@ def _scenario_step_played(state: SimulationState, happening: events.ScenarioStep
 
 
 def _scenario_cancelled(state: SimulationState, happening: events.ScenarioCancelled) -> None:
-    state.agenda.clear()
+    state.agenda.clear(happening.by_step)
     state.node_timers.drains = Drains()
 
 

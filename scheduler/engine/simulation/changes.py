@@ -1,6 +1,20 @@
 """Creates and updates objects of a running cluster, with the same effects for a command and a scenario's step."""
 
-from scheduler.engine.commands import AddObject, CreateObject, UpdateObject
+from collections.abc import Callable
+from typing import Any
+
+from scheduler.engine.commands import (
+    ActivatePods,
+    AddObject,
+    Command,
+    CreateObject,
+    DeleteNodes,
+    DeleteObject,
+    DrainNodes,
+    InitializeObjects,
+    UpdateObject,
+)
+from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
 from scheduler.engine.controllers.running_revisions import record_running_revision
@@ -11,8 +25,9 @@ from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
+from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import keep_deletion
+from scheduler.engine.state.termination import delete, keep_deletion
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 
 
@@ -51,3 +66,15 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
         binds_claims = state.settings.controllers or state.has_grace_periods
         if binds_claims and kind in (CLAIM, VOLUME, "StorageClass"):
             sync_claims(state)
+
+
+OBJECT_HANDLERS: dict[type[Command], Callable[[SimulationState, Any], None]] = {
+    AddObject: objects.add,
+    CreateObject: create_object,
+    UpdateObject: update_object,
+    DeleteObject: delete,
+    ActivatePods: objects.activate,
+    InitializeObjects: initialize_objects,
+    DrainNodes: drain_nodes,
+    DeleteNodes: delete_nodes,
+}

@@ -20,7 +20,7 @@ from scheduler.engine.queue.entry import ACTIVE, IN_FLIGHT, QueuedPod
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.simulation import volumes as simulation_volumes
 from scheduler.engine.simulation.devices import deallocate_claim, find_conflict, reserve_claims
-from scheduler.engine.simulation.time import pass_time
+from scheduler.engine.simulation.time import pass_time, play_due_edits
 from scheduler.engine.state.bindings import end_nomination
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.objects import handle_pod_update
@@ -33,12 +33,14 @@ def pop(state: SimulationState, command: PopPod | Schedule) -> None:
 
     Raises Refused if the pod's profile enables a plugin that is unavailable.
     """
+    play_due_edits(state)  # an undo can leave one due
     while state.open_cycle is None and (head := state.queue.head()) is not None:
         if error := get_enabled_plugins(state.get_profile(head.pod)).fault:
             raise Refused(error)
         state.emit(CycleStarted(state.last_cycle + 1, head.key, head.entry.attempts + 1, head.place))
         if reason := _reason_to_skip(state):
             _emit_finished(state, Decision("error", message=reason, next_start_index=state.start_index))
+        play_due_edits(state)
 
 
 def reach_phase(state: SimulationState, command: ReachPhase) -> None:
@@ -109,6 +111,7 @@ def _finish(state: SimulationState, decision: Decision) -> None:
             sync_simulated_budgets(state, namespace_of(queued.pod))
     else:
         _handle_failure(state, queued, decision, since)
+    play_due_edits(state)
 
 
 def _requeues_before_preempting(state: SimulationState) -> bool:

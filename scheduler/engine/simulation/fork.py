@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import TypeVar
 
 import msgspec
 
 from scheduler.engine.scenario import Agenda
-from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_timers import NodeTimers
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.tally import Tally
 from scheduler.engine.state.work import (
     AUTOSCALING_KINDS,
@@ -18,17 +19,18 @@ from scheduler.engine.state.work import (
     Work,
 )
 
+_State = TypeVar("_State", bound=SimulationState)
 _ALL_AUTOSCALERS = NODE_REMOVERS | {KARPENTER, CLUSTER_AUTOSCALER}
 
 
-def fork(of: Simulation, *, autoscalers: bool = False) -> Simulation:
+def fork(of: _State, *, autoscalers: bool = False) -> _State:
     """Return a copy of the simulation that can run independently. `of` must not change while the copy is in use.
 
     The cost grows with the number of nodes and pending pods, but not with the number of bound pods. Node
     autoscalers are paused unless `autoscalers` is set, because most dry runs ask about the nodes that exist.
     Pods stop at once in the copy, so that a verdict does not depend on how long containers take.
     """
-    copy = Simulation()
+    copy = type(of)()
     copy.seq, copy.clock.now_us, copy.recorded_us = of.seq, of.clock.now_us, of.recorded_us
     copy.name, copy.seed, copy.start_us = of.name, of.seed, of.start_us
     copy.last_cycle, copy.start_index = of.last_cycle, of.start_index
@@ -51,7 +53,7 @@ def fork(of: Simulation, *, autoscalers: bool = False) -> Simulation:
     return copy
 
 
-def _copy_agenda(of: Simulation) -> Agenda:
+def _copy_agenda(of: SimulationState) -> Agenda:
     copy = Agenda()
     for number, step in of.agenda.steps():
         copy.add(step, number)
@@ -59,7 +61,7 @@ def _copy_agenda(of: Simulation) -> Agenda:
     return copy
 
 
-def _copy_work(of: Simulation, autoscalers: bool) -> Work:
+def _copy_work(of: SimulationState, autoscalers: bool) -> Work:
     copy = Work()
     copy.reconciles.load(due for due in of.work.reconciles.dump() if autoscalers or due[0][0] not in AUTOSCALING_KINDS)
     copy.readying.load(of.work.readying.dump())

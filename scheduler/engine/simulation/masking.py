@@ -9,13 +9,13 @@ import msgspec
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import find_public_flags
 from scheduler.engine.autoscalers.karpenter.provisioning import find_public_options
 from scheduler.engine.autoscalers.presence import identify_autoscaler
-from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, api_kind
+from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, api_kind, key_of
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, read_field
 from scheduler.engine.objects.kinds import kind_of
 from scheduler.engine.objects.placeholders import FindPlaces, Placeholders, PublicPart
 from scheduler.engine.objects.sensitive_values import may_need_masking
 from scheduler.engine.objects.workloads import find_templates
-from scheduler.engine.scenario import Agenda
+from scheduler.engine.scenario import Agenda, CarriedCommand, ScenarioStep
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
@@ -42,7 +42,7 @@ class Masker:
     def mask_state(self, state: Simulation) -> Simulation:
         """Return a fork with placeholders instead of sensitive values, or `state` itself if it has none."""
         self._families = {root: self._hide_family(root, members) for root, members in self._group(state).items()}
-        planned = [step for _, step in state.agenda.steps() if step.manifest]
+        planned = [step for _, step in state.agenda.steps() if step.manifest or step.edit]
         if not self._families and not may_need_masking([*planned, *state.deleted_pods.values()]):
             return state
         masked = fork(state, autoscalers=True)
@@ -62,12 +62,30 @@ class Masker:
         placeholders = family.placeholders if family else Placeholders(self._find_more, _find_public_parts)
         return placeholders.hide_values(manifest)
 
+    def mask_step(self, state: Simulation, step: ScenarioStep) -> ScenarioStep:
+        if step.edit is not None:
+            commands = tuple(self._mask_command(state, command) for command in step.edit.commands)
+            return msgspec.structs.replace(step, edit=msgspec.structs.replace(step.edit, commands=commands))
+        return msgspec.structs.replace(step, manifest=self._mask_planned(state, step.key, step.manifest))
+
+    def _mask_command(self, state: Simulation, command: CarriedCommand) -> CarriedCommand:
+        if command.manifest is None:
+            return msgspec.structs.replace(command, steps=tuple(self.mask_step(state, step) for step in command.steps))
+        key = key_of(command.fields["kind"], command.manifest)
+        base, manifest = (self._mask_planned(state, key, side) for side in (command.base, command.manifest))
+        return msgspec.structs.replace(command, base=base, manifest=manifest)
+
+    def _mask_planned(self, state: Simulation, key: ObjectKey, manifest: Manifest | None) -> Manifest | None:
+        """The planned versions of an object share their placeholders, even if it has no sensitive value yet."""
+        if not manifest or not may_need_masking(manifest):
+            return manifest
+        family = _Family([], [], Placeholders(self._find_more, _find_public_parts))
+        return self._families.setdefault(_find_root(state, key), family).placeholders.hide_values(manifest)
+
     def _mask_agenda(self, state: Simulation) -> Agenda:
         agenda = Agenda()
         for number, step in state.agenda.steps():
-            if step.manifest and may_need_masking(step.manifest):
-                step = msgspec.structs.replace(step, manifest=self.mask_manifest(state, step.key, step.manifest))
-            agenda.add(step, number)
+            agenda.add(self.mask_step(state, step), number)
         agenda.planned = state.agenda.planned
         return agenda
 

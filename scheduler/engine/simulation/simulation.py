@@ -14,18 +14,12 @@ import msgspec
 from scheduler.engine.clock import LATEST_US, LONGEST_US, SECOND_US
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.commands import (
-    ActivatePods,
-    AddObject,
     AdvanceClock,
     AdvanceToNextTimer,
     CancelScenario,
     ChangeProfile,
     Command,
     CompleteDeletions,
-    CreateObject,
-    DeleteNodes,
-    DeleteObject,
-    DrainNodes,
     FailPods,
     FinishCycle,
     InitializeObjects,
@@ -34,7 +28,6 @@ from scheduler.engine.commands import (
     ReachPhase,
     Schedule,
     StopPods,
-    UpdateObject,
 )
 from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.deletions import complete_deletions
@@ -57,7 +50,6 @@ from scheduler.engine.simulation.queue_plugins import build_gates, build_hints, 
 from scheduler.engine.state import objects as simulation_objects
 from scheduler.engine.state import termination
 from scheduler.engine.state.moves import MOVING_EVENTS
-from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.state import SimulationState
 
 
@@ -65,12 +57,13 @@ class Simulation(SimulationState):
     """A simulated cluster and its scheduler, which turns commands into events and applies them.
 
     It is empty until `ClusterCreated` is applied. `seq` is the number of the last event. Times are virtual µs.
-    `observe`, if set, is called with the events of each command.
+    `observe`, if set, is called with the events of each command. `journal`, if set, collects both.
     """
 
     def __init__(self) -> None:
         super().__init__()
         self.observe: Callable[[list[Event]], None] | None = None
+        self.journal: list[tuple[Command, list[Event]]] | None = None
         self.configure({}, {})
 
     @classmethod
@@ -106,7 +99,10 @@ class Simulation(SimulationState):
         or configuration.
         """
         _HANDLERS[type(command)](self, command)
-        return self.take_emitted()
+        events = self.take_emitted()
+        if self.journal is not None:
+            self.journal.append((command, events))
+        return events
 
     def change_settings(self, settings: Settings) -> list[Event]:
         """Replace the settings, keep the scheduler configuration, and return the events."""
@@ -206,16 +202,9 @@ def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
     simulation_objects.sync_queue_with_profiles(simulation)
 
 
-_HANDLERS: dict[type, Callable[[Simulation, Any], None]] = {
-    AddObject: simulation_objects.add,
-    CreateObject: changes.create_object,
-    UpdateObject: changes.update_object,
-    DeleteObject: termination.delete,
+_HANDLERS: dict[type[Command], Callable[[Simulation, Any], None]] = {
+    **changes.OBJECT_HANDLERS,
     StopPods: termination.stop_pods,
-    ActivatePods: simulation_objects.activate,
-    InitializeObjects: initialize_objects,
-    DrainNodes: drain_nodes,
-    DeleteNodes: delete_nodes,
     CompleteDeletions: complete_deletions,
     PopPod: simulation_cycles.pop,
     ReachPhase: simulation_cycles.reach_phase,

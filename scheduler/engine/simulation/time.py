@@ -12,6 +12,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import ClockAdvanced
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE, QueuedPod
+from scheduler.engine.simulation.carried_edits import play_edits
 from scheduler.engine.simulation.dispatch import record_pod_completion, run_due
 from scheduler.engine.simulation.scenarios import play_due
 from scheduler.engine.state.objects import remove
@@ -51,13 +52,25 @@ def pass_time(state: SimulationState, to_us: int) -> None:
             return
         at_us = next_timer_us(state)
         if at_us is None or at_us > to_us:
-            state.clock.now_us = to_us
+            state.clock.now_us = max(to_us, state.now_us)  # the pods of a carried edit arrive 1 µs apart
             return
         state.clock.now_us = at_us
         run_due_timers(state)
 
 
-def next_timer_us(state: SimulationState) -> int | None:
+def play_due_edits(state: SimulationState) -> None:
+    if state.agenda.edits:
+        play_edits(state, separate_arrival)
+
+
+def separate_arrival(state: SimulationState) -> None:
+    """Let 1 µs pass, as an import does, because the queue does not keep the order of equal times. No timer is run."""
+    due_us = next_timer_us(state, with_edits=False)
+    if due_us is None or due_us > state.now_us + 1:
+        state.clock.now_us += 1
+
+
+def next_timer_us(state: SimulationState, *, with_edits: bool = True) -> int | None:
     """Return the next time at which a timer would change the state, or None if there is none up to `LATEST_US`."""
     moments = (
         _next_backoff_flush_us(state),
@@ -66,6 +79,7 @@ def next_timer_us(state: SimulationState) -> int | None:
         state.node_timers.next_us(),
         state.agenda.next_us(),
         state.work.next_us(),
+        _next_edit_us(state) if with_edits and state.agenda.edits else None,
     )
     first = LATEST_US + 1
     for moment in moments:
@@ -73,6 +87,11 @@ def next_timer_us(state: SimulationState) -> int | None:
             first = moment
     # A log of an earlier version can leave a pod's readiness overdue.
     return max(first, state.now_us) if first <= LATEST_US else None
+
+
+def _next_edit_us(state: SimulationState) -> int | None:
+    """An edit that is due already waits for a Pop or the end of a cycle, or else until the clock moves."""
+    return None if state.open_cycle else max(state.agenda.edits[0][1].at_us, state.now_us + 1)
 
 
 def get_leftover_flush_us(state: SimulationState, since_us: int) -> int | None:
@@ -91,7 +110,7 @@ def get_backoff_release_us(state: SimulationState, queued: QueuedPod) -> int | N
 
 
 def run_due_timers(state: SimulationState) -> None:
-    """Run all timers due now, in order: the two flushes, pod lifetimes, node timers, scenario, controllers."""
+    """Run all timers due now, in order: the two flushes, pod lifetimes, node timers, scenario, controllers, edits."""
     now, settings = state.now_us, state.settings
     if _is_tick(now, settings.backoff_flush_us, _backoff_origin(state)):
         state.control.flush_backoff_completed()
@@ -107,6 +126,8 @@ def run_due_timers(state: SimulationState) -> None:
     run_node_timers(state)
     play_due(state)
     run_due(state)
+    if state.open_cycle is None:
+        play_due_edits(state)
 
 
 def _is_tick(at_us: int, period_us: int, origin_us: int) -> bool:

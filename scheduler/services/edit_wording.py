@@ -1,6 +1,7 @@
 """Says what an edit changed, from its events."""
 
 from collections.abc import Iterator
+from datetime import datetime
 from functools import reduce
 from typing import Any, NamedTuple, cast
 
@@ -10,11 +11,15 @@ from scheduler import store
 from scheduler.engine.admission.requests import guess_plural
 from scheduler.engine.events import read_termination
 from scheduler.engine.formatting import count, format_name, join_words
+from scheduler.engine.framework.cluster_event import FORCE_ACTIVATE
 from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
-from scheduler.models import Event
+from scheduler.models import Cluster, Event
+from scheduler.models.edit import Edit
 from scheduler.services.merge import changed_paths
+from scheduler.store.cache import LRUCache
 
+CHANGE_PROFILES, KEEP_SETTINGS, RETRY = "Change profiles", "Keep the settings", "Retry"
 _VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
 _COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a workload, node or pod
 _CORDON = "Cordon"
@@ -36,6 +41,27 @@ class Change(NamedTuple):
     subject: str = ""
     keys: tuple[ObjectKey, ...] = ()
     cordons: bool = False
+
+    @property
+    def title(self) -> str:
+        return f"{self.action}: {self.subject}" if self.subject else self.action
+
+
+_changes: LRUCache[tuple[int, datetime, int, int], Change] = LRUCache(2_000)
+
+
+def describe_edit(cluster: Cluster, row: Edit) -> Change:
+    if cluster.applied_fix and row.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1:
+        return Change(cluster.applied_fix)
+    key = cluster.pk, cluster.created, row.first_seq, row.last_seq
+    change = _changes.get_or_create(key, lambda: describe_change(cluster.pk, row.first_seq, row.last_seq))
+    if row.is_drain:
+        return change._replace(action="Drain", cordons=True)
+    return Change("Run until settled") if row.outcome and not change.keys else change
+
+
+def describe_carried_edit(title: str, refusal: str) -> str:
+    return f"The edit “{title}” is skipped: {refusal}." if refusal else f"The edit “{title}” is repeated."
 
 
 def describe_change(cluster_id: int, first: int, last: int) -> Change:
@@ -79,20 +105,22 @@ def _split_key(text: str) -> ObjectKey:
 
 def _describe_settings(rows: QuerySet[Event]) -> Change:
     row = rows.filter(kind__in=("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled")).first()
+    if row is None and (retries := rows.filter(cause=FORCE_ACTIVATE.label)):  # an edit only in the past
+        return Change(RETRY, retries[0].payload["pod"] if len(retries) == 1 else count(len(retries), "Pod"))
     if row is None:  # a branch can end inside an edit
         return Change("Change")
     if row.kind != "ProfileChanged":
         return Change("Load scenario", row.payload["name"]) if "name" in row.payload else Change("Cancel scenario")
     events = Event.objects.filter(kind__in=("ClusterCreated", "ProfileChanged"))
     if next(_list_earlier(row, events)).payload.get("configuration", {}) != row.payload["configuration"]:
-        return Change("Change profiles")
+        return Change(CHANGE_PROFILES)
     old: dict[str, Any] = next(
         filter(None, (event.payload.get("settings") for event in _list_earlier(row, events))), {}
     )
     new = row.payload.get("settings") or old
     if changed_paths(old, new) == ["controllers"]:
         return Change("Enable controllers" if new.get("controllers") else "Disable controllers")
-    return Change("Change settings" if old != new else "Keep the settings")
+    return Change("Change settings" if old != new else KEEP_SETTINGS)
 
 
 def _list_earlier(row: Event, events: QuerySet[Event]) -> Iterator[Event]:
@@ -101,7 +129,7 @@ def _list_earlier(row: Event, events: QuerySet[Event]) -> Iterator[Event]:
         yield from events.filter(cluster_id=row.cluster_id, seq__gt=after, seq__lte=last).order_by("-seq").iterator(50)
 
 
-def _load_previous(row: Event) -> dict[str, Any]:
+def load_previous_manifest(row: Event) -> dict[str, Any]:
     patches: list[dict[str, Any]] = []
     kinds = ("ObjectAdded", "ObjectUpdated", "ObjectPatched")
     for event in _list_earlier(row, Event.objects.filter(object_key=row.object_key, kind__in=kinds)):
@@ -116,7 +144,7 @@ def _list_own_taints(spec: dict[str, Any]) -> list[dict[str, Any]]:
 
 
 def _describe_update(row: Event) -> str:
-    old, new = _load_previous(row), row.payload["manifest"]
+    old, new = load_previous_manifest(row), row.payload["manifest"]
     was, now = old.get("spec") or {}, new.get("spec") or {}
     paths = set(changed_paths({**old, "spec": was}, {**new, "spec": now}))
     paths -= {"metadata.generation", "metadata.resourceVersion"}

@@ -1,0 +1,120 @@
+"""Plays the edits that an edit in the past has carried over from the old run. Each plays whole or not at all."""
+
+from collections.abc import Callable
+
+import msgspec
+
+from scheduler.engine import commands
+from scheduler.engine.admission.admission import admit
+from scheduler.engine.admission.updates import find_update_errors, keep_identity
+from scheduler.engine.controllers.creation import build_admission_context
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
+from scheduler.engine.formatting import format_name
+from scheduler.engine.objects import KubernetesObject, api_kind, get_kind, key_of
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.rebase import rebase_change
+from scheduler.engine.scenario import CarriedCommand, CarriedEdit, ScenarioStep
+from scheduler.engine.simulation.actions import check_edit
+from scheduler.engine.simulation.changes import OBJECT_HANDLERS, update_object
+from scheduler.engine.simulation.fork import fork
+from scheduler.engine.state.objects import decode_manifest
+from scheduler.engine.state.policies import explain_refusal
+from scheduler.engine.state.state import SimulationState
+
+CARRIED_COMMANDS = frozenset(
+    command.__struct_config__.tag for command in (*OBJECT_HANDLERS, commands.LoadScenario, commands.CancelScenario)
+)
+_SeparateArrival = Callable[[SimulationState], None]
+
+
+def play_edits(state: SimulationState, separate_arrival: _SeparateArrival) -> None:
+    """Play or skip the carried edits that are due."""
+    while state.agenda.edits and _is_due(state, state.agenda.edits[0][1]):
+        number, step = state.agenda.edits[0]
+        edit = step.get_edit()
+        refusal = edit.refusal or _find_refusal(state, number, edit)
+        state.emit(ScenarioStepPlayed(number, step.action, *step.key, refusal, edit.first_seq))
+        if not refusal:
+            _play_commands(state, number, edit, separate_arrival)
+
+
+def _is_due(state: SimulationState, step: ScenarioStep) -> bool:
+    """Time alone does not order an edit and a Pop, which takes no time, so the number of Pops decides that."""
+    edit = step.get_edit()
+    if state.now_us < step.at_us:
+        return False
+    if state.open_cycle is not None and not edit.is_in_cycle:
+        return False
+    may_follow_pop = edit.is_in_cycle or not state.settings.cycle_us
+    if may_follow_pop and state.now_us == step.at_us and state.can_schedule:
+        return state.queue.scheduling_cycle >= edit.pops
+    return True
+
+
+def _find_refusal(state: SimulationState, number: int, edit: CarriedEdit) -> str:
+    """Try the edit on a copy, which has no stored manifests, so that a run and its forecast decide alike."""
+    trial = fork(state, autoscalers=True)
+    trial.stops_at_once = state.stops_at_once
+    try:
+        _play_commands(trial, number, edit, lambda state: None)
+    except (Refused, Invalid) as error:
+        return str(error).removesuffix(".")
+    return ""
+
+
+def _play_commands(state: SimulationState, number: int, edit: CarriedEdit, separate_arrival: _SeparateArrival) -> None:
+    for carried in edit.commands:
+        if carried.arrives_later:
+            separate_arrival(state)
+        command = msgspec.convert({**carried.fields, "manifest": carried.manifest, "steps": ()}, commands.Command)
+        match command:
+            case commands.UpdateObject():
+                _repeat_update(state, command, carried.base or {})
+            case commands.LoadScenario():
+                _repeat_loading(state, command.name, carried)
+            case commands.CancelScenario():
+                state.emit(ScenarioCancelled(len(state.agenda) - len(state.agenda.list_edits_after(number)), number))
+            case commands.CreateObject() if carried.is_unapplied:
+                OBJECT_HANDLERS[type(command)](state, _admit_again(state, command))
+            case _:
+                OBJECT_HANDLERS[type(command)](state, command)
+
+
+def _admit_again(state: SimulationState, command: commands.CreateObject) -> commands.CreateObject:
+    admitted = admit(command.kind, command.manifest, build_admission_context(state))
+    if refusal := explain_refusal(state, command.kind, admitted):
+        raise Refused(refusal)
+    return commands.CreateObject(command.kind, admitted)
+
+
+def _repeat_loading(state: SimulationState, name: str, carried: CarriedCommand) -> None:
+    """The edit may have waited for the end of a cycle, and no step can be planned in the past."""
+    delay_us = max(state.now_us + 1 - min(step.at_us for step in carried.steps), 0)
+    steps = [msgspec.structs.replace(step, at_us=step.at_us + delay_us) for step in carried.steps]
+    state.emit(ScenarioLoaded(name, steps))
+
+
+def _repeat_update(state: SimulationState, command: commands.UpdateObject, base: Manifest) -> None:
+    """Change the fields that the edit changed. Only those that the engine reads can conflict."""
+    kind, key = command.kind, key_of(command.kind, command.manifest)
+    target = state.cluster.get(*key)
+    if target is None:
+        raise Refused(f"{api_kind(kind)} {format_name(key)} does not exist")
+    before, after = (_build_manifest(kind, decode_manifest(kind, side)) for side in (base, command.manifest))
+    current = _build_manifest(kind, target)
+    merged, conflicts = rebase_change(before, after, current)
+    if conflicts:
+        raise Refused(f"{conflicts[0]} of {api_kind(kind)} {format_name(key)} has changed")
+    if current != before:
+        check_edit(kind, current, merged)
+        if errors := find_update_errors(kind, target, merged):
+            raise Invalid.combine(errors)
+    if state.uses_manifests:
+        merged, _ = rebase_change(base, command.manifest, state.get_manifest(key))
+    update_object(state, commands.UpdateObject(kind, keep_identity(target, merged)))
+
+
+def _build_manifest(kind: str, typed: KubernetesObject) -> Manifest:
+    fields = msgspec.json.decode(msgspec.json.encode(typed), type=Manifest)
+    return {"apiVersion": get_kind(kind).api_version, **fields, "kind": api_kind(kind)}

@@ -1,0 +1,167 @@
+"""Makes an edit in the past. The cluster continues from there, and the later edits play again at their times."""
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from functools import partial
+
+from django.db import transaction
+
+from scheduler import store
+from scheduler.analysis.stepping import is_same_instant
+from scheduler.engine.errors import Refused
+from scheduler.engine.events import Event, ObjectUpdated, ProfileChanged, ScenarioLoaded, ScenarioStepPlayed
+from scheduler.engine.objects.sensitive_values import may_need_masking
+from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.masking import Masker
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.time import play_due_edits
+from scheduler.models import Cluster
+from scheduler.models import Event as EventRow
+from scheduler.models.edit import Edit
+from scheduler.services.clusters import cluster_reset
+from scheduler.services.commit import Committed, check_writable, write
+from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_carried_edit, describe_change
+from scheduler.services.history import is_in_lineage
+from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
+from scheduler.store.visibility import are_values_hidden, reveal_values
+
+_STEP_STARTS = ("CycleStarted", "PhaseReached", "CycleFinished", "ProfileChanged", "Reset")
+
+
+def edit_at(
+    cluster_id: int, seq: int, head: int, change: Callable[[], object], actor: str = "", *, has_profiles: bool = False
+) -> Committed:
+    """Go back to event `seq`, call `change`, and plan the edits that followed, all in one transaction.
+
+    `change` calls ordinary services, whose writes become one edit. Return its events. If it raises or changes nothing,
+    the cluster stays as it was. With `has_profiles`, it includes the later changes to profiles, so none is skipped.
+    Raises `Refused` if `head` is no longer the latest event, or the cluster is running or a mirror.
+    """
+    with transaction.atomic():
+        _check_unchanged(Cluster.objects.select_for_update().get(pk=cluster_id), head, actor)
+        start, later = _rewind(cluster_id, seq, head, actor)
+        change()
+        events = tuple(store.events_between(cluster_id, start, store.identity_of(cluster_id)[1]))
+        if all(_keeps_state(cluster_id, event) for event in events):
+            transaction.set_rollback(True)
+            return Committed(head + 1, head)
+        if start != head:
+            steps = collect_later_edits(cluster_id, later)
+            if has_profiles:
+                steps = [step for step in steps if step.name != CHANGE_PROFILES]
+            end = write(cluster_id, partial(_plan_steps, steps), actor, is_step=True).last_seq
+            _mark_rerun(cluster_id, store.EventRange(start, events[-1].seq), end, head)
+        return Committed(start + 1, events[-1].seq, events)
+
+
+@contextmanager
+def visit_past(cluster_id: int, seq: int) -> Iterator[None]:
+    """Within the block, this thread finds the cluster and its tables as `edit_at` would. Nothing is stored."""
+    with transaction.atomic():
+        _rewind(cluster_id, seq, Cluster.objects.select_for_update().get(pk=cluster_id).seq, "")
+        yield
+        transaction.set_rollback(True)
+
+
+def plan_later_edits(edit: Edit, state: Simulation) -> list[Event]:
+    """Plan the edits that `edit` has carried on `state`, a copy of the state before it. Return the events."""
+    steps = load_planned_edits(edit)
+    if (state.is_masked or are_values_hidden()) and may_need_masking(steps):
+        with reveal_values(), store.reading(edit.cluster_id, edit.first_seq - 1) as real:
+            masker = Masker()
+            masker.mask_state(real)  # numbers the placeholders as they are in `state`
+            steps = [masker.mask_step(real, step) for step in steps]
+        state.is_masked = True
+    return _plan_steps(steps, state)
+
+
+def list_skipped_edits(edit: Edit, events: Iterable[Event]) -> list[str]:
+    """Return a sentence for each later edit that `edit` could not carry, or that is skipped among a run's events."""
+    reasons = {(step.get_edit().first_seq, step.name): step.get_edit().refusal for step in load_planned_edits(edit)}
+    for event in events:
+        played = event.happening
+        if isinstance(played, ScenarioStepPlayed) and played.edit_seq:
+            reasons[played.edit_seq, played.name] = played.refused
+    return [describe_carried_edit(title, reason) for (_, title), reason in reasons.items() if reason]
+
+
+def _check_unchanged(cluster: Cluster, head: int, actor: str) -> None:
+    check_writable(cluster.pk)
+    if cluster.wanted == Cluster.Wanted.RUNNING:
+        raise Refused("The cluster is running, so nothing was saved. Pause it to edit the past.")
+    if cluster.seq != head:
+        writer = EventRow.objects.values_list("actor", flat=True).get(cluster=cluster, seq=cluster.seq)
+        by = f" by {writer}" if writer not in ("", actor) else ""
+        raise Refused(f"The cluster was changed{by} in the meantime, so nothing was saved.")
+
+
+def _rewind(cluster_id: int, seq: int, head: int, actor: str) -> tuple[int, list[store.EventRange]]:
+    """Restore the state at `seq`, unless it is the latest. Return the new head, and the events that had followed."""
+    if not 0 < seq <= head:
+        raise Refused(f"Event {seq} not found: the latest event is {head}.")
+    seq = _list_ranges(cluster_id, seq)[-1].last
+    if seq < (snapshot := get_snapshot_seq(Cluster.objects.get(pk=cluster_id))):
+        raise Refused(f"Event {seq} precedes the snapshot. Edits start at event {snapshot}.")
+    run = latest = _list_ranges(cluster_id, head)
+    if not is_in_lineage(latest, seq):  # a run that was undone or replaced
+        undo = min(reset for reset in store.read_resets(cluster_id, head) if reset > seq)
+        run = _list_ranges(cluster_id, undo - 1)
+    seq = _finish_command(cluster_id, seq, next(last for _, last in run if seq <= last))
+    if seq == latest[-1].last:
+        return head, []
+    return cluster_reset(cluster_id, seq, actor, head).last_seq, store.clip_ranges(run, seq)
+
+
+def _list_ranges(cluster_id: int, seq: int) -> list[store.EventRange]:
+    return store.clip_ranges(store.lineage(cluster_id, seq), 0)
+
+
+def _finish_command(cluster_id: int, seq: int, last: int) -> int:
+    """Return the last event of the edit or step that `seq` is in, up to `last`. No run can go on from half of one."""
+    edits = Edit.objects.filter(cluster_id=cluster_id)
+    if edit := edits.filter(first_seq__lte=seq).last():
+        seq = max(seq, min(edit.recorded_seq, last))
+    if following := edits.filter(first_seq__gt=seq).first():
+        last = min(last, following.first_seq - 1)
+    rows = EventRow.objects.filter(cluster_id=cluster_id).defer("payload").order_by("seq")
+    at_us = rows.get(seq=seq).at_us
+    while batch := rows.filter(seq__gt=seq, seq__lte=last)[:500]:
+        for row in batch:
+            if not is_same_instant(at_us, row.at_us, row.kind) or row.kind in _STEP_STARTS or is_manual_retry(row):
+                return seq
+            seq, at_us = row.seq, row.at_us
+    return seq
+
+
+def _keeps_state(cluster_id: int, event: Event) -> bool:
+    change = event.happening
+    if isinstance(change, ObjectUpdated):
+        return change.manifest == load_base(cluster_id, event.seq, change)
+    if isinstance(change, ProfileChanged):
+        return describe_change(cluster_id, event.seq, event.seq).action == KEEP_SETTINGS
+    return event.kind == "ClusterEventRecorded"
+
+
+def _plan_steps(steps: list[ScenarioStep], state: Simulation) -> list[Event]:
+    if steps:
+        state.emit(ScenarioLoaded("later edits", steps))
+        play_due_edits(state)
+    return state.take_emitted()
+
+
+def _mark_rerun(cluster_id: int, change: store.EventRange, end_seq: int, replaced_seq: int) -> None:
+    """Replace the marks of the change's writes with one."""
+    rows = Edit.objects.filter(cluster_id=cluster_id, first_seq__gt=change.after)
+    writes = list(rows)
+    rows.delete()
+    has_commands = bool(writes) and all(edit.commands is not None for edit in writes)
+    Edit.objects.create(
+        cluster_id=cluster_id,
+        first_seq=change.after + 1,
+        last_seq=change.last,
+        end_seq=end_seq,
+        replaced_seq=replaced_seq,
+        is_drain=any(edit.is_drain for edit in writes),
+        commands=[command for edit in writes for command in edit.commands] if has_commands else None,
+    )
