@@ -12,7 +12,7 @@ from scheduler.analysis.settling import Failures
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import CycleFinished
 from scheduler.engine.objects import key_of, merge_patch
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.kinds import identify
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.fork import fork
 from scheduler.manifests.export import cluster_objects
@@ -99,12 +99,12 @@ def make_random_edit(cluster, rng):
     if bound := [pod for pod in state.pods.values() if pod.node_name]:
         pod = rng.choice(bound)
         edits += [
-            lambda: services.objects_delete(pk, [get_key("Pod", pod)], grace_period_seconds=rng.choice([-1, 0, 3])),
+            lambda: services.objects_delete(pk, [identify("Pod", pod)], grace_period_seconds=rng.choice([-1, 0, 3])),
             lambda: pods_requeue(pk, [pod.key]),
             lambda: pods_clone(pk, [pod.key], 2),
-            lambda: patch(cluster, get_key("Pod", pod), {"metadata": {"labels": {name: "x"}}}),
+            lambda: patch(cluster, identify("Pod", pod), {"metadata": {"labels": {name: "x"}}}),
         ]
-    if keys := [get_key(kind, owner) for kind in ("Deployment", "UnitedDeployment") for owner in state.objects(kind)]:
+    if keys := [identify(kind, owner) for kind in ("Deployment", "UnitedDeployment") for owner in state.objects(kind)]:
         edits += [lambda: workloads_scale(pk, [rng.choice(keys)], rng.randrange(1, 8))] * 2
     with suppress(Invalid, Refused):
         rng.choice(edits)()
@@ -127,7 +127,7 @@ def test_a_harmless_edit_in_the_past_repeats_the_run_and_undo_returns_to_it(name
 
     for number in range(3):
         head, seq = read_head(cluster), rng.choice(moments)
-        key = get_key(kind, next(iter(store.state_at(cluster.pk, seq).objects(kind))))
+        key = identify(kind, next(iter(store.state_at(cluster.pk, seq).objects(kind))))
         annotate = partial(patch, cluster, key, {"metadata": {"annotations": {UNREAD: str(number)}}})
         edit = Edit.objects.get(cluster=cluster, first_seq=edit_at(cluster.pk, seq, head, annotate).first_seq)
         forecast = run_to_end(cluster, copy_state(cluster, edit.end_seq))
