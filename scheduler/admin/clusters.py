@@ -140,7 +140,7 @@ class ClusterAdmin(ServiceAdmin):
         if change:
             Cluster.objects.filter(pk=obj.pk).update(description=obj.description)
             return
-        settings = set_version(Settings(controllers=True), form.cleaned_data["version"])
+        settings = set_version(Settings(controllers=True, keyed_draws=True), form.cleaned_data["version"])
         options = {name: form.cleaned_data[name] for name in ("seed", "configuration", "description")}
         obj.pk = cluster_create(
             obj.name, form.cleaned_data["nodes"], actor=actor_of(request), settings=settings, **options

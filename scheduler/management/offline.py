@@ -204,6 +204,12 @@ def add_grace_option(parser: ArgumentParser) -> None:
     )
 
 
+def add_draws_option(parser: ArgumentParser) -> None:
+    parser.add_argument(
+        "--keyed-draws", action="store_true", help="draw names and ties per pod, so that an edit redraws no others"
+    )
+
+
 def add_context_arguments(parser: ArgumentParser, default: str, context: str = "the current context") -> None:
     parser.add_argument("--kubeconfig", default="", metavar="FILE", help=f"read a live cluster (default: {default})")
     parser.add_argument("--context", default="", help=f"kubeconfig context to use (default: {context})")

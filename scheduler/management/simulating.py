@@ -190,6 +190,7 @@ def prepare(
     workloads: bool = True,
     allow_idle: bool = False,
     grace_periods: bool | None = None,
+    keyed_draws: bool = False,
 ) -> Run:
     """Create a run whose simulation holds every object except the pending pods. Raises `Unreadable`.
 
@@ -206,6 +207,7 @@ def prepare(
         grace_periods = source.grace_periods is not False
     is_timed = grace_periods or scenario is not None
     settings = replace(settings, grace_periods=grace_periods, fulfilled_nominations_wake=is_timed)
+    settings = settings.switch_keyed_draws(on=keyed_draws)
     if not settings.pop_from_backoff:  # only the flush brings a pod back from backoff
         settings = replace(settings, backoff_flush_us=SECOND_US)
     simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, settings)

@@ -120,6 +120,8 @@ def _describe_settings(rows: QuerySet[Event]) -> Change:
     new = row.payload.get("settings") or old
     if changed_paths(old, new) == ["controllers"]:
         return Change("Enable controllers" if new.get("controllers") else "Disable controllers")
+    if changed_paths(old, new) == ["keyed_draws"] and new.get("keyed_draws"):
+        return Change("Use keyed draws")
     return Change("Change settings" if old != new else KEEP_SETTINGS)
 
 

@@ -98,6 +98,7 @@ def cluster_import(
     configuration_notices: Sequence[Notice] = (),
     controllers: bool = False,
     grace_periods: bool | None = None,
+    keyed_draws: bool = False,
 ) -> Imported:
     """Import a new cluster from files or a kubeconfig context. Any error prevents storing it, unless `skip_invalid`.
 
@@ -138,7 +139,7 @@ def cluster_import(
         shown = (notice for notice in (*reader.report.warnings, *notices) if notice is not SKIPPED)  # errors are listed
         reader.report.warnings = list(dict.fromkeys(shown))
         settings = reader.build_settings(kube_version).replace_coverage(reader.coverage.add_omissions(notices))
-        settings = msgspec.structs.replace(settings, controllers=controllers)
+        settings = msgspec.structs.replace(settings, controllers=controllers).switch_keyed_draws(on=keyed_draws)
         if grace_periods is not None:
             settings = msgspec.structs.replace(settings, grace_periods=grace_periods)
         return _import(
@@ -322,7 +323,8 @@ def autoscaled_create(name: str = AUTOSCALED_NAME, **options: Unpack[DemoOptions
 def _create_classic(name: str = CLASSIC_NAME, **options: Unpack[DemoOptions]) -> Cluster:
     description = "Step this cluster in the Map and reduce view to see the scheduler of Kubernetes 1.16 break a tie."
     manifests = build_classic_manifests()
-    return _create_demo(name, manifests, options, ONE_CYCLE_A_SECOND, description, version=CLASSIC_VERSION)
+    seed = 5  # its first tie has the same draws as the lesson on 1.16
+    return _create_demo(name, manifests, options, ONE_CYCLE_A_SECOND, description, version=CLASSIC_VERSION, seed=seed)
 
 
 def _create_tour(name: str = TOUR_NAME, **options: Unpack[DemoOptions]) -> Cluster:
@@ -347,13 +349,15 @@ def _create_demo(
     description: str = "",
     controllers: bool = False,
     version: str = "",
+    seed: int = 1,
 ) -> Cluster:
     return cluster_create(
         name,
         manifests,
+        seed=seed,
         start_us=newest_us(manifests),
         speed=speed,
-        settings=set_version(Settings(controllers=controllers), version),
+        settings=set_version(Settings(controllers=controllers, keyed_draws=True), version),
         description=description,
         is_demo=True,
         **options,

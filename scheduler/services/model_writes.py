@@ -32,7 +32,7 @@ _Values = dict[str, Any]
 
 
 def create_cluster(cluster: Cluster) -> None:
-    save_empty_cluster(cluster, Settings(controllers=True), _ACTOR)
+    save_empty_cluster(cluster, Settings(controllers=True, keyed_draws=True), _ACTOR)
 
 
 def create_row(row: ObjectModel, values: _Values) -> ObjectModel:

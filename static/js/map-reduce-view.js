@@ -104,7 +104,7 @@ export function describeSelection({ rows: { names, totals }, winner }) {
 
 /** The rule of the tie-break, with what its cards leave out. @param {TieBreak} tieBreak @param {number} tied */
 export function describeTieBreak(tieBreak, tied) {
-  const rule = tieBreak.draws_at_each_tie ? 'The k-th tied node takes the lead with chance 1/k.' : `Podium draws once among the ${count(tied)} tied nodes.`;
+  const rule = tieBreak.draws_at_each_tie ? 'The k-th tied node takes the lead with chance 1/k.' : `Podium draws one of the ${count(tied)} tied nodes.`;
   const earlier = tieBreak.earlier_draws ? ` Not shown: ${plural(tieBreak.earlier_draws, 'earlier draw')} at lower totals.` : '';
   return `${rule}${earlier}${tieBreak.has_equal_chances ? '' : ' The real chances are unequal in this version.'}`;
 }

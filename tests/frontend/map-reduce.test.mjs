@@ -32,7 +32,7 @@ test('only tasks that workers ran are called Celery tasks', () => {
 
 test('the tie-break says what its cards leave out', () => {
   assert.match(describeTieBreak(VIEW.tie_break, 2), /Not shown: 2 earlier draws at lower totals/);
-  assert.equal(describeTieBreak({ earlier_draws: 0, has_equal_chances: false }, 3), 'Podium draws once among the 3 tied nodes. The real chances are unequal in this version.');
+  assert.equal(describeTieBreak({ earlier_draws: 0, has_equal_chances: false }, 3), 'Podium draws one of the 3 tied nodes. The real chances are unequal in this version.');
 });
 
 test('a selection without a tie names the lead, or the real scheduler’s other choice', () => {

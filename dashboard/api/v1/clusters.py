@@ -21,6 +21,7 @@ from dashboard.api.v1.parameters import (
 )
 from scheduler import services
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.moves import tally_of
@@ -74,6 +75,7 @@ class NewCluster(Input):
     description: str = Field("", max_length=200, pattern=TEXT_PATTERN)
     seed: int = Field(1, ge=0, le=MAX_INTEGER, description="Random seed for breaking ties between nodes.")
     configuration: dict[str, Any] | None = Field(None, description="A KubeSchedulerConfiguration.")
+    keyed_draws: bool = Field(False, description="Draw names and ties per pod, so that an edit redraws no others.")
 
 
 class NewBranch(Input):
@@ -130,7 +132,9 @@ def create_cluster(request: HttpRequest, body: NewCluster) -> Any:
     """Create an empty cluster. To create one from a file, start an import."""
     require_permissions(request, IMPORT)
     check_cluster_name(request.user, body.name)
-    created = services.cluster_create(**body.model_dump(), actor=request.user.get_username())
+    options = body.model_dump()
+    settings = Settings().switch_keyed_draws(on=options.pop("keyed_draws"))
+    created = services.cluster_create(**options, settings=settings, actor=request.user.get_username())
     return Status(201, describe_cluster(created.pk))
 
 

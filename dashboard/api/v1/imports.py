@@ -31,6 +31,7 @@ class ImportOptions(Schema):
     redact: bool = Field(False, description="Drop sensitive values.")
     anonymise: bool = Field(False, description="Replace names and drop what scheduling does not read.")
     node_groups: list[str] = Field([], description="Size limits of cluster-autoscaler's groups, as `NAME:MIN:MAX`.")
+    keyed_draws: bool = Field(False, description="Draw names and ties per pod, so that an edit redraws no others.")
 
 
 class Progress(Schema):
@@ -112,7 +113,8 @@ def start_import(
     )
     if not form.is_valid():
         raise InvalidObject([Invalid(str(errors[0]), field) for field, errors in form.errors.items()])
-    return Status(202, _describe_job(import_jobs.import_start(request.user, options.name, **form.arguments())))
+    job = import_jobs.import_start(request.user, options.name, keyed_draws=options.keyed_draws, **form.arguments())
+    return Status(202, _describe_job(job))
 
 
 @router.get("/imports/{number}", response=describe_responses(200, ImportJob))

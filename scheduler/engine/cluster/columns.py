@@ -26,6 +26,7 @@ from scheduler.engine.cluster.vocabulary import Vocabulary
 from scheduler.engine.labels import EVERYTHING, NAME_FIELD, Selector
 from scheduler.engine.objects import Node, Taint
 from scheduler.engine.values.arrays import Int64Array
+from scheduler.engine.values.draw import hash_names
 from scheduler.engine.values.requests import node_allocatable
 
 MAX_COUNTERS, MAX_POD_KINDS = 2048, 65536
@@ -93,6 +94,10 @@ class Columns:
     @cached_property
     def row_of(self) -> dict[str, int]:
         return {node.name: row for row, node in enumerate(self.nodes)}
+
+    @cached_property
+    def name_hashes(self) -> NDArray[np.uint64]:
+        return hash_names(node.name for node in self.nodes)
 
     @cached_property
     def _rows_by_image(self) -> dict[str, list[int]]:

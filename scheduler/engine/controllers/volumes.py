@@ -14,7 +14,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.storage import CLASS
 from scheduler.engine.state.objects import add, patch
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.draw import draw, draw_lots, hash_key
+from scheduler.engine.values.draw import draw, draw_name, hash_key
 from scheduler.engine.volumes.claims import BIND_COMPLETED, SELECTED_NODE, WAIT_FOR_FIRST_CONSUMER, class_name, is_bound
 from scheduler.engine.volumes.csi import BY_PLUGIN
 from scheduler.engine.volumes.matching import (
@@ -150,6 +150,6 @@ def _draw_node(state: SimulationState, claim: PersistentVolumeClaim, nodes: list
         return nodes[draw(state.seed, state.seq + 1, 0, len(nodes))].name
     key = hash_key(f"{claim.namespace}/{claim.name}")
     zones = sorted(set(map(zone_of, nodes)) - {""}) or [""]
-    zone = zones[draw_lots(state.seed, key, zones).argmin()]
+    zone = draw_name(state.seed, key, zones)
     names = [node.name for node in nodes if zone_of(node) == zone]
-    return names[draw_lots(state.seed, key, names).argmin()]
+    return draw_name(state.seed, key, names)

@@ -110,7 +110,7 @@ def select_node(
 
 
 def _draw_node_lots(cycle: Cycle, rows: Int64Array) -> NDArray[np.uint64]:
-    return draw_lots(cycle.seed, cycle.draw_key, map(cycle.snapshot.names.__getitem__, rows.tolist()))
+    return draw_lots(cycle.seed, cycle.draw_key, cycle.snapshot.columns.name_hashes[rows])
 
 
 def _compute_extra_scores(cycle: Cycle) -> dict[str, Int64Array]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import struct
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache
 from itertools import count
 
@@ -41,16 +41,21 @@ def hash_key(key: str) -> int:
     return int.from_bytes(hashlib.blake2b(key.encode(), digest_size=8).digest(), "little")
 
 
-_hash_candidate = lru_cache(1 << 14)(hash_key)
+_hash_name = lru_cache(1 << 14)(hash_key)
 
 
-def draw_lots(seed: int, key: int, candidates: Iterable[str]) -> NDArray[np.uint64]:
-    """Return a random number for each candidate that depends only on the seed, the key and the candidate's name.
+def hash_names(names: Iterable[str]) -> NDArray[np.uint64]:
+    return np.fromiter(map(_hash_name, names), np.uint64)
 
-    The lowest one is thus a uniform choice that no losing candidate affects. The mixing steps are SplitMix64's.
-    """
-    lots = np.fromiter(map(_hash_candidate, candidates), np.uint64)
-    lots ^= np.uint64(draw(seed, key, 0, 2**64))
+
+def draw_name(seed: int, key: int, names: Sequence[str]) -> str:
+    """Return the name with the lowest lot: a uniform choice that adding or removing a loser does not change."""
+    return names[int(draw_lots(seed, key, hash_names(names)).argmin())]
+
+
+def draw_lots(seed: int, key: int, hashes: NDArray[np.uint64]) -> NDArray[np.uint64]:
+    """Return a random number for each name's hash, from the seed, the key and that hash, mixed as in SplitMix64."""
+    lots = hashes ^ np.uint64(draw(seed, key, 0, 2**64))
     for shift, factor in _MIX_ROUNDS:
         lots ^= lots >> shift
         lots *= factor

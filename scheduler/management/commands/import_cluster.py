@@ -16,6 +16,7 @@ from scheduler.management.offline import (
     Unreadable,
     add_config_option,
     add_context_arguments,
+    add_draws_option,
     add_grace_option,
     read_configuration_file,
 )
@@ -58,6 +59,7 @@ class Command(PodiumCommand):
         add_config_option(parser)
         parser.add_argument("--controllers", action="store_true", help="switch the workload controllers on")
         add_grace_option(parser)
+        add_draws_option(parser)
         add_version_option(parser)
         add_autoscaler_options(parser)
 
@@ -88,6 +90,7 @@ class Command(PodiumCommand):
                     configuration_notices=notices,
                     controllers=options["controllers"],
                     grace_periods=options["grace_periods"],
+                    keyed_draws=options["keyed_draws"],
                 )
         except (FileError, Unreadable) as error:
             self._stop(str(error))

@@ -15,7 +15,7 @@ from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.autoscaler_options import add_autoscaler_options
-from scheduler.management.offline import Input, Unreadable, add_grace_option
+from scheduler.management.offline import Input, Unreadable, add_draws_option, add_grace_option
 from scheduler.management.offline_command import OfflineCommand, add_fail_option, ensure_django
 from scheduler.management.progress import show_progress
 from scheduler.management.simulate_text import format_run, line, list_run_notes
@@ -63,6 +63,7 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             "--scenario", type=Path, metavar="FILE", help="timed changes, or a CSV trace; see docs/reference/formats.md"
         )
         add_grace_option(parser)
+        add_draws_option(parser)
         parser.add_argument("--moves", action="store_true", help="also print each move of a pod between the queues")
         parser.add_argument(
             "--until",
@@ -82,6 +83,7 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             workloads=not options["no_workloads"],
             allow_idle=bool(options["fail_on"]),
             grace_periods=options["grace_periods"],
+            keyed_draws=options["keyed_draws"],
         )
         if options["moves"]:
             run.journal.moves = []

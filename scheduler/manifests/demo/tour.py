@@ -9,7 +9,7 @@ from scheduler.manifests.demo.deterministic_random import timestamp
 from scheduler.manifests.scenario import ScenarioFile, read_scenario
 
 TOUR_NAME = "tour"
-TOUR_SETTINGS = Settings(controllers=True, pop_from_backoff=False, cycle_us=500_000)
+TOUR_SETTINGS = Settings(controllers=True, pop_from_backoff=False, cycle_us=500_000, keyed_draws=True)
 """With Early Pop, a lone pod would never wait in BackoffQ. Slow cycles let a run be watched in real time."""
 
 _HOSTNAME, _ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"

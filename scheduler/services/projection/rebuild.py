@@ -81,7 +81,8 @@ def rebuild(cluster_id: int) -> int:
 def _start_log(cluster: Cluster) -> int:
     """Give the first event to a cluster that was saved without one, and return its number."""
     start_us = int(cluster.created.timestamp()) * SECOND_US
-    simulation, events = Simulation.create(cluster.name, 1, start_us, {}, {"controllers": True, "grace_periods": True})
+    settings = {"controllers": True, "grace_periods": True, "keyed_draws": True}
+    simulation, events = Simulation.create(cluster.name, 1, start_us, {}, settings)
     log.append(cluster.pk, events)
     record_pending_write()
     store.forget(cluster.pk)

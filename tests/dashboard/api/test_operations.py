@@ -17,6 +17,7 @@ from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.import_page import BAD, a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.roles import ApiClient, create_user
 from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.test_keyed_draws import is_keyed
 from tests.sensitive import CANARY, build_pod
 
 OBJECTS = "/clusters/demo/objects"
@@ -242,6 +243,13 @@ def test_an_import_that_stores_nothing_has_failed(api):
     assert api.get("/clusters/new").json()["nodes"] == 1
     assert "already exists" in read_error(api.post("/imports", {"name": "new", "file": a_file()}), 409)
     assert read_error(ApiClient(create_user("other", "operator")).get(f"/imports/{job['id']}"), 404)
+
+
+@pytest.mark.parametrize("options", [{}, {"keyed_draws": True}])
+def test_a_new_cluster_has_keyed_draws_only_if_asked(api, options):
+    run_import(api, a_file(), **options)
+    api.send("/clusters", {"name": "empty", **options})
+    assert is_keyed("new") == is_keyed("empty") == bool(options)
 
 
 def test_an_unknown_import_option_is_refused(api):

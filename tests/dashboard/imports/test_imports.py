@@ -15,6 +15,7 @@ from scheduler.services import import_jobs
 from scheduler.services.import_jobs import job_run
 from tests.dashboard.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.scheduler.builders import a_cluster
+from tests.scheduler.test_keyed_draws import is_keyed
 
 pytestmark = pytest.mark.django_db
 
@@ -64,6 +65,7 @@ def test_file_becomes_a_cluster(browser, home):
     assert response["location"] == f"/import/{job.pk}/"
     assert not Cluster.objects.exists()
     job_run(job.pk)
+    assert is_keyed("fresh")
     assert Node.objects.get().cluster.name == "fresh"
     text = browser.get(f"/import/{job.pk}/").content.decode()
     assert "imported: 1 object" in text

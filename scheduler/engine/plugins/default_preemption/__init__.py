@@ -38,7 +38,7 @@ from scheduler.engine.plugins.default_preemption.record import (
     Preemption,
 )
 from scheduler.engine.runtime.diagnosis import diagnose, fit_error, histogram
-from scheduler.engine.values.draw import draw, draw_lots
+from scheduler.engine.values.draw import draw, draw_name
 
 _NEVER = "not eligible due to preemptionPolicy=Never."
 VICTIMS_TERMINATING = "not eligible due to a terminating pod on the nominated node."
@@ -139,7 +139,7 @@ def _nominate_node(cycle: CycleContext, record: Preemption) -> Preemption:
 
 def _draw_nomination(cycle: CycleContext, tied: list[str]) -> int:
     if cycle.has_keyed_draws:
-        return int(draw_lots(cycle.seed, cycle.draw_key, tied).argmin())
+        return tied.index(draw_name(cycle.seed, cycle.draw_key, tied))
     return draw(cycle.seed, cycle.number, _TIE, len(tied))
 
 
