@@ -30,9 +30,10 @@ def _read_position(request: HttpRequest, cluster: Cluster) -> Position:
 
 @cluster_view
 def get_step(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Say what the last step did and what the next one will do."""
+    """Say what the last step did and what the next one will do. `?quick=1` leaves out a costly prediction."""
     by_phase = request.GET.get("by") == "phase"
-    return json_response(summarize_step(cluster, _read_position(request, cluster), by_phase=by_phase))
+    position = _read_position(request, cluster)
+    return json_response(summarize_step(cluster, position, by_phase=by_phase, is_quick="quick" in request.GET))
 
 
 @cluster_view

@@ -1,4 +1,4 @@
-"""The groups of links in the navigation, and the pages on which the simulation can be stepped."""
+"""The groups of links in the navigation, and the pages that have the timeline."""
 
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -60,7 +60,7 @@ _SETTINGS = (
     Page("export", "Export", "export"),
 )
 STEPPING_PAGES = frozenset(page.name for page in _GROUPS["Simulate"])
-"""The pages that have the clock, the transport, the timeline and their keys."""
+"""The pages that are about the steps themselves, and have the timeline."""
 
 
 def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, may_import: bool) -> Navigation:

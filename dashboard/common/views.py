@@ -77,9 +77,8 @@ def describe_last_seen(cluster: Cluster, object_key: str) -> str:
 
     `object_key` has the form `Pod/default/web` or `Node//n1`.
     """
-    last = (
-        Event.objects.filter(cluster=cluster, object_key=object_key).order_by("-seq").values_list("seq", "kind").first()
-    )
+    events = Event.objects.filter(cluster=cluster, object_key=object_key, seq__lte=cluster.seq)
+    last = events.order_by("-seq").values_list("seq", "kind").first()
     if last is None:
         return ""
     return f"It was deleted at event {last[0]}." if last[1] == "ObjectDeleted" else f"Last seen at event {last[0]}."
@@ -97,7 +96,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "can_write": may_write(request.user) and at is None and not hasattr(cluster, "mirror"),
         "may_import": may_create(request.user) or not request.user.is_authenticated,
         "at": at,
-        "is_stepping": cluster is not None and page in STEPPING_PAGES,
+        "has_timeline": cluster is not None and page in STEPPING_PAGES,
         "clock": format_clock(cluster.now_us, cluster.start_us) if cluster else "",
         "edit_log": SimpleLazyObject(lambda: cluster and load_edits(cluster.pk, at or cluster.seq)),
         "origin": find_origin(cluster, request) if cluster else None,

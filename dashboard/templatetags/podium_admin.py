@@ -64,12 +64,11 @@ def admin_url(context: Any, name: str, *args: Any, back: str = "", **query: Any)
 def locate_form(context: Any, kind: str, namespace: str = "", name: str = "", like: str = "") -> str:
     """Return the URL of the form that changes an object of the page's cluster, or adds one if there is no `name`.
 
-    Return "" if the user may not use it, the page shows the past, or the object is not stored.
+    Return "" if the user may not use it, or the object is not stored.
     """
     cluster, user, model = context["cluster"], context["request"].user, _MODELS.get(kind, KubeObject)
     noun, action = model._meta.model_name, "change" if name else "add"
-    is_frozen = context.get("at") and not context.get("is_stepping")  # a page that steps offers a branch
-    if is_frozen or not (may_write(user) and may_use_admin(user) and user.has_perm(f"scheduler.{action}_{noun}")):
+    if not (may_write(user) and may_use_admin(user) and user.has_perm(f"scheduler.{action}_{noun}")):
         return ""
     if not name:
         query = {"cluster": cluster.name, "workload": kind if model is KubeObject else "", "like": like}

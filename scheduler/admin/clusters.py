@@ -200,7 +200,7 @@ class ClusterAdmin(ServiceAdmin):
     @admin.display(description="Speed")
     def pace(self, cluster: Cluster) -> str:
         if cluster.steps_per_second is not None:
-            return f"{cluster.steps_per_second} steps/s" if cluster.steps_per_second else "at once"
+            return f"{cluster.steps_per_second} (steps per second)" if cluster.steps_per_second else "at once"
         if cluster.speed == SLOWEST:
             return "1 cycle/s"
         return f"{cluster.speed:g}× (virtual seconds per second)" if cluster.speed else "maximum"

@@ -20,7 +20,7 @@ from scheduler.engine.explain.queue_order import explain_first_place
 from scheduler.engine.formatting import age, count, format_name, join_sentences, list_names
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Cluster
+from scheduler.models import Cluster, KubeObject, Node, Pod
 from scheduler.models import Event as EventRow
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import History, Position, Step
@@ -29,6 +29,7 @@ from scheduler.services.cycles import find_next_phase
 from scheduler.services.steps import load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
 
+_MAX_QUICK_ROWS = 200
 _MIRROR = "This cluster follows a live one. Step continues in a branch."
 
 
@@ -57,10 +58,17 @@ class _StepSummary:
     has_timer: bool
 
 
-def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = False) -> _StepSummary:
+def summarize_step(
+    cluster: Cluster, position: Position, *, by_phase: bool = False, is_quick: bool = False
+) -> _StepSummary:
+    """With `is_quick`, the next step of a large cluster is not predicted, which can take seconds."""
     history = History(cluster, position, by_phase=by_phase)
     behind = history.find_last_step()
     ahead = next(history.iterate_next_steps(), None)
+    may_predict = not is_quick or not _is_large(cluster)
+    unpredicted = _Outlook(_MIRROR if hasattr(cluster, "mirror") else "Step to see.")
+    if not may_predict and behind is None and ahead is None:
+        return _StepSummary("", *unpredicted)  # without loading the state
     with store.reading(cluster.pk, position.seq) as state:
         phase = position.phase or _get_phase(state)
         last = _describe_last(cluster, state, behind[1], phase) if behind else ""
@@ -70,11 +78,15 @@ def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = Fal
             outlook = _Outlook(_describe_recorded(cluster, state, ahead, phase, by_phase))
         elif history.is_undone:
             outlook = _Outlook("These steps were undone. Step goes to the latest state.")
-        elif hasattr(cluster, "mirror"):
-            outlook = _Outlook(_MIRROR)
+        elif hasattr(cluster, "mirror") or not may_predict:
+            outlook = unpredicted
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
     return _StepSummary(last, *outlook)
+
+
+def _is_large(cluster: Cluster) -> bool:
+    return any(model.objects.filter(cluster=cluster)[_MAX_QUICK_ROWS:].exists() for model in (Pod, Node, KubeObject))
 
 
 def describe_finished_run(cluster: Cluster) -> str:

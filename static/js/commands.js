@@ -62,7 +62,7 @@ async function giveOnBranch(store, base, body) {
   const created = await give(store, base, { command: 'branch' });
   if (!created?.ok) return created;
   await give(store, created.address, body);
-  location.href = created.address;
+  location.href = created.address + locateInBranch(base);
   return null;
 }
 
@@ -73,7 +73,7 @@ async function give(store, base, body) {
     return null;
   }
   store.dispatch({ type: 'command', command: { pending: body.command, error: '' } });
-  const answer = await postCommand(base, body.command === 'run' ? { until: 'done', steps_per_second: store.state.pace, ...body } : body);
+  const answer = await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);
   const error = answer.ok ? '' : answer.error;
   store.dispatch({ type: 'command', command: { pending: '', error, seq: answer?.seq ?? 0 } });
   return answer;
@@ -98,5 +98,7 @@ export async function postCommand(base, body) {
 export async function branch(store, base) {
   const { cluster, past } = store.state;
   const answer = await send(store, base, { command: 'branch', seq: past ? cluster.seq : undefined });
-  if (answer?.ok) location.href = answer.address + location.pathname.slice(base.length).replace(/^(mirror|cycles|what-if)\/.*/, '');
+  if (answer?.ok) location.href = answer.address + locateInBranch(base);
 }
+
+const locateInBranch = (base) => location.pathname.slice(base.length).replace(/^(mirror|cycles|what-if|edits)\/.*/, '');

@@ -1,6 +1,7 @@
 // @ts-check
 // A page that came without the dry run of a long queue (pods/_dry_run.html) is fetched again with it.
 import { announce, setText } from './dom.js';
+import { fetchPage } from './page-refresh.js';
 import { fetched } from './swap.js';
 
 const FAILED = 'The dry run could not be loaded, so the effect of the other pending pods is unknown.';
@@ -54,7 +55,8 @@ export function startDryRun(show, describe = () => '') {
   });
   if (findBanner(document)) complete(null);
   return async () => {
-    const page = await fetched(location.href);
+    latest = {};
+    const page = await fetchPage();
     if (page) await (findBanner(page) ? complete(page) : finish(page));
   };
 }

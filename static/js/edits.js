@@ -4,7 +4,7 @@ import { h } from './dom.js';
 import { then } from './past.js';
 import { fetched, fill, follow } from './swap.js';
 
-const { base, stepping } = document.documentElement.dataset;
+const { base, timeline: stepping } = document.documentElement.dataset;
 const getAddress = () => location.pathname + location.search;
 
 /**

@@ -4,8 +4,8 @@ import { bind, offer, startKeys } from './keys.js';
 import { announce } from './dom.js';
 import { startKeyboard } from './keyboard.js';
 import { startPalette } from './palette.js';
-import { startTransport } from './transport.js';
-import { startPast } from './past.js';
+import { running, startTransport } from './transport.js';
+import { locateMoment, startPast } from './past.js';
 import { startAnchor } from './anchor.js';
 import { startFaults } from './faults.js';
 import { startFocus } from './refocus.js';
@@ -47,7 +47,14 @@ document.addEventListener('click', (event) => {
 });
 
 async function copyLink() {
-  await navigator.clipboard.writeText(location.href);
+  const state = base && (await running).store.state;
+  const link = state ? location.origin + locateMoment(state.cluster.seq, state.upto) : location.href;
+  try {
+    await navigator.clipboard.writeText(link);
+  } catch {
+    prompt('Copy this link:', link); // a page without HTTPS has no clipboard
+    return;
+  }
   announce('Link copied');
   for (const button of document.querySelectorAll('[data-copy-link] span')) {
     button.textContent = 'Copied';

@@ -1,12 +1,10 @@
 // @ts-check
-// On every page of a mirror: keeps its status current, and redraws the parts of the pages that the server renders.
+// On every page of a mirror: keeps its status current.
 import { announce } from './dom.js';
-import { fetched, follow, swap } from './swap.js';
 import { running } from './transport.js';
 
 const POLL_MS = 2000;
 const TIMEOUT_MS = 10_000;
-const FOLLOWING_PAGES = ['mirror', 'problems'];
 const UNREACHABLE = 'This page cannot reach Podium, or your login has ended. The mirror may be stale.';
 
 const banner = /** @type {HTMLElement} */ (document.querySelector('[data-mirror-status]'));
@@ -33,12 +31,4 @@ async function refreshStatus(store) {
   setTimeout(() => refreshStatus(store), POLL_MS);
 }
 
-async function refreshPage() {
-  const page = await fetched(location.href);
-  if (page && swap(page).done.length) document.dispatchEvent(new Event('swapped'));
-}
-
-running.then(({ store }) => {
-  setTimeout(() => refreshStatus(store), POLL_MS);
-  if (FOLLOWING_PAGES.includes(document.documentElement.dataset.page ?? '')) follow(store, refreshPage);
-});
+running.then(({ store }) => setTimeout(() => refreshStatus(store), POLL_MS));

@@ -14,14 +14,17 @@ export function then(address) {
   return url.pathname + url.search + url.hash;
 }
 
-/** Return the address of this page at another position. @param {number | null} at null for the latest state */
-export function locatePosition(at, upto = '') {
-  const url = new URL(CYCLE_PAGE.test(location.pathname) ? (dataset.base ?? '') : location.href, location.href);
-  for (const name of ['page', 'at', 'upto']) url.searchParams.delete(name);
+/** Return an address, by default this page's, at a position. @param {number | null} at null for the latest state */
+export function locateMoment(at, upto = '', address = location.href) {
+  const url = new URL(address, location.href);
+  for (const name of ['at', 'upto']) url.searchParams.delete(name);
   if (at !== null) url.searchParams.set('at', String(at));
   if (upto) url.searchParams.set('upto', upto);
-  return url.pathname + url.search;
+  return url.pathname + url.search + url.hash;
 }
+
+/** Return the address to which a move to another position leads. @param {number | null} at */
+export const locatePosition = (at, upto = '') => locateMoment(at, upto, CYCLE_PAGE.test(location.pathname) ? dataset.base : location.href);
 
 /** Record that the page has moved to another position. @param {number | null} at @param {string} upto */
 export function showPosition(at, upto) {

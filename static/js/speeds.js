@@ -1,21 +1,28 @@
 // The paces at which Run may go, in steps a second, as options of a select. Each tab remembers its choice.
 import { h } from './dom.js';
+import { plural } from './format.js';
 
 export const AT_ONCE = 0;
+export const REAL_TIME = -1; // for watching a backoff count down
 const DEFAULT_PACE = 3;
-const PACES = [1, DEFAULT_PACE, 10, 50, AT_ONCE];
+const PACES = [1, DEFAULT_PACE, 10, 50, AT_ONCE, REAL_TIME];
+const NAMES = { [AT_ONCE]: 'at once', [REAL_TIME]: 'real time' };
 const PACE_KEY = 'podium-pace';
-export const SPEED_TITLE = 'How fast Run steps. Waits are skipped';
+export const SPEED_TITLE = 'How fast Run steps. Waits are skipped, except in real time';
 
 export const loadPace = () => PACES.find((pace) => String(pace) === sessionStorage.getItem(PACE_KEY)) ?? DEFAULT_PACE;
 export const savePace = (pace) => sessionStorage.setItem(PACE_KEY, pace);
 
-const describePace = (pace) => (pace === AT_ONCE ? 'at once' : `${pace} ${pace === 1 ? 'step' : 'steps'}/s`);
+const describePace = (pace) => NAMES[pace] ?? `${plural(pace, 'step')}/s`;
+
+// The fields that ask for a pace in a command.
+export const encodePace = (pace) => (pace === REAL_TIME ? { speed: 1 } : { steps_per_second: pace });
 
 // The pace of the run that is under way, which a command or the API may have given a speed; otherwise that of the next.
 export function describeSpeed({ cluster, past, pace = DEFAULT_PACE }) {
   if (past || cluster.wanted !== 'running') return describePace(pace);
   if (Number.isInteger(cluster.steps_per_second)) return describePace(cluster.steps_per_second);
+  if (cluster.speed === 1) return describePace(REAL_TIME);
   return cluster.speed ? `${cluster.speed}×` : describePace(AT_ONCE);
 }
 

@@ -1,15 +1,16 @@
 // @ts-check
 // Restart, Back, Step and Run. In the past they move through the history; at its end they extend it.
 import { isMirror, runs, send } from './commands.js';
-import { locatePosition, showPosition } from './past.js';
+import { locateMoment, locatePosition, showPosition } from './past.js';
 import { fetchWithRetry } from './retry.js';
-import { AT_ONCE, savePace } from './speeds.js';
+import { AT_ONCE, REAL_TIME, encodePace, savePace } from './speeds.js';
 
 /** @typedef {{at: number | null, upto?: string, has_moved?: boolean}} Position */
 
 const BY_PHASE = 'podium-by-phase';
 const RESUME = '#run';
 const FRAME_MS = 250;
+const LONGEST_FRAME_MS = 1000;
 const NEWS_MS = 1500; // a short run may end before anybody hears that it began
 const UNREACHABLE = 'The history could not be loaded. Try again.';
 
@@ -35,9 +36,20 @@ export class Stepper {
     this.store = store;
     this.live = live;
     this.inPlace = inPlace;
-    if (location.hash !== RESUME || !store.state.past || !document.referrer.startsWith(`${location.origin}/`)) return;
-    history.replaceState(history.state, '', location.pathname + location.search);
-    this.toggleRun();
+    if (!store.state.past) return;
+    if (location.hash === RESUME && document.referrer.startsWith(`${location.origin}/`)) {
+      history.replaceState(history.state, '', location.pathname + location.search);
+      this.toggleRun();
+    } else this.enqueue(() => this.leavePastIfLatest());
+  }
+
+  /** A link to the moment at which the cluster still stands opens the present. */
+  async leavePastIfLatest() {
+    if (isMirror() || this.store.state.cluster.wanted === 'running') return;
+    const position = await this.find({ to: 'end' });
+    if (position.at !== null || position.has_moved) return;
+    if (this.inPlace) await this.load(position);
+    else location.replace(locateMoment(null));
   }
 
   restart() {
@@ -86,7 +98,7 @@ export class Stepper {
     this.enqueue(async () => {
       this.stopReplay();
       await this.load({ at: null });
-      await send(this.store, this.live.base, { command: 'run', steps_per_second: AT_ONCE });
+      await send(this.store, this.live.base, { command: 'run', ...encodePace(AT_ONCE) });
     });
   }
 
@@ -95,7 +107,7 @@ export class Stepper {
     const { store, live } = this;
     savePace(pace);
     store.dispatch({ type: 'part', part: { pace } });
-    if (!store.state.past && runs(store.state)) send(store, live.base, { command: 'speed', steps_per_second: pace });
+    if (!store.state.past && runs(store.state)) send(store, live.base, { command: 'speed', ...encodePace(pace) });
   }
 
   /** @param {boolean} byPhase */
@@ -134,7 +146,7 @@ export class Stepper {
       signal.addEventListener('abort', resolve);
       this.store.addEventListener('change', () => this.store.state.cluster.wanted === wanted && resolve(null), { signal });
     });
-    const answer = await send(this.store, this.live.base, { command });
+    const answer = await send(this.store, this.live.base, { command, ...(command === 'run' && encodePace(this.store.state.pace)) });
     if (answer?.ok) await heard;
   }
 
@@ -145,14 +157,17 @@ export class Stepper {
 
   /** Show the next frame of the history at the chosen pace. At its end, start the simulation. */
   async replay() {
-    const { isReplaying, pace } = this.store.state;
+    const { cluster, isReplaying, byPhase, pace } = this.store.state;
     if (!isReplaying) return;
     const steps = Math.ceil((pace * FRAME_MS) / 1000);
+    /** @type {Record<string, string>} */
+    const stride = pace === REAL_TIME ? { span_ms: String(byPhase ? 0 : FRAME_MS) } : { steps: String(steps) };
     const began = performance.now();
-    await this.load(pace === AT_ONCE ? { at: null } : await this.find({ to: 'forward', steps: String(steps) }));
+    await this.load(pace === AT_ONCE ? { at: null } : await this.find({ to: 'forward', ...stride }));
     const { past, cluster: shown } = this.store.state;
     if (past) {
-      const delay = began + (1000 * steps) / pace - performance.now();
+      const frameMs = pace === REAL_TIME ? (shown.now_us - cluster.now_us) / 1000 : (1000 * steps) / pace;
+      const delay = began + Math.min(LONGEST_FRAME_MS, Math.max(FRAME_MS, frameMs)) - performance.now();
       this.replayTimer = setTimeout(() => this.enqueue(() => this.replay()), delay);
       return;
     }

@@ -35,9 +35,29 @@ export function fill(held, fresh) {
   const open = [...held.querySelectorAll('details[id]')].filter((one) => fresh.querySelector(`#${CSS.escape(one.id)}`));
   for (const one of open) fresh.querySelector(`#${CSS.escape(one.id)}`).open = one.open;
   const { value } = held; // of a choice that was not sent yet
+  const restoreFields = saveFields(held);
+  const offsets = [...held.querySelectorAll('[role=region]')].map(({ scrollLeft, scrollTop }) => ({ left: scrollLeft, top: scrollTop }));
   held.replaceChildren(...fresh.childNodes);
+  restoreFields();
+  held.querySelectorAll('[role=region]').forEach((region, index) => region.scrollTo(offsets[index]));
   if (held.matches('select')) held.value = value;
   if (focus && !held.contains(document.activeElement)) (held.querySelector(focus) ?? document.getElementById('page')).focus({ preventScroll: true });
+}
+
+// Returns a function that puts what was typed or chosen in `part` into the fields that have replaced those.
+function saveFields(part) {
+  const fields = [...part.querySelectorAll('input:not([type=file]), textarea, select')].filter((field) => isEdited(field) && sameAs(field));
+  return () => {
+    for (const field of fields) {
+      const successor = part.querySelector(sameAs(field));
+      if (successor) successor.value = field.value;
+    }
+  };
+}
+
+function isEdited(field) {
+  if (!field.matches('select')) return field.value !== field.defaultValue;
+  return field.selectedIndex !== Math.max(0, [...field.options].findIndex((option) => option.defaultSelected));
 }
 
 function sameAs(element) {
@@ -47,21 +67,37 @@ function sameAs(element) {
 
 const LEAST_MS = 1000;
 
-// Calls `look` when another event is shown, no more often than the server can bear. `told`: what else is worth a look.
+// Whether a run, or a replay of the history, is under way.
+export const isPlaying = ({ past, isReplaying, cluster }) => (past ? Boolean(isReplaying) : cluster.wanted === 'running');
+export const isStreaming = (state) => isPlaying(state) || (Boolean(document.documentElement.dataset.mirror) && !state.past);
+
+// Calls `look` when another event is shown: at once after a step, and in a run or a mirror no more often than the server can
+// bear. `told`: what else is worth a look.
 export function follow(store, look, told = ({ seq }) => seq) {
   let known = told(store.state.cluster);
   let timer = 0;
   let took = 0;
-  const later = () => {
-    if (timer || told(store.state.cluster) === known) return;
-    timer = setTimeout(async () => {
-      known = told(store.state.cluster);
-      const began = performance.now();
+  let ended = 0;
+  let isLooking = false;
+  const begin = async () => {
+    known = told(store.state.cluster);
+    const began = performance.now();
+    isLooking = true;
+    try {
       await look();
-      took = performance.now() - began;
-      timer = 0;
+    } finally {
+      ended = performance.now();
+      took = ended - began;
+      isLooking = false;
       later();
-    }, Math.max(LEAST_MS, 4 * took));
+    }
+  };
+  const later = () => {
+    clearTimeout(timer);
+    const { state } = store;
+    if (isLooking || told(state.cluster) === known) return;
+    const rest = isStreaming(state) ? Math.max(LEAST_MS, 4 * took) : Math.min(LEAST_MS, took);
+    timer = setTimeout(begin, ended + rest - performance.now());
   };
   store.addEventListener('change', later);
 }

@@ -8,8 +8,9 @@ import { startAges } from './ages.js';
 import { startWaysBack } from './way-back.js';
 import { startTicking } from './ticking.js';
 import { cordonAndSettle, startEditMenu } from './edits.js';
+import { startPageRefresh } from './page-refresh.js';
 import { asked } from './query.js';
-import { loadPace } from './speeds.js';
+import { encodePace, loadPace } from './speeds.js';
 import { Stepper, wasByPhase } from './stepper.js';
 import './elements/cluster-clock.js';
 import './elements/connection-chip.js';
@@ -27,12 +28,12 @@ export const running = new Promise((resolve) => {
 const FRAME = 'cluster-clock, connection-chip, run-controls, run-note, step-bar, event-timeline';
 
 // `server`: a BoardState or a part with `cluster`; without it the figures that the frame's HTML carries.
-// `inPlace`: whether the page follows its store into the past and back.
+// `inPlace`: whether the page follows its store into the past and back. `isScripted`: whether it does so without page-refresh.js.
 export function startTransport(
   server = { cluster: fromHtml() },
-  { ui = {}, panels = '', whole = false, inPlace = false, explain = null } = {},
+  { ui = {}, panels = '', whole = false, inPlace = true, isScripted = false, explain = null } = {},
 ) {
-  const { base, at, stepping } = document.documentElement.dataset;
+  const { base, at, timeline } = document.documentElement.dataset;
   const past = Boolean(at);
   const store = new Store({ ...initial(server, ui), past, upto: (past && asked().get('upto')) || '', byPhase: wasByPhase(), pace: loadPace() });
   const live = new Live(store, base, whole);
@@ -52,18 +53,18 @@ export function startTransport(
   if (past) live.close();
   else live.open();
   startTicking(store);
-  if (!whole && !past) startAges(store); // on the board the server writes none
+  if (!whole) startAges(store); // on the board the server writes none
   startWaysBack(store);
   startEditMenu(store);
+  startPageRefresh(store, isScripted);
   paintOn(store, all);
-  if (stepping) {
-    const isHeld = (event) => event?.repeat && stepper.waiting; // a held key must not go on after it is released
-    bind('S', 'step', (event) => isHeld(event) || stepper.step());
-    bind('B', 'back', (event) => isHeld(event) || stepper.back());
-    bind('Space', 'run or pause', () => stepper.toggleRun());
-    bind('⇧R', 'restart: reset the view to the start', () => stepper.restart());
-    order('run until', 'bound, idle, cycle=+10, time=+30s, active=0 …', (until) => send(store, base, { command: 'run', until }));
-  }
+  const isHeld = (event) => event?.repeat && stepper.waiting; // a held key must not go on after it is released
+  bind('S', 'step', (event) => isHeld(event) || stepper.step());
+  bind('B', 'back', (event) => isHeld(event) || stepper.back());
+  if (timeline) bind('Space', 'run or pause', () => stepper.toggleRun());
+  else offer('run or pause', () => stepper.toggleRun()); // Space scrolls the pages that are read
+  bind('⇧R', 'restart: reset the view to the start', () => stepper.restart());
+  order('run until', 'bound, idle, cycle=+10, time=+30s, active=0 …', (until) => send(store, base, { command: 'run', until, ...encodePace(store.state.pace) }));
   bind('End', 'go to the latest state', () => stepper.goTo(null), () => store.state.past);
   offer('create a branch from here', () => branch(store, base));
   document.addEventListener('click', (event) => store.state.past && handlePastClick(event, store, room), true);
@@ -79,7 +80,7 @@ export function startTransport(
 // An edit would change the latest state and not the one on screen, so a branch is offered instead.
 function handlePastClick(event, store, { base, stepper }) {
   const control = event.target.closest?.('a, button');
-  const isEdit = control?.matches('[data-opens-drawer], [data-picks-node]') || (stepper.inPlace && isSubmitted(control));
+  const isEdit = control?.matches('[data-opens-drawer], [data-picks-node]') || (document.documentElement.dataset.timeline && stepper.inPlace && isSubmitted(control));
   if (control?.matches('[data-branch]')) branch(store, base);
   else if (control?.matches('step-bar [data-now]')) stepper.goTo(null);
   else if (isEdit) store.dispatch({ type: 'command', command: { error: IN_THE_PAST } });

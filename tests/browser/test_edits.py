@@ -39,18 +39,18 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, monke
     expect(page.locator(".banner:visible")).to_have_count(0)
     expect(page.locator(".replica-counts li")).to_have_text(["5 from the snapshot", "7 simulated"])
     expect(page.locator(f"[data-node='{NODE}'] .map-tile-note")).to_have_text("cordoned (edit 1)")
-    expect(header.locator("connection-chip")).to_be_hidden()
-    header.get_by_text("+ 2 edits").click()
+    expect(header.locator("connection-chip")).to_contain_text("Paused")
+    header.get_by_text("2 edits").click()
     expect(header.get_by_role("listitem")).to_contain_text(["14 Sep", "Cordon", "Scale from 5 to 12"])
     assert looks.violations(page) == []
-    page.keyboard.press("Escape")
 
     click_and_load(header.get_by_role("link", name="Compare"))
     expect(heading).to_contain_text("shop/shipping is scaled from 5 to 12")
     expect(heading).to_contain_text("cordoned")
+    header.get_by_text("2 edits").click()
     click_and_load(header.get_by_role("button", name="Reset"))
     expect(heading).to_contain_text("No problems")
-    expect(header.locator(".edit-chip")).to_have_count(0)
+    expect(header.locator(".edit-chip")).to_contain_text("0 edits")
     assert elsewhere(read_state, cluster) == imported
     click_and_load(message.get_by_role("button", name="Undo"))
     expect(header).to_contain_text("+ 2 edits")

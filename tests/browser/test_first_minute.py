@@ -47,8 +47,7 @@ def test_the_login_link_and_one_key_lead_to_a_heatmap_with_folded_timings(visit,
 
 
 def test_a_run_ends_with_a_summary_and_can_keep_retrying(visit, writer, runner):
-    cluster = elsewhere(lambda: a_cluster(pods=2, name="demo", more=[a_pod("huge", cpu="64")]))
-    elsewhere(services.run_speed, cluster.pk, 1)
+    elsewhere(lambda: a_cluster(pods=2, name="demo", more=[a_pod("huge", cpu="64")]))
     page = visit().log_in().open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("Space")

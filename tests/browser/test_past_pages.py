@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
+from scheduler import services
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.scheduler.builders import a_cluster
 
@@ -16,8 +17,9 @@ def cluster(site: Any) -> Any:
 
 
 def test_links_keep_to_the_past_and_end_leaves_it(visit, cluster, writer):
+    elsewhere(services.take_step, cluster.pk)
     page = visit().log_in().open(f"/c/demo/pods/?at={cluster.seq}")
-    expect(page.locator(".banner:visible")).to_contain_text("Viewing history")
+    expect(page.locator("connection-chip")).to_contain_text("History")
     page.locator("td a").first.click()
     expect(page).to_have_url(re.compile(rf"/pods/default/web-0/\?at={cluster.seq}$"))
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="Cycles"))

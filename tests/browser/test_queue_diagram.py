@@ -125,7 +125,7 @@ def test_the_diagram_is_one_tab_stop_whose_cursor_follows_a_pod(visit, site, wri
     create_cluster()
     page = visit().log_in().open("/c/demo/queue/")
     stage, cursor = page.get_by_role("group", name="Queue diagram"), page.locator("[id^=qd-cursor]")
-    page.locator("main [data-copy-link]").focus()
+    page.locator("[data-queue-view=table]").focus()
     for key in ("Tab", "ArrowDown", "s"):
         page.keyboard.press(key)
     expect(page.locator("[data-box=unschedulable]").locator(cursor)).to_have_text("default/big")

@@ -97,7 +97,7 @@ def test_the_tour(demo, visit):
     before = countdown.get_attribute("width")
     page.keyboard.press("Space")
     expect(countdown).not_to_have_attribute("width", before)
-    page.locator(".topbar .run-speed").select_option("1")  # only to save the test's time
+    page.locator(".topbar .run-speed").select_option(label="real time")  # only to save the test's time
     expect(active).to_have_text("0")
     expect(find_card("backoff")).to_have_count(0)
     expect(page.locator("#step-next")).to_contain_text("Nothing is left to step")
@@ -119,7 +119,6 @@ def test_the_tour(demo, visit):
     click_and_load(page.get_by_role("button", name="Apply plan").first)
     wait_until_live(page)
     expect(page.locator("#step-last")).to_contain_text("Edit 1")
-    with page.expect_response("**/commands/"):
-        page.locator(".topbar .run-speed").select_option("10")
+    page.locator(".topbar .run-speed").select_option("10")
     page.locator(".topbar").get_by_role("button", name="Run").first.click()
     expect(page.locator("#u-facts")).to_contain_text("5 of 5 ready")

@@ -59,7 +59,6 @@ def expect_page(page, text):
 def test_s_alone_writes_the_log_that_run_writes(visit, writer, runner, name):
     stepped = elsewhere(create_example, name, writer)
     twin = elsewhere(services.cluster_branch, stepped.pk)
-    elsewhere(services.run_speed, twin.pk, 0)
     visitor = visit(reduced_motion="reduce").log_in()
     page = visitor.open(f"/c/{stepped.name}/")
     press_and_wait(page)
@@ -69,6 +68,7 @@ def test_s_alone_writes_the_log_that_run_writes(visit, writer, runner, name):
         press_and_wait(page, "s")
     ending = page.inner_text("step-bar")
     visitor.open(f"/c/{twin.name}/")
+    page.locator(".topbar .run-speed").select_option(label="50 steps/s")
     page.get_by_role("button", name="Run", exact=True).click()
     expect(page.locator("step-bar")).to_have_text(ending, use_inner_text=True)
     assert elsewhere(read_log, twin) == elsewhere(read_log, stepped)

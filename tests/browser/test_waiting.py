@@ -39,8 +39,8 @@ def refused(site: Any) -> Cluster:
     return elsewhere(make)
 
 
-def wanted(cluster: Cluster) -> tuple[str, float]:
-    return elsewhere(lambda: Cluster.objects.values_list("wanted", "speed").get(pk=cluster.pk))
+def wanted(cluster: Cluster) -> tuple[str, int]:
+    return elsewhere(lambda: Cluster.objects.values_list("wanted", "steps_per_second").get(pk=cluster.pk))
 
 
 def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, writer):
@@ -54,7 +54,7 @@ def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, 
     page.keyboard.press("Space")
     pause = page.locator(".topbar").get_by_role("button", name="Pause")
     expect(pause).to_be_visible()
-    wait_until(lambda: wanted(refused) == ("running", 10.0))
+    wait_until(lambda: wanted(refused) == ("running", 10))
     page.keyboard.press("Space")
     expect(page.locator(".topbar").get_by_role("button", name="Run", exact=True)).to_be_visible()
     wait_until(lambda: wanted(refused)[0] == "paused")

@@ -28,13 +28,12 @@ class ConnectionChip extends HTMLElement {
   }
 
   update({ link, cluster }) {
-    const { mirror, stepping } = document.documentElement.dataset;
+    const { mirror } = document.documentElement.dataset;
     const look = link.state === 'live' && cluster.wanted !== 'running' ? (mirror ? 'mirror' : 'paused') : link.state;
     const key = `${look} ${cluster.executor}`;
     this.since = link.state === 'reconnecting' ? link.since : 0;
     if (key === this.drawn) return;
     this.drawn = key;
-    this.hidden = !stepping && ['paused', 'connecting'].includes(look);
     const [looks, word, title] = LOOKS[look];
     this.word = h('span', {}, word);
     const parts = [
@@ -45,7 +44,7 @@ class ConnectionChip extends HTMLElement {
         this.word,
       ),
     ];
-    if (stepping && !mirror && cluster.executor in EXECUTORS) {
+    if (!mirror && cluster.executor in EXECUTORS) {
       const [executor, why] = EXECUTORS[cluster.executor];
       parts.push(h('span', { class: 'chip chip-line hide-m', title: why }, icon('info'), h('span', {}, executor)));
     }

@@ -7,11 +7,13 @@ import { morph } from '../morph.js';
 import { SPEED_TITLE, describeSpeed, offerSpeeds } from '../speeds.js';
 
 const PHASE_TITLE = 'Step and Back move by one phase of a cycle';
+const RUN_KEY = document.documentElement.dataset.timeline ? 'Space' : '';
 
 /** @param {HTMLElement} button @param {string} sign @param {string} text @param {string} key @param {string} obstacle */
 function labelButton(button, sign, text, key, obstacle) {
   morph(button, icon(sign), h('span', {}, text));
-  setProps(button, { 'aria-keyshortcuts': shortcut(key), title: obstacle || withKey(text, key), 'aria-disabled': obstacle ? 'true' : null });
+  const title = obstacle || (key ? withKey(text, key) : text);
+  setProps(button, { 'aria-keyshortcuts': key ? shortcut(key) : null, title, 'aria-disabled': obstacle ? 'true' : null });
 }
 
 class RunControls extends HTMLElement {
@@ -20,8 +22,8 @@ class RunControls extends HTMLElement {
   speed = h('select', { class: 'select select-quiet run-speed', 'aria-label': 'Speed', title: SPEED_TITLE });
   drawn = '';
 
-  /** @param {import('../store.js').Store} store @param {{stepper: import('../stepper.js').Stepper}} room */
-  start(store, { stepper }) {
+  /** @param {import('../store.js').Store} _store @param {{stepper: import('../stepper.js').Stepper}} room */
+  start(_store, { stepper }) {
     const [restart, back, step, run] = this.buttons;
     restart.onclick = () => stepper.restart();
     back.onclick = () => stepper.back();
@@ -54,7 +56,7 @@ class RunControls extends HTMLElement {
     labelButton(restart, 'undo', 'Restart', '⇧R', atStart);
     labelButton(back, 'back', 'Back', 'B', atStart);
     labelButton(step, 'step', 'Step', 'S', past ? '' : blocked(state, 'next'));
-    labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', 'Space', past ? '' : blocked(state, 'run'));
+    labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', RUN_KEY, past ? '' : blocked(state, 'run'));
     this.byPhase.checked = byPhase;
     offerSpeeds(this.speed, speed, past ? '' : blocked(state, 'speed'));
   }

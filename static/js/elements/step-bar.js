@@ -5,14 +5,23 @@ import { announce, sentence, setProps, setText } from '../dom.js';
 import { morph } from '../morph.js';
 import { fetchWithRetry } from '../retry.js';
 import { describePosition } from '../stepper.js';
+import { isPlaying } from '../swap.js';
 import { untilWords } from '../until.js';
 import { waitOf, waitWords } from '../waiting.js';
 
 const PICTURE_MS = 80; // the picture goes first: the browser and the server may share their cores
 const UNKNOWN = { last: 'Unknown.', next: 'Unknown: the server did not answer.' };
+const PAGE_WAITS = ['Page', 'Not current. It is updated when the run stops.'];
+
+/** A page that is only being read does not make the server predict a large cluster's next step. @param {any} state */
+function buildQuery(state) {
+  const query = describePosition(state);
+  if (!document.documentElement.dataset.timeline && !state.command.seq) query.set('quick', '1');
+  return query;
+}
 
 /** @param {any} state */
-const identifyPosition = (state) => `${state.cluster.seq} ${state.link.since} ${describePosition(state)}`;
+const identifyPosition = (state) => `${state.cluster.seq} ${state.link.since} ${buildQuery(state)}`;
 
 class StepBar extends HTMLElement {
   static aside = true;
@@ -57,6 +66,8 @@ class StepBar extends HTMLElement {
 
   /** @param {...string[]} lines a label and a text each */
   draw(...lines) {
+    const { state } = this.store;
+    if (state.isPageWaiting && isPlaying(state)) lines[1] = PAGE_WAITS;
     this.querySelectorAll('p').forEach((line, index) => {
       setText(line.firstElementChild, lines[index][0]);
       morph(line.lastElementChild, ...sentence(lines[index][1]));
@@ -68,7 +79,7 @@ class StepBar extends HTMLElement {
     this.isLoading = true;
     await new Promise((resolve) => setTimeout(resolve, PICTURE_MS));
     const { state } = this.store;
-    const response = await fetchWithRetry(`${this.base}step.json?${describePosition(state)}`).catch(() => null);
+    const response = await fetchWithRetry(`${this.base}step.json?${buildQuery(state)}`).catch(() => null);
     const step = response?.ok ? await response.json().catch(() => UNKNOWN) : UNKNOWN;
     this.isLoading = false;
     const isFollowing = state.isReplaying || (!state.past && isMirror());

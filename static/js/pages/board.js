@@ -35,7 +35,7 @@ startTransport(server, {
   ui: { scores, view: narrow ? 'table' : 'heatmap', ...(picked ? { picked, tab: 'cluster' } : {}) },
   panels: PANELS,
   whole: true,
-  inPlace: true,
+  isScripted: true,
   explain: (store, base) =>
     explainer(store, base, () => {
       if (!drawer.open) drawer.show();

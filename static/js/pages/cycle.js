@@ -18,7 +18,7 @@ const PANELS =
   'cycle-verdict, phase-strip, map-reduce, filter-funnel, preemption-table, weight-preview, topology-tables, refused-nodes, task-gantt, scheduler-message';
 
 const server = JSON.parse(document.getElementById('state').textContent);
-const { store, base } = startTransport(server, { panels: PANELS });
+const { store, base } = startTransport(server, { panels: PANELS, isScripted: true, inPlace: false });
 
 const pictures = document.querySelectorAll('[data-picture]');
 for (const button of pictures) {

@@ -6,7 +6,7 @@ import { showLiked, startChoices } from '../why-choices.js';
 import { startTabs } from '../tabs.js';
 import { then } from '../past.js';
 import { alike, setQuery } from '../query.js';
-import { follow, swap } from '../swap.js';
+import { followPage, showPage } from '../page-refresh.js';
 import { running } from '../transport.js';
 import '../elements/topology-tables.js';
 import '../elements/refused-nodes.js';
@@ -40,7 +40,7 @@ function showPreemption(preemption) {
 
 function show(page) {
   const [x, y] = [scrollX, scrollY];
-  const { done, waiting } = swap(page);
+  const { done, waiting } = showPage(page);
   waits = waiting.length > 0;
   showLiked();
   if (!done.includes('p-evidence')) return;
@@ -67,7 +67,7 @@ startEvidence();
 const look = startDryRun(show, readResult);
 const { store } = await running;
 // Only once the page knows that the pod still waits are changes tried anew for it.
-follow(store, async () => {
+followPage(async () => {
   await look();
   document.querySelector('fix-list')?.update(store.state);
   document.querySelector('would-go')?.update(store.state);

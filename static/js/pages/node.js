@@ -2,7 +2,8 @@
 import { startCopying } from '../copy.js';
 import { offer } from '../keys.js';
 import { showLately } from '../lately.js';
-import { fetched, follow, swap } from '../swap.js';
+import { followPage, refreshPage } from '../page-refresh.js';
+import { isStreaming } from '../swap.js';
 import { startTransport } from '../transport.js';
 
 startCopying();
@@ -12,7 +13,7 @@ for (const { dataset } of document.querySelectorAll('[data-act]')) {
 }
 
 const { store } = startTransport();
-follow(store, async () => {
-  const page = await fetched(location.href);
-  if (page) swap(page);
+followPage(async () => {
+  await refreshPage();
+  if (!isStreaming(store.state) && document.querySelector('[data-lately]').checkVisibility()) await showLately();
 });

@@ -3,8 +3,9 @@ import { announce } from '../dom.js';
 import { tell } from '../keys.js';
 import { showLately } from '../lately.js';
 import { mapPicture, pngBlob, save, svgBlob } from '../node-export.js';
+import { fetchPage, followPage, showPage } from '../page-refresh.js';
 import { keepFocus } from '../refocus.js';
-import { fetched, fill, follow, swap } from '../swap.js';
+import { fetched, fill, isStreaming } from '../swap.js';
 import { startTransport } from '../transport.js';
 import { getClusterName } from '../site.js';
 import '../elements/node-field.js';
@@ -67,7 +68,7 @@ function close() {
 }
 
 async function look() {
-  const page = await fetched(location.href);
+  const page = await fetchPage();
   if (!page) return;
   const before = document.getElementById('picture')?.textContent;
   const fresh = page.getElementById('picture');
@@ -76,20 +77,21 @@ async function look() {
     if (fresh.textContent !== before) document.getElementById('picture').textContent = fresh.textContent;
     page.getElementById('n-main').removeAttribute('data-swap');
   }
-  swap(page);
-  if (fresh && element && fresh.textContent !== before) draw();
+  const freshSide = page.getElementById('n-side');
+  freshSide.replaceWith(freshSide.cloneNode());
+  showPage(page);
+  if (fresh && fresh.textContent !== before) draw();
   markRow();
-  refreshSide(page);
+  refreshSide(freshSide);
 }
 
-// What was said of the last cycles stays: it is computed anew only where somebody opens a node.
-function refreshSide(page) {
-  const fresh = page.getElementById('n-side');
-  const held = side.querySelector('[data-lately]');
-  if (side.hidden || !fresh || (side !== document.activeElement && side.contains(document.activeElement))) return;
-  const place = fresh.querySelector('[data-lately]');
-  if (held && place) place.replaceWith(held);
+// In a run, what was said of the last cycles stays: it is costly to compute.
+function refreshSide(fresh) {
+  if (side.hidden || !fresh.children.length) return;
+  const held = isStreaming(store.state) && side.querySelector('[data-lately]');
+  if (held) fresh.querySelector('[data-lately]')?.replaceWith(held);
   fill(side, fresh);
+  if (!held) showLately(side);
 }
 
 form.querySelector('[type=submit]').hidden = true;
@@ -133,4 +135,4 @@ for (const [selector, ending, blob] of [['[data-map-png]', 'png', pngBlob], ['[d
 draw();
 showLately(side);
 const { store } = startTransport();
-follow(store, look);
+followPage(look);

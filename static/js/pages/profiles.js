@@ -1,11 +1,9 @@
 // The profiles: what was changed and not saved is told, and asked about before it is lost; what others save comes by itself.
 import { announce, h } from '../dom.js';
-import { fetched, follow, swap } from '../swap.js';
-import { running } from '../transport.js';
+import { fetchPage, followPage, showPage } from '../page-refresh.js';
 
 const forms = ['profiles', 'settings', 'autoscalers', 'document'].map((id) => document.getElementById(id));
 const [form] = forms;
-const told = document.getElementById('p-unsaved');
 const presets = JSON.parse(document.getElementById('presets').textContent);
 let settled = []; // forms that are being sent or discarded
 
@@ -23,6 +21,7 @@ function filledBy(button) {
 const holds = ([field, text]) => textOf(field) === text;
 
 function mark() {
+  const told = document.getElementById('p-unsaved');
   if (!told) return;
   told.hidden = !forms.some(isChanged);
   document.getElementById('p-save').setAttribute('form', (forms.find(isChanged) ?? form).id);
@@ -62,8 +61,8 @@ for (const one of forms) {
     settled = [one];
   });
 }
-document.querySelector('[data-discard]')?.addEventListener('click', () => {
-  settled = forms;
+document.addEventListener('click', ({ target }) => {
+  if (target.closest('[data-discard]')) settled = forms;
 });
 document.addEventListener('click', (event) => {
   const edited = event.target.closest('[data-try]') && [form, forms.at(-1)].find(isChanged);
@@ -80,11 +79,12 @@ addEventListener('beforeunload', (event) => {
 addEventListener('pageshow', mark); // the browser may have put back what was typed
 mark();
 
-const { store } = await running;
-const baseOf = (page) => page.querySelector('#profiles [name=base]').value + page.getElementById('t-settings').dataset.key;
-follow(store, async () => {
-  const page = forms.some(isChanged) ? null : await fetched(location.href);
-  if (!page?.getElementById(form.id) || forms.some(isChanged) || baseOf(page) === baseOf(document)) return;
-  swap(page);
+const baseOf = (page) => page.querySelector('#profiles [name=base]').value + page.getElementById('t-settings').dataset.key + page.documentElement.dataset.at;
+let shownBase = baseOf(document);
+followPage(async () => {
+  const page = forms.some(isChanged) ? null : await fetchPage();
+  if (!page?.getElementById(form.id) || forms.some(isChanged) || baseOf(page) === shownBase) return;
+  shownBase = baseOf(page);
+  showPage(page);
   mark();
 });

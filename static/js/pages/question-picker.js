@@ -1,8 +1,9 @@
 // @ts-check
 // Picks nodes, a pool or a zone on the map. The text field holds the choice, and the map only shows and edits it.
 
-/** @type {Record<'zones' | 'pools', Record<string, string>>} */
-const selectors = JSON.parse(document.getElementById('map-selectors')?.textContent ?? '{}');
+/** @returns {Record<'zones' | 'pools', Record<string, string>>} */
+const readSelectors = () => JSON.parse(document.getElementById('map-selectors')?.textContent ?? '{}');
+let selectors = readSelectors();
 
 /** @param {HTMLInputElement} field */
 const readTerms = (field) => field.value.split(/[\s,]+/).filter(Boolean);
@@ -55,20 +56,23 @@ function toggleNode(map, name, terms) {
  * @param {HTMLInputElement} field
  */
 function connect(map, field) {
-  const buttons = [...map.querySelectorAll('button')];
   const each = field.form?.elements.namedItem('each');
   const draw = () => {
     const terms = readTerms(field);
-    for (const button of buttons) button.ariaPressed = String(isPicked(button, terms));
+    for (const button of map.querySelectorAll('button')) button.ariaPressed = String(isPicked(button, terms));
     if (each instanceof HTMLSelectElement) each.disabled = terms.length > 0;
   };
-  for (const button of buttons) {
-    button.addEventListener('click', () => {
-      const { node } = button.dataset;
-      field.value = node ? toggleNode(map, node, readTerms(field)) : toggleGroup(button, readTerms(field));
-      draw();
-    });
-  }
+  map.addEventListener('click', ({ target }) => {
+    const button = target instanceof Element && target.closest('button');
+    if (!button) return;
+    const { node } = button.dataset;
+    field.value = node ? toggleNode(map, node, readTerms(field)) : toggleGroup(button, readTerms(field));
+    draw();
+  });
+  document.addEventListener('swapped', () => {
+    selectors = readSelectors();
+    draw();
+  });
   field.addEventListener('input', draw);
   addEventListener('pageshow', draw); // Back restores the field without an input event
   draw();

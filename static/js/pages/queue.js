@@ -21,7 +21,7 @@ const server = JSON.parse(find('#state').textContent ?? '');
 const { store, base = '' } = startTransport(server, {
   ui: { view: asked().get('view') === 'table' ? 'table' : 'diagram', filter: '', pod: asked().get('pod') ?? '' },
   panels: 'queue-diagram, pod-moves, lane-table, move-table, foreign-pods',
-  inPlace: true,
+  isScripted: true,
 });
 const [stage, history, heading] = ['.qd-stage', 'pod-moves', '#q-heading'].map(find);
 const buttons = [...document.querySelectorAll('[data-queue-view]')];

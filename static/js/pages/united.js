@@ -8,7 +8,7 @@ import { showNow, startFolds } from '../united-folds.js';
 import { buildAddress, getSliderLimit, refreshForm, startForm } from '../united-form.js';
 
 const REFRESH_MS = 500;
-const { store } = startTransport(undefined, { inPlace: true });
+const { store } = startTransport(undefined, { isScripted: true });
 let loading = /** @type {Promise<void> | null} */ (null);
 let isStale = false;
 let isEdited = false;

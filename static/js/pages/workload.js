@@ -1,8 +1,7 @@
 // @ts-check
 // The page of a workload or a pool: it follows the cluster, and loads the replay, the drain and fixes after the rest.
+import { followPage } from '../page-refresh.js';
 import { fetchWithRetry } from '../retry.js';
-import { fetched, follow, swap } from '../swap.js';
-import { running } from '../transport.js';
 import './problems.js';
 
 /** @param {Element} link Its parent gets the content of the element with the same ID on the linked page. */
@@ -22,9 +21,4 @@ function loadParts() {
 
 loadParts();
 document.addEventListener('swapped', loadParts);
-
-const { store } = await running;
-follow(store, async () => {
-  const page = await fetched(location.href);
-  if (page && swap(page).done.length) document.dispatchEvent(new Event('swapped'));
-});
+followPage();

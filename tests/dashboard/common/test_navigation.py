@@ -13,12 +13,13 @@ def cluster(db):
 
 
 @pytest.mark.parametrize(
-    ("path", "is_stepping"), [("", True), ("queue/", True), ("problems/", False), ("pods/", False)]
+    ("path", "has_timeline"), [("", True), ("queue/", True), ("problems/", False), ("pods/", False)]
 )
-def test_only_the_pages_that_simulate_have_the_clock_and_the_transport(browser, cluster, path, is_stepping):
+def test_every_page_of_a_cluster_has_the_same_bar(browser, cluster, path, has_timeline):
     page = browser.get(f"/c/{cluster.name}/{path}").content.decode()
-    found = {part in page for part in ("<cluster-clock", "<run-controls", "<event-timeline", "data-stepping")}
-    assert found == {is_stepping}
+    for part in ("<cluster-clock", "<run-controls", "<step-bar", "data-copy-link", 'id="edit-list"'):
+        assert part in page
+    assert ("<event-timeline" in page) == has_timeline
 
 
 def test_the_pages_are_in_two_groups_and_keep_the_event_that_is_shown(browser, cluster):
