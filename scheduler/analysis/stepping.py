@@ -4,6 +4,7 @@ from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
+from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.preparation import Preparation, PreparingAction, prepare_object
 from scheduler.analysis.settling import Ending, Failures
@@ -48,12 +49,14 @@ class SnapshotFacts(NamedTuple):
     `stuck` has the workloads that they could not complete, each with what an edit might change. A simulated controller
     may lack the cause, such as a webhook, and would then seem to fix them. `changes` are those of a `Preparation`.
     `workloads` has the keys of all its top-level owners, and `pending` those of its queued pods.
+    `doubts` says, by workload, why its new pods may differ from the real ones.
     """
 
     stuck: Mapping[ObjectKey, object] = {}
     changes: Sequence[tuple[PreparingAction, ObjectKey, Manifest]] = ()
     workloads: Container[ObjectKey] = ()
     pending: Container[str] = ()
+    doubts: Mapping[ObjectKey, Caveat] = {}
 
 
 LoadFacts = Callable[[Simulation], SnapshotFacts]
@@ -114,6 +117,23 @@ def may_concern_controllers(events: Iterable[Event]) -> bool:
     return False
 
 
+class ControllerStarter:
+    """Calls `start_needed_controllers` during a run, but only when its answer can have changed."""
+
+    def __init__(self, load_facts: LoadFacts) -> None:
+        self._load_facts, self._is_checked = load_facts, False
+
+    def follow_step(self, state: Simulation, events: Iterable[Event]) -> list[Event]:
+        if state.settings.controllers:
+            return []
+        if may_concern_controllers(events):
+            self._is_checked = False
+        if self._is_checked or state.can_schedule:
+            return []
+        self._is_checked = True
+        return start_needed_controllers(state, self._load_facts)
+
+
 def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[Event]:
     """Switch the controllers on if the scheduler has nothing to do and one of them has. Return the events."""
     if state.settings.controllers or state.can_schedule:
@@ -124,11 +144,7 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     if not needs_autoscaler and not has_leftovers and not any(state.cluster.objects.get(kind) for kind in MANAGED):
         return []
     facts = load_facts(state)
-    held: list[ObjectKey] = []
-    for key, summary in summarize_workloads(state).items():
-        is_still_stuck = key in facts.stuck and facts.stuck[key] == _read_inputs(state, summary)
-        if is_still_stuck or not _is_controllable(summary):
-            held += summary.members
+    held = _list_held(state, facts)
     if needs_autoscaler:
         return _start_controllers(state, facts, held) + _wake_autoscalers(state)
     if has_deletions:
@@ -145,6 +161,22 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
         if any(map(is_visible, trial.take_emitted())):
             return _start_controllers(state, facts, held)
     return []
+
+
+def force_controllers(state: Simulation, load_facts: LoadFacts, *, wakes_autoscalers: bool) -> list[Event]:
+    """Do `start_needed_controllers` although they may have nothing to do, for a comparison with a run that has."""
+    facts = load_facts(state)
+    events = _start_controllers(state, facts, _list_held(state, facts))
+    return events + _wake_autoscalers(state) if wakes_autoscalers else events
+
+
+def _list_held(state: Simulation, facts: SnapshotFacts) -> list[ObjectKey]:
+    held: list[ObjectKey] = []
+    for key, summary in summarize_workloads(state).items():
+        is_still_stuck = key in facts.stuck and facts.stuck[key] == _read_inputs(state, summary)
+        if is_still_stuck or not _is_controllable(summary):
+            held += summary.members
+    return held
 
 
 def _awaits_autoscaler(state: Simulation, load_facts: LoadFacts) -> bool:
@@ -209,8 +241,9 @@ def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:
         changes.append((action, key, body))
         prepare_object(trial, action, key, body)
 
-    Preparation(trial, record_change)
-    return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, {queued.key for queued in snapshot.queue})
+    doubts = Preparation(trial, record_change).workload_caveats
+    pending = {queued.key for queued in snapshot.queue}
+    return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, pending, doubts)
 
 
 def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:

@@ -12,7 +12,7 @@ from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.baseline import Baseline
-from scheduler.what_if.edits import Unsimulated
+from scheduler.what_if.edit_assessment import Unsimulated
 from scheduler.what_if.run import Progress
 
 

@@ -23,8 +23,9 @@ from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import check_paused
 from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import select_visible
+from scheduler.what_if.edit_assessment import Unsimulated
 from scheduler.what_if.edit_outcome import describe_edit
-from scheduler.what_if.edits import Unsimulated, simulate_edit
+from scheduler.what_if.edits import simulate_edit
 from scheduler.what_if.run import Progress
 
 _CHANGED = "The cluster changed during the run, so its result was not kept."

@@ -44,12 +44,7 @@ class AutoscalerReport:
 def report_autoscalers(baseline: Baseline, run: Run) -> AutoscalerReport:
     if not baseline.autoscalers and not any(run.after.objects("NodePool")):
         return AutoscalerReport([], [], [])
-    caveats, used = list(_judge_pool_changes(run)), set(run.bound.values())
-    launches = [  # of the baseline's, only those that the run put a pod on
-        launch
-        for launch in list_launches(baseline.source, run.after)
-        if launch.node in used or not run.before.cluster.get("Node", "", launch.node)
-    ]
+    caveats, launches = list(_judge_pool_changes(run)), run.select_launches(list_launches(baseline.source, run.after))
     if run.after.settings.get_autoscaling().mode == "off" and not launches:  # a scale-down adds nodes while it is off
         names = join_words([key[2] for key in baseline.autoscalers] or [KARPENTER[2]])
         return AutoscalerReport([], [], [*caveats, Caveat.assumption("no-autoscaler", f"No node is added by {names}.")])
@@ -66,7 +61,7 @@ def report_autoscalers(baseline: Baseline, run: Run) -> AutoscalerReport:
         launch.is_estimate = is_estimate and launch.autoscaler == CLUSTER_AUTOSCALER[2]
         created_us = (get_created_us(get_node(run.after, launch.node)) or 0) + SECOND_US  # it has whole seconds
         times_us = (run.removed_us.get(name, 0) for name, owner in owners.items() if owner == launch.autoscaler)
-        waited_us = max((at_us - run.before.now_us for at_us in times_us if 0 < at_us < created_us), default=0)
+        waited_us = max((at_us - run.start_us for at_us in times_us if 0 < at_us < created_us), default=0)
         launch.wait_seconds = waited_us // SECOND_US
     return AutoscalerReport(launches, removed, caveats)
 

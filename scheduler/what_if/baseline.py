@@ -71,15 +71,7 @@ class Baseline:
         inputs: AutoscalerInputs = NO_AUTOSCALER,
         amendments: Sequence[Amendment] = (),
     ) -> None:
-        self.source, self.progress = source, progress
-        self.max_steps = max_steps or BASE_STEPS + STEPS_PER_POD * len(source.pods)
-        self.caveats: list[Caveat] = []
-        self.workload_caveats: dict[ObjectKey, Caveat] = {}
-        self.disputed: set[ObjectKey] = set()
-        self.injected: set[ObjectKey] = set()
-        self.sidecars: dict[str, str] = {}
-        self._has_counts = False
-        self.budget_doubts = _check_budget_statuses(source)
+        self._begin(source, max_steps, progress)
         stage = "Settling the cluster"
         self.run = run = Run(
             source, max_steps=self.max_steps, seed=seed, progress=progress, stage=stage, keep_events=keep_events
@@ -101,6 +93,17 @@ class Baseline:
         self.changes = measure_changes(source, self.state)
         self.replicas = count_all_replicas(self.state)
         self.caveats += self._judge_input()
+
+    def _begin(self, source: Simulation, max_steps: int, progress: Progress | None) -> None:
+        self.source, self.progress = source, progress
+        self.max_steps = max_steps or BASE_STEPS + STEPS_PER_POD * len(source.pods)
+        self.caveats: list[Caveat] = []
+        self.workload_caveats: dict[ObjectKey, Caveat] = {}
+        self.disputed: set[ObjectKey] = set()
+        self.injected: set[ObjectKey] = set()
+        self.sidecars: dict[str, str] = {}
+        self._has_counts = False
+        self.budget_doubts = _check_budget_statuses(source)
 
     @property
     def unknowns(self) -> list[str]:

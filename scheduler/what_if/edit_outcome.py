@@ -1,6 +1,6 @@
 """Says what came of an edit's run, in a heading and a few sentences."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -11,6 +11,7 @@ from scheduler.engine.formatting import capitalize, count, format_name, join_sen
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
+from scheduler.what_if.edit_assessment import EditAssessment
 from scheduler.what_if.edits import EditRun
 from scheduler.what_if.headings import describe_downtime, name_workloads
 from scheduler.what_if.in_place import describe_in_place
@@ -56,9 +57,22 @@ def describe_edit(run: EditRun, result: Result) -> EditOutcome:
         return EditOutcome("unknown", f"The cluster did not settle within {count(run.max_steps, 'step')}.", reason)
     if run.has_scenario:
         return EditOutcome("unknown", "The edit has later steps, which were not played.", "Run them on the board.")
-    rows, edited = merge_by_owner(result.workloads), set(map(run.assessment.find_owner, run.assessment.required))
-    own = next((row for row in rows if {row.key} == edited), None)
-    failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row is not own)
+    success = _describe_success(run, result, find_own_row(run.assessment, result))
+    side_effects = list(_list_side_effects(run, result))
+    if any(launch.wait_seconds for launch in result.launches):
+        side_effects.append("That time assumes that pods stop at once.")
+    return build_outcome(run.assessment, result, success, side_effects)
+
+
+def find_own_row(assessment: EditAssessment, result: Result) -> WorkloadResult | None:
+    """Return the row of the edited workload, if the edit changed exactly one."""
+    return next((row for row in merge_by_owner(result.workloads) if {row.key} == assessment.edited_owners), None)
+
+
+def build_outcome(assessment: EditAssessment, result: Result, success: str, side_effects: Iterable[str]) -> EditOutcome:
+    """Put a finished run into words. `success` is the heading if nothing fails and nothing is in doubt."""
+    rows, own = merge_by_owner(result.workloads), find_own_row(assessment, result)
+    failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row != own)
     if failing:
         others = list_some(format_name(row.key) for row in failing[1:])
         heading = f"{_describe_replicas(failing[0])}."
@@ -70,7 +84,7 @@ def describe_edit(run: EditRun, result: Result) -> EditOutcome:
         lead = f"{_describe_replicas(own)} here, but " if own else ""
         heading, details = capitalize(f"{lead}the result in a real cluster is unknown."), []
     else:
-        heading, details = _describe_success(run, result, own), []
+        heading, details = success, []
     details += result.unknowns[:1]
     later = (caveat.subject for caveat in select_level(result.caveats, Level.UNKNOWN)[1:] if caveat.subject)
     if names := list_some(dict.fromkeys(format_name(subject.key) for subject in later)):
@@ -80,11 +94,9 @@ def describe_edit(run: EditRun, result: Result) -> EditOutcome:
     details += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
     details += [caveat.text for caveat in result.caveats if caveat.code == "abandoned-claims"]
     details += [f"Assumed: {caveat.text}" for caveat in result.caveats if caveat.code == "switchover"]
-    details += _list_side_effects(run, result)
-    if any(launch.wait_seconds for launch in result.launches):
-        details.append("That time assumes that pods stop at once.")
+    details += side_effects
     unchecked = tuple(caveat.text for caveat in select_level(result.caveats, Level.NOT_CHECKED))
-    stalled = (row for row in failing if _looks_whole(run, row))
+    stalled = (row for row in failing if _looks_whole(assessment, row))
     doubted = tuple(row.key for row in (*stalled, *(row for row in rows if row.status == "unknown")))
     is_hidden = bool(doubted or result.blockers or result.unknowns)
     text, workload = join_sentences(*details), own.key if own else None
@@ -96,10 +108,10 @@ def describe_edit(run: EditRun, result: Result) -> EditOutcome:
     return replace(outcome, failing=tuple(row.key for row in failing), removed=removed, interrupted=interrupted)
 
 
-def _looks_whole(run: EditRun, row: WorkloadResult) -> bool:
+def _looks_whole(assessment: EditAssessment, row: WorkloadResult) -> bool:
     """Return whether a failing workload has all its pods on nodes, so that only the run knows what is wrong."""
-    replicas = run.assessment.counts[row.controller]
-    return not (replicas.missing or replicas.pending) and bool(replicas.pods)
+    replicas = assessment.counts.get(row.controller)
+    return replicas is not None and not (replicas.missing or replicas.pending) and bool(replicas.pods)
 
 
 def _describe_replicas(row: WorkloadResult) -> str:

@@ -8,6 +8,7 @@ from typing import Any, Literal, TypeAlias
 
 import msgspec
 
+from scheduler.analysis.autoscaling.review import Launch
 from scheduler.analysis.caveats import Caveat, Mention, Parts, format_title
 from scheduler.analysis.coverage import find_unchecked_uses
 from scheduler.analysis.dry_run import SettlingRun
@@ -121,6 +122,7 @@ class Run(SettlingRun):
     ) -> None:
         super().__init__(simulation, max_steps=max_steps, autoscalers=True)
         self.seed, self.stage, self._progress = seed, stage, progress
+        self.start_us = simulation.now_us
         self.stop: Caveat | None = None
         self._is_too_large = False
         self.steps: list[Step] = []
@@ -392,6 +394,11 @@ class Run(SettlingRun):
     def list_placed(self) -> list[Pod]:
         """Return each pod that got a node during the run, as it was then, even if it has been deleted since."""
         return list(self._latest.values())
+
+    def select_launches(self, launches: list[Launch]) -> list[Launch]:
+        """Return the run's own new nodes, and those of the baseline that it put a pod on."""
+        used, before = set(self.bound.values()), self.before.cluster
+        return [launch for launch in launches if launch.node in used or not before.get("Node", "", launch.node)]
 
     def list_removed_nodes(self) -> list[str]:
         """Return the nodes that an autoscaler removed, as opposed to a step of the run."""

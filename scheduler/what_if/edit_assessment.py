@@ -1,0 +1,145 @@
+"""Judges the run that follows a user's edit, as a what-if analysis would."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec import Struct
+
+from scheduler.analysis.caveats import Caveat
+from scheduler.analysis.coverage import list_input_notices
+from scheduler.analysis.workload_changes import is_updated, list_lost_nodes
+from scheduler.analysis.workloads import find_controller
+from scheduler.engine.events import (
+    DrainBlocked,
+    Event,
+    ObjectAdded,
+    ObjectDeleted,
+    ObjectUpdated,
+)
+from scheduler.engine.notices import format_omissions
+from scheduler.engine.objects import Node, ObjectKey, Pod, ResourceList, key_of
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import is_active
+from scheduler.engine.state.evictions import plan_drain
+from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
+from scheduler.what_if.assessment import Assessment, TaskResult
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.drain import is_unreachable
+from scheduler.what_if.outage import judge_control_plane
+from scheduler.what_if.question import Release
+from scheduler.what_if.releases.rollouts import explain_self_blocking, judge_rollouts
+from scheduler.what_if.result import (
+    Result,
+    decide_verdict,
+)
+from scheduler.what_if.run import Run
+from scheduler.what_if.unchecked import judge_edited
+
+_Write = ObjectAdded | ObjectUpdated | ObjectDeleted
+TIES = Caveat.unknown("ties", "With other tie-breaks or another order of pods, the result differs.")
+
+
+class Unsimulated(Struct, frozen=True):
+    """The Pending `pods` and the `workloads` that are stuck for a reason outside the simulation.
+
+    A run leaves them alone, or any edit would seem to fix them. `quota_usage` is that of objects that the input lacks.
+    `faults` has the title of each such problem, and of crashes and the like, by top-level owner.
+    """
+
+    pods: frozenset[str] = frozenset()
+    workloads: frozenset[ObjectKey] = frozenset()
+    quota_usage: dict[tuple[str, str], ResourceList] = {}
+    faults: dict[ObjectKey, str] = {}
+
+
+class EditAssessment(Assessment):
+    """The assessment of a run that has just applied `edit`. `edited` has the objects that the user wrote."""
+
+    def __init__(self, baseline: Baseline, run: Run, edit: Sequence[Event], stuck: Unsimulated, is_drain: bool) -> None:
+        super().__init__(baseline, run)
+        changes = [event.happening for event in edit]
+        self.stuck, self.writes = stuck, [change for change in changes if isinstance(change, _Write)]
+        self.edited = [get_written_key(change) for change in self.writes if not getattr(change, "cause", "")]
+        nodes = [key for key in self.edited if key[0] == "Node"]
+        self.added_nodes = [key[2] for key in nodes if not run.before.cluster.get(*key)]
+        cordoned = [key[2] for key in nodes if is_drain]
+        blocked = [change.node for change in changes if isinstance(change, DrainBlocked)]
+        self._drained = list(dict.fromkeys(cordoned + blocked))
+        self.edited_owners: set[ObjectKey] = set()
+
+    def note_changes(self) -> None:
+        """Require the edited workloads to run, and excuse the deleted ones. Call this before the run goes on."""
+        before, state = self.run.before, self.run.after
+        for change in self.writes:
+            key = get_written_key(change)
+            old, new = before.cluster.get(*key), state.cluster.get(*key)
+            if isinstance(change, ObjectDeleted):
+                if change.cause != "evicted":
+                    self.deleted.add(key)
+            elif isinstance(change, ObjectUpdated) and not is_updated(old, new):
+                continue
+            elif key[0] in MANAGED or (isinstance(new, Pod) and is_orphan(new) and not new.is_finished):
+                self.required[find_controller(state, key)] = "updated" if old else "created"
+        self.edited_owners = set(map(self.find_owner, self.required))
+        self.collect(judge_edited(before, state, self.edited))
+
+    def finish(self) -> TaskResult:
+        run = self.run
+        ends = (event.happening for event in run.events if isinstance(event.happening, ObjectDeleted))
+        self.deleted |= {get_written_key(end) for end in ends if end.cause in ("completed", "owner deleted")}
+        self._note_lost_jobs()
+        written = (change for change in self.writes if isinstance(change, ObjectAdded | ObjectUpdated))
+        release = Release([change.manifest for change in written if get_written_key(change) in self.required])
+        self.collect(self._judge_nodes())
+        self.collect(caveat for caveat in judge_rollouts(self, release) if caveat.code != "validation")
+        omissions = format_omissions(list_input_notices(run.before, release.objects))
+        self.collect(Caveat.unknown("input-omission", text) for text in omissions)
+        for pod in self.baseline.run.list_placed():  # also count the pods that the edit only keeps from a node
+            run.after.changes.objects.add(get_key("Pod", pod))
+        task = super().finish()
+        explain_self_blocking(self, task.result)
+        self._doubt_faulty(task.result)
+        return task
+
+    def _note_lost_jobs(self) -> None:
+        """Count a pod against its Job although it stays Terminating on a lost node."""
+        self.lost = list_lost_nodes(self.run.after) - list_lost_nodes(self.run.before)
+        for name in sorted(self.lost):
+            for info in self.run.after.cluster.pods_on(name):
+                old, owner = self.run.before.pod(info.pod.key), controller_of(info.pod)
+                if old and is_active(old) and info.pod.is_terminating and owner and owner[0] == "Job":
+                    self.run.disrupted.setdefault(old.key, old)
+
+    def _doubt_faulty(self, result: Result) -> None:
+        """Make the outcome unknown for the touched workloads whose real pods fail, although simulated ones do not."""
+        touched = (
+            row for row in result.workloads if row.status not in ("unaffected", "removed") or row.after > row.before
+        )
+        rows = (row for row in touched if row.key in self.stuck.faults and self.run.after.cluster.get(*row.key))
+        text = "The snapshot has a problem that is not simulated, so its pods may not run. {}."
+        doubts = [
+            row.mark_unknown(Caveat.unknown("real-fault", text.format(self.stuck.faults[row.key]))) for row in rows
+        ]
+        result.set_caveats([*doubts, *result.caveats])
+        result.verdict = decide_verdict(result.caveats, result.workloads)
+
+    def _judge_nodes(self) -> Iterator[Caveat]:
+        state = self.run.after
+        if deleted := [key[2] for key in self.deleted if key[0] == "Node"]:
+            yield from judge_control_plane(self, deleted)
+        for name in self._drained:
+            node = state.cluster.get("Node", "", name)
+            if not isinstance(node, Node) or not node.spec.unschedulable:  # a later step has ended the drain
+                continue
+            if is_unreachable(node) and any(end.by == name for end in self.run.deleted.values()):
+                text = "Its kubelet is unreachable, so a real drain never finishes. Here, its pods were deleted anyway."
+                yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
+            for eviction in () if self.run.is_exhausted else plan_drain(state, name, ignore_budgets=False):
+                if eviction.fate != "stays":
+                    text = f"It is still on {name}{eviction.why and ': '}{eviction.why}."
+                    yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=name)
+
+
+def get_written_key(change: _Write) -> ObjectKey:
+    if isinstance(change, ObjectDeleted):
+        return change.object_kind, change.namespace, change.name
+    return key_of(change.object_kind, change.manifest)

@@ -1,0 +1,1 @@
+"""The forecast of an edit: the difference between what Run does with it and without it."""

@@ -1,0 +1,81 @@
+"""Follows the pods of a run from their creation to their node and their deletion."""
+
+from dataclasses import dataclass
+from typing import NamedTuple, cast
+
+from scheduler.analysis.workloads import find_pod_controller, find_top_owner
+from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDeleted, ObjectPatched, read_termination
+from scheduler.engine.objects import ObjectKey, Pod, decode, key_of
+from scheduler.engine.objects.pods import is_active
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.workloads.in_place import is_in_place_patch
+
+
+class Deletion(NamedTuple):
+    """The start of a pod's deletion. `cause` and `by` are those of `ObjectDeleted`."""
+
+    cause: str
+    by: str
+    at_us: int
+    seq: int
+
+
+@dataclass(slots=True)
+class PodLife:
+    """One pod in one run. `bound_us` is None if it had its node before the run, or never gets one."""
+
+    pod: Pod
+    controller: ObjectKey
+    owner: ObjectKey
+    node: str
+    bound_us: int | None = None
+    deletion: Deletion | None = None
+    is_updated: bool = False
+
+    @property
+    def cause(self) -> str | None:
+        return self.deletion.cause if self.deletion else None
+
+
+class PodLives:
+    """The lives of the pods to which something happens in `state`, a fork of `source`. A name can have several."""
+
+    def __init__(self, source: Simulation, state: Simulation) -> None:
+        self._source, self._state = source, state
+        self.by_name: dict[str, list[PodLife]] = {}
+
+    def observe(self, event: Event) -> None:
+        match change := event.happening:
+            case ObjectAdded(object_kind="Pod"):
+                self._note_creation(change, event.at_us)
+            case CycleFinished() if change.decision["outcome"] == "bound":
+                for life in self.track(change.pod)[-1:]:
+                    life.node, life.bound_us = change.decision["node"], event.at_us
+            case ObjectDeleted(object_kind="Pod"):
+                self._note_deletion(change, Deletion(change.cause, change.by, event.at_us, event.seq))
+            case ObjectPatched(object_kind="Pod") if termination := read_termination(change.patch):
+                self._note_deletion(change, Deletion(*termination, event.at_us, event.seq))
+            case ObjectPatched(object_kind="Pod") if is_in_place_patch(change.patch):
+                for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
+                    life.is_updated = True
+
+    def track(self, name: str) -> list[PodLife]:
+        """Return the lives of this name. A pod that was ending before the run has none."""
+        if name not in self.by_name:
+            pod = self._source.pod(name)
+            self.by_name[name] = [self._begin_life(pod)] if pod and is_active(pod) else []
+        return self.by_name[name]
+
+    def _begin_life(self, pod: Pod) -> PodLife:
+        controller = find_pod_controller(self._state, pod, self._source)
+        return PodLife(pod, controller, find_top_owner(self._state, controller, self._source), pod.node_name)
+
+    def _note_creation(self, change: ObjectAdded, at_us: int) -> None:
+        name = "/".join(key_of("Pod", change.manifest)[1:])
+        life = self._begin_life(self._state.pod(name) or cast(Pod, decode("Pod", change.manifest)))
+        life.bound_us = at_us if life.node else None
+        self.track(name).append(life)
+
+    def _note_deletion(self, change: ObjectDeleted | ObjectPatched, deletion: Deletion) -> None:
+        for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
+            life.deletion = life.deletion or deletion

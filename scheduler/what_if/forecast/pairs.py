@@ -1,0 +1,133 @@
+"""Plays a cluster with an edit and without it, and judges the difference."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from scheduler.analysis.caveats import Caveat
+from scheduler.analysis.stepping import LoadFacts
+from scheduler.analysis.workload_changes import is_short
+from scheduler.analysis.workloads import summarize_workload
+from scheduler.engine.events import Event, ObjectDeleted
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import MANAGED
+from scheduler.what_if.edit_assessment import TIES, EditAssessment, Unsimulated, get_written_key
+from scheduler.what_if.forecast.differences import Differences, Fate
+from scheduler.what_if.forecast.runs import ForecastRun, UneditedBaseline
+from scheduler.what_if.result import FAILING, WorkloadResult, decide_verdict
+from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, needs_copy
+
+_NOT_REPLACED = Caveat.unknown("unknown-controller", "Its controller is not simulated, so its pods are not replaced.")
+
+
+class PlannedEdit(NamedTuple):
+    """The events of a `change` to the state `before`.
+
+    For an edit in the past, `later` plans the later edits after the change, and `later_without` does so without it.
+    """
+
+    before: Simulation
+    change: Sequence[Event]
+    load_facts: LoadFacts
+    stuck: Unsimulated = Unsimulated()
+    is_drain: bool = False
+    later: Sequence[Event] = ()
+    later_without: Sequence[Event] = ()
+
+
+def forecast_edit(edit: PlannedEdit, max_steps: int, progress: Progress | None = None) -> "RunPair":
+    """Return the runs as Run would play them. Their result is `unknown` if another order of pods would spoil it."""
+    pair = RunPair(edit, max_steps, progress)
+    others = (RunPair(edit, max_steps, progress, seed, pair) for seed in (SMALLEST_FIRST, LARGEST_FIRST))
+    if pair.may_depend_on_ties and any(other.result.verdict != "ok" for other in others):
+        pair.result.verdict = "unknown"
+        pair.result.add_caveats(TIES)
+    return pair
+
+
+class RunPair:
+    """The runs `without` an edit and with it (`edited`), their `differences`, and the `result` of the assessment.
+
+    Another `seed` varies the ties and the order of the pods of the pair `first`.
+    """
+
+    without: ForecastRun
+    edited: ForecastRun
+    baseline: UneditedBaseline
+
+    def __init__(
+        self,
+        edit: PlannedEdit,
+        max_steps: int,
+        progress: Progress | None,
+        seed: int = 0,
+        first: "RunPair | None" = None,
+    ) -> None:
+        self.edited = ForecastRun(edit.before, edit.load_facts, max_steps, progress, seed)
+        runs = [self.edited]
+        if first and not first.without.bound:  # no order matters to it
+            self.without, self.baseline = first.without, first.baseline
+        else:
+            self.without = ForecastRun(edit.before, edit.load_facts, max_steps, progress, seed)
+            self.without.replay(edit.later_without)
+            self.baseline = UneditedBaseline(self.without)
+            runs.append(self.without)
+        self.edited.replay(edit.change)
+        self.assessment = EditAssessment(self.baseline, self.edited, edit.change, edit.stuck, edit.is_drain)
+        self.assessment.note_changes()
+        self.edited.replay(edit.later)
+        for run in runs:
+            if first:
+                run.match_controllers(first.edited)
+            run.play()
+        self.pending = len(self.edited.after.queue)
+        if self.without in runs:
+            self._align_runs()
+            self.baseline.conclude()
+        self.differences = Differences(self.without, self.edited, self.assessment.required)
+        self._prepare_assessment()
+        task = self.assessment.finish()
+        self.result = task.result
+        self._judge_lost_pods()
+        has_choices = task.repeat and bool(self.differences.effects) and not self.baseline.is_large
+        self.may_depend_on_ties = has_choices and self.result.verdict == "ok"
+
+    @property
+    def has_keyed_draws(self) -> bool:
+        return all(run.after.settings.keyed_draws for run in (self.without, self.edited))
+
+    def _align_runs(self) -> None:
+        """Give both runs the same controllers and, if pods are replaced for ever, the same length."""
+        for run, other in ((self.without, self.edited), (self.edited, self.without)):
+            if run.match_controllers(other):
+                run.settle()
+        shorter, longer = sorted((self.without, self.edited), key=lambda run: run.after.now_us)
+        if shorter.after.departures.next_us() is not None or shorter.after.node_timers.repeating:
+            shorter.wait_until(longer.after.now_us)
+
+    def _prepare_assessment(self) -> None:
+        run, state, assessment = self.edited, self.edited.after, self.assessment
+        run.subtract(self.without, self.differences.own_lives)
+        state.ignored_workloads = self.baseline.state.ignored_workloads
+        deletions = (event.happening for event in run.events if isinstance(event.happening, ObjectDeleted))
+        wanted = (deletion for deletion in deletions if deletion.cause in ("", "namespace deleted"))
+        assessment.deleted |= {get_written_key(deletion) for deletion in wanted if deletion.object_kind != "Node"}
+        for key in self.differences.starved:  # the other run's end does not show the pods that have finished
+            if key[0] in MANAGED and state.cluster.get(*key) and is_short(state, summarize_workload(state, key)):
+                assessment.required.setdefault(key, "updated")
+
+    def _judge_lost_pods(self) -> None:
+        """Fail what the edit keeps from running while it exists, and doubt what only a real controller replaces."""
+        result, state = self.result, self.edited.after
+        judged = {row.key for row in result.workloads if row.status in (*FAILING, "unknown")}
+        for effect in () if self.edited.is_exhausted else self.differences.effects:
+            is_lost = effect.fate is Fate.UNPLACED and effect.owner not in self.assessment.edited
+            if is_lost and effect.owner[0] == "Pod" and effect.owner not in judged:
+                result.workloads = [row for row in result.workloads if row.key != effect.owner]
+                result.workloads.append(WorkloadResult(*effect.owner, 1, 0, 1, "down", "It never gets a node."))
+        lives = self.differences.own_lives
+        uncontrolled = {life.controller for life in lives if life.deletion and needs_copy(state, life.pod)}
+        for row in result.workloads:
+            is_unreplaced = row.status in FAILING and row.controller in uncontrolled
+            if is_unreplaced and not self.assessment.counts[row.controller].pending:
+                result.add_caveats(row.mark_unknown(_NOT_REPLACED))
+        result.verdict = decide_verdict(result.caveats, result.workloads)

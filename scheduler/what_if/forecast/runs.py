@@ -1,0 +1,142 @@
+"""Plays on a copy what Run does on the stored cluster, and records it for an assessment."""
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+
+from scheduler.analysis.autoscaling.detection import detect_autoscalers
+from scheduler.analysis.autoscaling.review import Launch, list_launches
+from scheduler.analysis.preparation import choose_samples
+from scheduler.analysis.settling import Failures
+from scheduler.analysis.stepping import ControllerStarter, LoadFacts, force_controllers
+from scheduler.analysis.workloads import count_all_replicas, summarize_workloads
+from scheduler.engine.events import Event, ObjectDeleted, Reconciled
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome, Wait
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.work import AUTOSCALER
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.forecast.lives import PodLife, PodLives
+from scheduler.what_if.run import Progress, Run
+
+
+class ForecastRun(Run):
+    """A run without what-if's assumptions: the scenario plays, pods finish, and grace periods take their time.
+
+    `progress` is called at every step. After `play`, `last_seq` and `end_us` are where Run would stop.
+    """
+
+    def __init__(
+        self, source: Simulation, load_facts: LoadFacts, max_steps: int, progress: Progress | None, seed: int = 0
+    ) -> None:
+        super().__init__(source, max_steps=max_steps, seed=seed, progress=progress, keep_events=True)
+        state = self.after
+        state.stops_at_once, state.departures = False, source.departures.copy()
+        state.defaulting_namespaces = source.defaulting_namespaces
+        self.source, self.load_facts, self.lives = source, load_facts, PodLives(source, state)
+        self.last_seq, self.end_us = source.seq, source.now_us
+        self._failures, self._starter = Failures(), ControllerStarter(load_facts)
+
+    def replay(self, events: Sequence[Event]) -> None:
+        for event in events:
+            self.after.apply(event)
+        self._record(events)
+
+    def play(self) -> None:
+        self.check_demand(summarize_workloads(self.after).values())
+        self.settle()
+        self.last_seq, self.end_us = self.after.seq, self.after.now_us
+
+    def settle(self) -> None:
+        state = self.after
+        if self.is_exhausted:
+            return
+        self._record(self._starter.follow_step(state, ()))
+        if self.seed and not len(state.agenda):
+            self._let_controllers_start()
+        self._drive(lambda state: self._failures.get_ending(state).find_next_us(state))
+        if not self.is_exhausted and self._failures.get_ending(state).is_out_of_time:
+            self.outcome, self.is_out_of_time = RunOutcome.EXHAUSTED, True
+
+    def match_controllers(self, other: "ForecastRun") -> bool:
+        """Start the controllers if the other run has, because what they do anyway is no effect. Return whether."""
+        if self.after.settings.controllers or not other.after.settings.controllers or self.is_exhausted:
+            return False
+        reconciles = (event.happening for event in other.events if isinstance(event.happening, Reconciled))
+        has_scaled = any(reconcile.object_kind == AUTOSCALER for reconcile in reconciles)
+        self._record(force_controllers(self.after, self.load_facts, wakes_autoscalers=has_scaled))
+        return True
+
+    def _drive(self, wait: Wait) -> None:
+        if self.is_exhausted:
+            return
+        driver, budget = Driver(self.after, wait=wait), Budget(steps=self.max_steps - self._steps_taken)
+        for events in driver.iterate_steps(lambda: len(self.created) > self.max_steps, budget):
+            self._failures.observe(events)
+            self._record([*events, *self._starter.follow_step(self.after, events)])
+            self._steps_taken += 1
+            if self._progress:
+                self._progress(self.stage, len(self.bound), 0)
+        self.outcome = RunOutcome.IDLE if driver.outcome is RunOutcome.IDLE else RunOutcome.EXHAUSTED
+
+    def _react(self) -> None:
+        """Add nothing to what the engine does."""
+
+    def _record(self, events: Iterable[Event]) -> None:
+        events = list(events)
+        for event in events:
+            self.lives.observe(event)
+        super()._record(events)
+
+    def subtract(self, other: "ForecastRun", own_lives: Sequence[PodLife]) -> None:
+        """Make the other run's end the state `before`, and keep only the records of the pods that fare differently."""
+        self.before = other.after
+        self.after.changes.objects |= other.after.changes.objects
+        placed = {life.pod.key for life in own_lives if life.bound_us is not None}
+        self.bound = {name: node for name, node in self.bound.items() if name in placed}
+        self._latest = {name: pod for name, pod in self._latest.items() if name in placed}
+        self.switchovers = [text for text in self.switchovers if text not in other.switchovers]
+        self.deleted, self.deleted_seq, self.disrupted, self.victims = {}, {}, {}, {}
+        for life in own_lives:
+            if (deletion := life.deletion) is None:
+                continue
+            name = life.pod.key
+            self.deleted[name] = ObjectDeleted(*get_key("Pod", life.pod), deletion.cause, deletion.by)
+            self.deleted_seq.setdefault(name, deletion.seq)
+            if deletion.cause in ("evicted", "preempted"):
+                self.disrupted.setdefault(name, life.pod)
+            if deletion.cause == "preempted":
+                self.victims[name] = deletion.by
+
+    def select_launches(self, launches: list[Launch]) -> list[Launch]:
+        """Return the new nodes that the affected pods use, or as many as each pool has more than in the other run."""
+        used = set(self.bound.values())
+        surplus = Counter(launch.pool for launch in launches)
+        surplus.subtract(launch.pool for launch in list_launches(self.source, self.before))
+        selected = []
+        for launch in sorted(launches, key=lambda launch: launch.node not in used):
+            if launch.node in used or surplus[launch.pool] > 0:
+                selected.append(launch)
+                surplus[launch.pool] -= 1
+        return selected
+
+    def list_removed_nodes(self) -> list[str]:
+        deletions = (event.happening for event in self.events if isinstance(event.happening, ObjectDeleted))
+        names = {deletion.name for deletion in deletions if deletion.object_kind == "Node" and deletion.cause}
+        return [name for name in super().list_removed_nodes() if name in names]
+
+
+class UneditedBaseline(Baseline):
+    """The end of the run without the edit. Call `conclude` once that run is over."""
+
+    def __init__(self, run: ForecastRun) -> None:
+        self._begin(run.source, run.max_steps, None)
+        self.run, self.state, self._placed_anyway = run, run.after, 0
+        self.workload_caveats |= run.load_facts(run.source).doubts
+
+    def conclude(self) -> None:
+        self.autoscalers = detect_autoscalers(self.state)
+        self.is_autoscaled = bool(self.autoscalers) and self.state.settings.get_autoscaling().mode != "off"
+        self.state.ignored_workloads = frozenset(self._find_uncontrollable(choose_samples(self.state.pods.values())))
+        self._compare_reports()
+        self.replicas = count_all_replicas(self.state)
+        self.caveats += self._judge_input()

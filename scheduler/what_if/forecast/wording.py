@@ -1,0 +1,147 @@
+"""Says in one sentence what an edit changes, and lists the rest for Compare."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+
+from msgspec.structs import replace
+
+from scheduler.analysis.autoscaling.review import list_launches
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.formatting import age, capitalize, count, format_name, join_words
+from scheduler.engine.objects import ObjectKey
+from scheduler.what_if.edit_outcome import EditOutcome, build_outcome, find_own_row
+from scheduler.what_if.forecast.differences import NEW_NODE, Effect, Fate
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.headings import name_workloads
+from scheduler.what_if.result import FAILING, describe_launches, merge_by_owner
+
+_VERBS = {
+    Fate.UNPLACED: ("never gets a node", "never get a node"),
+    Fate.PREEMPTED: ("is preempted", "are preempted"),
+    Fate.EVICTED: ("is evicted", "are evicted"),
+    Fate.UNREADY: ("stops being ready", "stop being ready"),
+    Fate.DELETED: ("is deleted", "are deleted"),
+    Fate.REPLACED: ("is replaced", "are replaced"),
+    Fate.NOT_PREEMPTED: ("is no longer preempted", "are no longer preempted"),
+    Fate.NOT_EVICTED: ("is no longer evicted", "are no longer evicted"),
+    Fate.NOT_DELETED: ("is no longer deleted", "are no longer deleted"),
+    Fate.PLACED: ("is scheduled to {node}", "are scheduled"),
+    Fate.READY: ("becomes ready", "become ready"),
+    Fate.PENDING: ("is left Pending", "are left Pending"),
+    Fate.NOT_CREATED: ("is no longer created", "are no longer created"),
+    Fate.UPDATED: ("is updated in place", "are updated in place"),
+    Fate.NOT_UPDATED: ("is no longer updated", "are no longer updated"),
+    Fate.ELSEWHERE: ("goes to {node}{instead}", "go to other nodes"),
+    Fate.LATER: ("is scheduled {shift} later", "are scheduled up to {shift} later"),
+    Fate.SOONER: ("is scheduled {shift} sooner", "are scheduled up to {shift} sooner"),
+    Fate.ENDS_SOONER: ("ends {shift} sooner", "end up to {shift} sooner"),
+    Fate.ENDS_LATER: ("ends {shift} later", "end up to {shift} later"),
+}
+_HARMS = (Fate.UNPLACED, Fate.PREEMPTED, Fate.EVICTED, Fate.UNREADY, Fate.DELETED, Fate.PENDING)
+
+
+def describe_forecast(pair: RunPair) -> EditOutcome:
+    """Return the outcome. Its heading has every harm that is no failure, and its details the lesser differences."""
+    for run, name in ((pair.edited, "The run"), (pair.without, "The run without this edit")):
+        if run.is_exhausted:
+            reason = "It needs too many pods." if run.stop else run.describe_rest()
+            return EditOutcome("unknown", f"{name} is too long to forecast.", reason)
+    result = pair.result
+    failing = {row.key for row in result.workloads if row.status in FAILING}
+    effects = [effect for effect in pair.differences.effects if effect.owner not in failing]
+    if not pair.has_keyed_draws:
+        effects = [effect for effect in effects if effect.fate < Fate.ELSEWHERE]
+    sentence, rest = ("", effects) if result.verdict == "fails" else _write_sentence(pair, effects)
+    details = [*_list_clauses(pair, rest)[:3], *_describe_context(pair)]
+    outcome = build_outcome(pair.assessment, result, f"{sentence}.", (f"{capitalize(text)}." for text in details))
+    if result.verdict == "unknown":
+        return replace(outcome, heading=f"{sentence}, but a real cluster may differ.")
+    return outcome
+
+
+def _write_sentence(pair: RunPair, effects: list[Effect]) -> tuple[str, list[Effect]]:
+    """Return the sentence without its full stop, and the effects that it leaves out."""
+    own = find_own_row(pair.assessment, pair.result)
+    if own and own.kind != "Pod" and own.after >= own.desired > own.before:
+        clauses = [f"`{format_name(own.key)}` would fit at **{count(own.desired, 'replica')}**"]
+        told = [effect for effect in effects if effect.owner == own.key and effect.fate is Fate.PLACED]
+    else:
+        told = [effect for effect in effects if own and effect.owner == own.key]
+        told = told or [effect for effect in effects if effect.fate is effects[0].fate]
+        clauses = _list_clauses(pair, told) or [_describe_no_effect(pair)]
+    if pair.result.launches:
+        clauses[0] += f", {'if' if told else 'and'} {describe_launches(pair.result.launches)}"
+    rest = [effect for effect in effects if effect not in told]
+    clauses += _list_clauses(pair, [effect for effect in rest if effect.fate in _HARMS])
+    if down := [row for row in merge_by_owner(pair.result.workloads) if row.down_seconds is not None]:
+        clauses.append(f"{name_workloads(down)} {'are' if down[1:] else 'is'} down for a while")
+    sentence = "; ".join(clauses)
+    if (nodes := pair.assessment.added_nodes) and told:
+        sentence = f"with {f'`{nodes[0]}`' if len(nodes) == 1 else count(len(nodes), 'more node')}, {sentence}"
+    return capitalize(sentence), [effect for effect in rest if effect.fate not in _HARMS]
+
+
+def _describe_no_effect(pair: RunPair) -> str:
+    if pair.differences.moves_daemons:
+        return "only DaemonSets gain or lose pods"
+    return "no workload gains or loses a pod" if pair.differences.effects else "no pod is affected"
+
+
+def _list_clauses(pair: RunPair, effects: Sequence[Effect]) -> list[str]:
+    recovered = {
+        row.key
+        for row in pair.result.workloads
+        if row.status in ("recovers", "unknown") and row.after >= row.before > 0
+    }
+    clauses = []
+    for fate, group in groupby(effects, lambda effect: effect.fate):
+        alike = list(group)
+        clause = describe_effects(alike)
+        is_replaced = fate in (Fate.PREEMPTED, Fate.EVICTED) and all(effect.owner in recovered for effect in alike)
+        clauses.append(f"{clause} and replaced" if is_replaced else clause)
+    return clauses
+
+
+def describe_effects(alike: Sequence[Effect]) -> str:
+    """Return a clause for effects of one fate, such as "2 pods of `shop/web` are evicted"."""
+    pods, first = Counter[ObjectKey](), alike[0]
+    for effect in alike:
+        pods[effect.owner] += effect.pods
+    shift_us = max(effect.shift_us for effect in alike)
+    verb = _VERBS[first.fate][pods.total() > 1].format(
+        node=_quote_node(first.node) if first.node else "another node",
+        instead=f" instead of {_quote_node(first.old_node)}" if first.old_node else "",
+        shift=f"{round(shift_us / SECOND_US, 1):g}s" if shift_us < 10 * SECOND_US else age(shift_us),
+    )
+    return f"{_name_pods(pods)} {verb}"
+
+
+def _quote_node(name: str) -> str:
+    return name if name == NEW_NODE else f"`{name}`"
+
+
+def _name_pods(pods: Counter[ObjectKey]) -> str:
+    names = [
+        f"`{format_name(key)}`" if key[0] == "Pod" else f"{count(number, 'pod')} of `{format_name(key)}`"
+        for key, number in pods.most_common(2)
+    ]
+    if len(pods) <= 2:
+        return join_words(names)
+    if all(key[0] != "Pod" for key in pods):
+        return f"{pods.total():,} pods of {len(pods):,} workloads"
+    return f"{names[0]} and {count(pods.total() - max(pods.values()), 'other pod')}"
+
+
+def _describe_context(pair: RunPair) -> Iterator[str]:
+    """Yield what Run also leads to, so that the sentence is not taken for the state of the whole cluster."""
+    source = pair.edited.source
+    was, now = (len(list_launches(source, run.after)) for run in (pair.without, pair.edited))
+    if now < was:
+        yield f"autoscalers add {count(was - now, 'node')} fewer"
+    elif pair.result.launches and was:
+        yield f"autoscalers add {count(now, 'node')} in all, and {was:,} without this edit"
+    if removed := pair.result.nodes_removed:
+        yield f"autoscalers remove {count(len(removed), 'node')}"
+    if pair.pending and pair.result.verdict != "fails":
+        yield f"{count(pair.pending, 'pod stays', 'pods stay')} Pending"
