@@ -1,25 +1,26 @@
-"""Simulate an unsaved change to a workload, with the run that follows a saved one."""
+"""Forecasts an unsaved change to a workload, as a saved one is."""
 
 import time
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 from scheduler import store
 from scheduler.engine.commands import CreateObject, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import strip_markup
-from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.masking import Masker
 from scheduler.services.admit import Admission
 from scheduler.services.edit_runs import load_unsimulated
-from scheduler.services.projection.tables import load_manifest
 from scheduler.services.settling import MAX_STEPS
+from scheduler.services.steps import load_snapshot_facts
 from scheduler.services.withholding import WITHHELD_OUTCOME, outcome_reads_values
 from scheduler.store.visibility import are_values_hidden, reveal_values
-from scheduler.what_if.edit_outcome import EditOutcome, describe_edit
-from scheduler.what_if.edits import simulate_edit
+from scheduler.what_if.edit_outcome import EditOutcome
+from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
+from scheduler.what_if.forecast.wording import describe_forecast
 
 _MAX_SECONDS = 5.0
 
@@ -41,20 +42,17 @@ def _simulate_update(cluster_id: int, manifest: Manifest, prerequisites: Sequenc
         if time.monotonic() > deadline:
             raise Refused("The simulation takes too long.")
 
-    def load(key: ObjectKey) -> Manifest | None:
-        return unsaved.get(key) or load_manifest(cluster_id, key)
-
     is_screened = are_values_hidden()
     unsimulated = load_unsimulated(cluster_id, check_time)
     with reveal_values(), store.reading(cluster_id) as simulation:
         kind, admitted, _ = Admission(simulation).apply(manifest)
         created = [Admission(simulation).create(prerequisite) for prerequisite in prerequisites]
-        unsaved = {key_of(*pair): pair[1] for pair in (*created, (kind, admitted))}
-        trial = fork(simulation, autoscalers=True)
+        trial = fork_for_run(simulation)
         events = [event for pair in created for event in trial.handle(CreateObject(*pair))]
         events += trial.handle(UpdateObject(kind, admitted))
-        run, result = simulate_edit(simulation, events, load, MAX_STEPS, check_time, unsimulated)
-        outcome = describe_edit(run, result)
-        if is_screened and outcome_reads_values(Masker().mask_state(run.after), outcome):
+        planned = PlannedEdit(simulation, events, partial(load_snapshot_facts, cluster_id), unsimulated, events)
+        runs = forecast_edit(planned, MAX_STEPS, check_time)
+        outcome = describe_forecast(runs)
+        if is_screened and outcome_reads_values(Masker().mask_state(runs.edited.after), outcome):
             return WITHHELD_OUTCOME
     return outcome

@@ -31,7 +31,7 @@ from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT
 from scheduler.engine.simulation.dispatch import run_due
-from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED, controller_of
@@ -100,9 +100,7 @@ def wait_for_change(state: Simulation, failures: Failures, load_facts: LoadFacts
 
 def preview_change(state: Simulation, failures: Failures, load_facts: LoadFacts) -> list[Event]:
     """Return the events of `wait_for_change`, and leave the state as it is."""
-    trial = fork(state, autoscalers=True)
-    trial.stops_at_once = False
-    return wait_for_change(trial, failures, load_facts)
+    return wait_for_change(fork_for_run(state), failures, load_facts)
 
 
 def may_concern_controllers(events: Iterable[Event]) -> bool:

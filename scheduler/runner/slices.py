@@ -8,11 +8,10 @@ from collections.abc import Sequence
 from scheduler.analysis.idle import is_idle, is_settled
 from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import (
+    ControllerStarter,
     LoadFacts,
     SnapshotFacts,
     is_visible,
-    may_concern_controllers,
-    start_needed_controllers,
 )
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import CycleFinished, Event
@@ -90,14 +89,13 @@ class StopConditions:
     def __init__(
         self, conditions: Sequence[Condition] = (), load_facts: LoadFacts = lambda state: SnapshotFacts()
     ) -> None:
-        self._load_facts = load_facts
+        self._starter = ControllerStarter(load_facts)
         self.conditions = conditions
         self.at_us = until.stop_us(conditions)
         self.on_idle = any(condition.what == "idle" for condition in conditions)
         self.on_done = any(condition.what == until.DONE for condition in conditions)
         is_settled_asked = any(condition.what == until.SETTLED for condition in conditions)
         self.on_settled = not self.on_idle and (is_settled_asked or self.on_done)
-        self._are_workloads_checked = False
         self.reads_log = any(condition.is_momentary for condition in conditions)
         self.met: Condition | None = None
 
@@ -108,14 +106,7 @@ class StopConditions:
 
     def start_controllers(self, simulation: Simulation, events: Sequence[Event]) -> list[Event]:
         """In a run until `done`, switch the controllers on if they are needed after `events`. Return what that adds."""
-        if not self.on_done or simulation.settings.controllers:
-            return []
-        if may_concern_controllers(events):
-            self._are_workloads_checked = False
-        if self._are_workloads_checked or simulation.can_schedule:
-            return []
-        self._are_workloads_checked = True
-        return start_needed_controllers(simulation, self._load_facts)
+        return self._starter.follow_step(simulation, events) if self.on_done else []
 
     def is_done(self, simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
         """Return whether the run has nothing left to do."""

@@ -10,9 +10,7 @@ from scheduler import store
 from scheduler.analysis.stepping import is_same_instant
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event, ObjectUpdated, ProfileChanged, ScenarioLoaded, ScenarioStepPlayed
-from scheduler.engine.objects.sensitive_values import may_need_masking
 from scheduler.engine.scenario import ScenarioStep
-from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import play_due_edits
 from scheduler.models import Cluster
@@ -24,7 +22,6 @@ from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_carried_edit, describe_change
 from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
-from scheduler.store.visibility import are_values_hidden, reveal_values
 
 _STEP_STARTS = ("CycleStarted", "PhaseReached", "CycleFinished", "ProfileChanged", "Reset")
 
@@ -66,14 +63,7 @@ def visit_past(cluster_id: int, seq: int) -> Iterator[None]:
 
 def plan_later_edits(edit: Edit, state: Simulation) -> list[Event]:
     """Plan the edits that `edit` has carried on `state`, a copy of the state before it. Return the events."""
-    steps = load_planned_edits(edit)
-    if (state.is_masked or are_values_hidden()) and may_need_masking(steps):
-        with reveal_values(), store.reading(edit.cluster_id, edit.first_seq - 1) as real:
-            masker = Masker()
-            masker.mask_state(real)  # numbers the placeholders as they are in `state`
-            steps = [masker.mask_step(real, step) for step in steps]
-        state.is_masked = True
-    return _plan_steps(steps, state)
+    return _plan_steps(load_planned_edits(edit), state)
 
 
 def list_skipped_edits(edit: Edit, events: Iterable[Event]) -> list[str]:

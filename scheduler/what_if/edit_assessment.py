@@ -52,16 +52,22 @@ class Unsimulated(Struct, frozen=True):
 
 
 class EditAssessment(Assessment):
-    """The assessment of a run that has just applied `edit`. `edited` has the objects that the user wrote."""
+    """The assessment of a run that has just applied `edit`, of which `drains` are the events of drains.
 
-    def __init__(self, baseline: Baseline, run: Run, edit: Sequence[Event], stuck: Unsimulated, is_drain: bool) -> None:
+    `edited` has the objects that the user wrote, and `edited_owners` the top-level owners that must run.
+    """
+
+    def __init__(
+        self, baseline: Baseline, run: Run, edit: Sequence[Event], stuck: Unsimulated, drains: Sequence[Event]
+    ) -> None:
         super().__init__(baseline, run)
         changes = [event.happening for event in edit]
         self.stuck, self.writes = stuck, [change for change in changes if isinstance(change, _Write)]
         self.edited = [get_written_key(change) for change in self.writes if not getattr(change, "cause", "")]
-        nodes = [key for key in self.edited if key[0] == "Node"]
-        self.added_nodes = [key[2] for key in nodes if not run.before.cluster.get(*key)]
-        cordoned = [key[2] for key in nodes if is_drain]
+        nodes = {key for key in self.edited if key[0] == "Node"}
+        self.added_nodes = [key[2] for key in sorted(nodes) if not run.before.cluster.get(*key)]
+        updates = (event.happening for event in drains if isinstance(event.happening, ObjectUpdated))
+        cordoned = [get_written_key(update)[2] for update in updates if update.object_kind == "Node"]
         blocked = [change.node for change in changes if isinstance(change, DrainBlocked)]
         self._drained = list(dict.fromkeys(cordoned + blocked))
         self.edited_owners: set[ObjectKey] = set()

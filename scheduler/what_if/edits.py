@@ -83,7 +83,7 @@ class EditRun(Run):
         for event in edit:
             self.after.apply(event)
         self._record(edit)
-        self.assessment = EditAssessment(baseline, self, edit, stuck, is_drain)
+        self.assessment = EditAssessment(baseline, self, edit, stuck, edit if is_drain else ())
         self.edited, self.adds_nodes = self.assessment.edited, bool(self.assessment.added_nodes)
         self.has_scenario = any(isinstance(event.happening, ScenarioLoaded) for event in edit) and not is_drain
 

@@ -1,4 +1,4 @@
-"""What-if, an edit, Compare, `try_changes`, a fix and the UnitedDeployment preview judge a change alike."""
+"""What-if, an edit, its forecast, Compare, `try_changes`, a fix and the subset preview judge a change alike."""
 
 import os
 
@@ -18,6 +18,7 @@ from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING
 from tests.agreement.change_cases import Case, build_object, build_workload, generate_case, list_subsets
+from tests.dashboard.edits.forecasting import forecast_last
 from tests.dashboard.edits.test_edits import import_objects, settle
 from tests.sampling import IS_FULL
 from tests.scheduler.assistant_client import Assistant
@@ -43,7 +44,9 @@ class Answers:
             edit_runs.settle_edit(cluster.pk, edit_runs.request_run(cluster.pk))
         self.before = store.state_at(cluster.pk)
         self.what_if, self.tried = self._ask_what_if(), self._try_changes()
-        self.edit = settle(cluster, self._commit())
+        committed = self._commit()
+        self.forecast = forecast_last(cluster).outcome
+        self.edit = settle(cluster, committed)
         self.after = store.state_at(cluster.pk)
         page = client.get(f"/c/test/what-if/compare/?base_event={self.before.seq}&event={self.after.seq}")
         self.compare = page.context["result"]
@@ -93,6 +96,8 @@ class Answers:
                 assert {row.key for row in result.workloads if row.down_seconds is not None} == {*edit.interrupted}, (
                     name
                 )
+        for name in ("verdict", "failing", "removed"):
+            assert getattr(self.forecast, name) == getattr(edit, name), (name, self.forecast.text, edit.text)
         if self.tried:
             verdict, effects, text = self.tried
             assert {name for name in effects if effects[name] == "removed"} == removed

@@ -53,6 +53,13 @@ def fork(of: _State, *, autoscalers: bool = False) -> _State:
     return copy
 
 
+def fork_for_run(of: _State) -> _State:
+    """Return a fork that goes on as the simulation itself would, with its autoscalers and grace periods."""
+    copy = fork(of, autoscalers=True)
+    copy.stops_at_once = of.stops_at_once
+    return copy
+
+
 def _copy_agenda(of: SimulationState) -> Agenda:
     copy = Agenda()
     for number, step in of.agenda.steps():

@@ -9,6 +9,7 @@ import msgspec
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import find_public_flags
 from scheduler.engine.autoscalers.karpenter.provisioning import find_public_options
 from scheduler.engine.autoscalers.presence import identify_autoscaler
+from scheduler.engine.events import Event, ObjectAdded, ObjectPatched, ObjectUpdated, ScenarioLoaded
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, api_kind, key_of
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, read_field
 from scheduler.engine.objects.kinds import kind_of
@@ -16,7 +17,7 @@ from scheduler.engine.objects.placeholders import FindPlaces, Placeholders, Publ
 from scheduler.engine.objects.sensitive_values import may_need_masking
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.scenario import Agenda, CarriedCommand, ScenarioStep
-from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
@@ -45,9 +46,8 @@ class Masker:
         planned = [step for _, step in state.agenda.steps() if step.manifest or step.edit]
         if not self._families and not may_need_masking([*planned, *state.deleted_pods.values()]):
             return state
-        masked = fork(state, autoscalers=True)
+        masked = fork_for_run(state)
         masked.is_masked = True
-        masked.stops_at_once = state.stops_at_once  # it stands for the state itself, not for a dry run
         for family in self._families.values():
             for kind, hidden in family.hidden:
                 masked.cluster.substitute(kind, hidden)
@@ -61,6 +61,19 @@ class Masker:
         family = self._families.get(_find_root(state, key))
         placeholders = family.placeholders if family else Placeholders(self._find_more, _find_public_parts)
         return placeholders.hide_values(manifest)
+
+    def mask_event(self, state: Simulation, event: Event) -> Event:
+        """Return an event that follows `state`, with placeholders that compare with those of `mask_state`."""
+        change, replace = event.happening, msgspec.structs.replace
+        if isinstance(change, ObjectAdded | ObjectUpdated):
+            key = key_of(change.object_kind, change.manifest)
+            change = replace(change, manifest=self._mask_planned(state, key, change.manifest))
+        elif isinstance(change, ObjectPatched):
+            key = change.object_kind, change.namespace, change.name
+            change = replace(change, patch=self._mask_planned(state, key, change.patch))
+        elif isinstance(change, ScenarioLoaded):
+            change = replace(change, steps=[self.mask_step(state, step) for step in change.steps])
+        return replace(event, happening=change)
 
     def mask_step(self, state: Simulation, step: ScenarioStep) -> ScenarioStep:
         if step.edit is not None:

@@ -20,18 +20,19 @@ _NOT_REPLACED = Caveat.unknown("unknown-controller", "Its controller is not simu
 
 
 class PlannedEdit(NamedTuple):
-    """The events of a `change` to the state `before`.
+    """The state `before` one or more edits, and the `history` from there to the end of the last.
 
-    For an edit in the past, `later` plans the later edits after the change, and `later_without` does so without it.
+    Of that, `changes` are the edits' own events, and `drains` those of drains. The run without them starts with
+    `shared`, which plans the later edits after an edit in the past.
     """
 
     before: Simulation
-    change: Sequence[Event]
+    history: Sequence[Event]
     load_facts: LoadFacts
-    stuck: Unsimulated = Unsimulated()
-    is_drain: bool = False
-    later: Sequence[Event] = ()
-    later_without: Sequence[Event] = ()
+    stuck: Unsimulated
+    changes: Sequence[Event]
+    drains: Sequence[Event] = ()
+    shared: Sequence[Event] = ()
 
 
 def forecast_edit(edit: PlannedEdit, max_steps: int, progress: Progress | None = None) -> "RunPair":
@@ -68,13 +69,12 @@ class RunPair:
             self.without, self.baseline = first.without, first.baseline
         else:
             self.without = ForecastRun(edit.before, edit.load_facts, max_steps, progress, seed)
-            self.without.replay(edit.later_without)
+            self.without.replay(edit.shared)
             self.baseline = UneditedBaseline(self.without)
             runs.append(self.without)
-        self.edited.replay(edit.change)
-        self.assessment = EditAssessment(self.baseline, self.edited, edit.change, edit.stuck, edit.is_drain)
+        self.edited.replay(edit.history)
+        self.assessment = EditAssessment(self.baseline, self.edited, edit.changes, edit.stuck, edit.drains)
         self.assessment.note_changes()
-        self.edited.replay(edit.later)
         for run in runs:
             if first:
                 run.match_controllers(first.edited)

@@ -38,8 +38,9 @@ class ForecastRun(Run):
 
     def replay(self, events: Sequence[Event]) -> None:
         for event in events:
+            self.after.seq = event.seq - 1  # an undo leaves a gap
             self.after.apply(event)
-        self._record(events)
+            self._record([event])
 
     def play(self) -> None:
         self.check_demand(summarize_workloads(self.after).values())

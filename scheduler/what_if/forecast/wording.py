@@ -49,15 +49,20 @@ def describe_forecast(pair: RunPair) -> EditOutcome:
             return EditOutcome("unknown", f"{name} is too long to forecast.", reason)
     result = pair.result
     failing = {row.key for row in result.workloads if row.status in FAILING}
-    effects = [effect for effect in pair.differences.effects if effect.owner not in failing]
-    if not pair.has_keyed_draws:
-        effects = [effect for effect in effects if effect.fate < Fate.ELSEWHERE]
+    effects = [effect for effect in select_effects(pair) if effect.owner not in failing]
     sentence, rest = ("", effects) if result.verdict == "fails" else _write_sentence(pair, effects)
     details = [*_list_clauses(pair, rest)[:3], *_describe_context(pair)]
     outcome = build_outcome(pair.assessment, result, f"{sentence}.", (f"{capitalize(text)}." for text in details))
     if result.verdict == "unknown":
         return replace(outcome, heading=f"{sentence}, but a real cluster may differ.")
     return outcome
+
+
+def select_effects(pair: RunPair) -> list[Effect]:
+    """Return the effects to report. Without keyed draws, only counts are more than chance."""
+    if pair.edited.is_exhausted or pair.without.is_exhausted:
+        return []
+    return [effect for effect in pair.differences.effects if pair.has_keyed_draws or effect.fate < Fate.ELSEWHERE]
 
 
 def _write_sentence(pair: RunPair, effects: list[Effect]) -> tuple[str, list[Effect]]:

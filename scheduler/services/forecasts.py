@@ -1,0 +1,129 @@
+"""Forecasts the edits of a stored cluster on copies of its state, as the current request may see it."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from datetime import datetime
+from functools import partial
+from typing import NamedTuple
+
+import msgspec
+from django.db import DatabaseError
+
+from scheduler import store
+from scheduler.engine.events import Event
+from scheduler.engine.simulation.fork import fork_for_run
+from scheduler.engine.simulation.masking import Masker
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.services.edit_runs import load_unsimulated
+from scheduler.services.history import is_in_lineage
+from scheduler.services.reruns import list_skipped_edits, plan_later_edits
+from scheduler.services.settling import MAX_STEPS
+from scheduler.services.steps import load_snapshot_facts
+from scheduler.store.cache import LRUCache
+from scheduler.store.visibility import are_values_hidden
+from scheduler.what_if.edit_outcome import EditOutcome
+from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
+from scheduler.what_if.forecast.wording import describe_forecast
+from scheduler.what_if.run import Progress
+
+
+class Forecast(NamedTuple):
+    """`end_us` is when Run ends, or None if that is unknown. `skipped` names the later edits that no longer apply."""
+
+    outcome: EditOutcome
+    has_work: bool
+    end_us: int | None
+    has_keyed_draws: bool
+    skipped: Sequence[str]
+
+
+_Key = tuple[int, datetime, int, int]
+_forecasts: LRUCache[_Key, Forecast] = LRUCache(256)
+
+
+def list_edits_since(cluster: Cluster, since: int, seq: int) -> list[Edit]:
+    """Return the whole edits that the state at event `seq` has, from event `since` on."""
+    lineage = store.lineage(cluster.pk, seq)
+    rows = Edit.objects.filter(cluster_id=cluster.pk, first_seq__range=(since, seq))
+    return [edit for edit in rows if is_in_lineage(lineage, edit.recorded_seq)]
+
+
+def is_forecastable(cluster: Cluster, edit: Edit) -> bool:
+    """Return whether it is a user's change alone. A settled edit or a replayed answer comes with a run of its own."""
+    is_replay = cluster.applied_fix and edit.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1
+    return not (edit.outcome or is_replay)
+
+
+def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
+    return _forecasts.get(_build_key(cluster, edits))
+
+
+def get_forecast(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> Forecast:
+    """Return the forecast of consecutive edits, and keep its outcome with the last, so that its doubts outlast Run."""
+    if forecast := peek_forecast(cluster, edits):
+        return forecast
+    forecast = summarize_pair(play_edits(cluster, edits, progress), edits[-1])
+    if edits[-1].forecast is None or not are_values_hidden():
+        with suppress(DatabaseError):  # the reader still gets the answer
+            Edit.objects.filter(pk=edits[-1].pk).update(forecast=msgspec.to_builtins(forecast.outcome))
+    return _forecasts.put(_build_key(cluster, edits), forecast)
+
+
+def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
+    run = pair.edited
+    return Forecast(
+        describe_forecast(pair),
+        has_work=run.is_exhausted or run.last_seq > last.recorded_seq,
+        end_us=None if run.is_exhausted else run.end_us,
+        has_keyed_draws=bool(run.after.settings.keyed_draws),
+        skipped=list_skipped_edits(last, (event for event in run.events if event.seq > last.last_seq)),
+    )
+
+
+def play_edits(
+    cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None, *, shares_later: bool = True
+) -> RunPair:
+    """Play the cluster to its end with these consecutive edits and the steps between them, and without them.
+
+    With `shares_later`, both runs play the later edits that the first has carried from an old run.
+    """
+    first, stuck = edits[0], load_unsimulated(cluster.pk, progress or _ignore_progress)
+    _, before = store.borrow(cluster.pk, first.first_seq - 1)  # not given back, as the copies depend on it
+    ranges = store.clip_ranges(store.lineage(cluster.pk, edits[-1].recorded_seq), first.first_seq - 1)
+    history = list(store.events_in(cluster.pk, ranges))
+    shared = plan_later_edits(first, fork_for_run(before)) if shares_later else []
+    if are_values_hidden():
+        before, history, shared = _mask_inputs(before, history, shared)
+    by_seq = {event.seq: event for event in history}
+    changes = [[by_seq[seq] for seq in range(edit.first_seq, edit.last_seq + 1)] for edit in edits]
+    planned = PlannedEdit(
+        before,
+        history,
+        partial(load_snapshot_facts, cluster.pk),
+        stuck,
+        changes=[event for change in changes for event in change],
+        drains=[event for edit, change in zip(edits, changes, strict=True) if edit.is_drain for event in change],
+        shared=shared,
+    )
+    return forecast_edit(planned, MAX_STEPS, progress)
+
+
+def _mask_inputs(
+    before: Simulation, history: list[Event], shared: list[Event]
+) -> tuple[Simulation, list[Event], list[Event]]:
+    """Mask all three with one set of placeholders, so that an unchanged value stays unchanged."""
+    masker = Masker()
+    masked = masker.mask_state(before)
+    hidden = [masker.mask_event(before, event) for event in history]
+    masked.is_masked |= hidden != history
+    return masked, hidden, [masker.mask_event(before, event) for event in shared]
+
+
+def _ignore_progress(stage: str, done: int, total: int) -> None:
+    pass
+
+
+def _build_key(cluster: Cluster, edits: Sequence[Edit]) -> _Key:
+    return cluster.pk, cluster.created, edits[0].first_seq, edits[-1].first_seq

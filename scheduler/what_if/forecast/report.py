@@ -1,0 +1,40 @@
+"""Completes the result of a forecast for the Compare page."""
+
+from scheduler.analysis.caveats import Caveat
+from scheduler.engine.formatting import strip_markup
+from scheduler.what_if.assessment import list_all_workloads, list_short
+from scheduler.what_if.edit_outcome import EditOutcome
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.forecast.wording import describe_effects, select_effects
+from scheduler.what_if.pictures import complete_map, list_later_tiles
+from scheduler.what_if.result import Difference, Result, merge_by_owner
+from scheduler.what_if.shared_launches import align_launches
+
+_METHOD = "Before is the end of Run without the change, and after is its end with the change. Both ran on copies."
+
+
+def complete_result(pair: RunPair, outcome: EditOutcome) -> Result:
+    """Return the pair's result with its heading, map and tables. The pair cannot be used afterwards."""
+    result, old, new = pair.result, pair.without.after, pair.edited.after
+    result.verdict, result.summary = outcome.verdict, strip_markup(outcome.text)
+    result.workloads = merge_by_owner(list_all_workloads(pair.baseline, result.workloads))
+    for row in result.workloads:
+        if row.status == "removed":
+            row.cause = ""
+    result.existing_problems = list_short(old, pair.baseline.replicas.values())
+    align_launches(old, new)
+    if pair.has_keyed_draws:
+        result.differences = [
+            Difference(name, pod.node_name, other.node_name, "", "")
+            for name, pod in old.pods.items()
+            if (other := new.pod(name)) and other.node_name != pod.node_name
+        ]
+    result.pictures.after = list_later_tiles(old, new, lost=pair.assessment.lost)
+    complete_map(result, old)
+    result.add_caveats(Caveat.assumption("settled-first", _METHOD))
+    return result
+
+
+def list_effects(pair: RunPair) -> list[str]:
+    """Return a sentence for each workload that fares differently, the most notable first."""
+    return [f"{describe_effects([effect])}." for effect in select_effects(pair)]

@@ -1,0 +1,22 @@
+"""Forecasts a stored cluster's last edit, and runs it as the runner does."""
+
+from scheduler.models.edit import Edit
+from scheduler.runner.run import Run
+from scheduler.services import forecasts
+from scheduler.services.runs import run_to_end
+
+
+def get_last_edit(cluster):
+    return Edit.objects.filter(cluster=cluster).last()
+
+
+def forecast_last(cluster):
+    return forecasts.get_forecast(cluster, [get_last_edit(cluster)])
+
+
+def finish_run(cluster):
+    run_to_end(cluster.pk)
+    run = Run(cluster.pk, "test")
+    while run.advance():
+        pass
+    cluster.refresh_from_db()
