@@ -15,7 +15,7 @@ from channels.auth import AuthMiddlewareStack  # noqa: E402  (needs Django set u
 from channels.routing import ProtocolTypeRouter, URLRouter  # noqa: E402
 from channels.security.websocket import AllowedHostsOriginValidator  # noqa: E402
 
-from dashboard.load import LimitExpensiveRequests  # noqa: E402
+from dashboard.load import ShareProcess  # noqa: E402
 from dashboard.paths import NormalizePaths, RestoreBasePath  # noqa: E402
 from dashboard.routing import websocket_urlpatterns  # noqa: E402
 from dashboard.staticfiles import CollectedFiles  # noqa: E402
@@ -24,7 +24,7 @@ from dashboard.uploads import BoundedBodies  # noqa: E402
 application = NormalizePaths(
     ProtocolTypeRouter(
         {
-            "http": CollectedFiles(BoundedBodies(LimitExpensiveRequests(RestoreBasePath(http)))),
+            "http": CollectedFiles(BoundedBodies(ShareProcess(RestoreBasePath(http)))),
             "websocket": AllowedHostsOriginValidator(AuthMiddlewareStack(URLRouter(websocket_urlpatterns))),
         }
     )

@@ -6,7 +6,9 @@ where they hold no thread and no database connection, and those beyond the limit
 
 import asyncio
 import json
-from time import monotonic
+from collections.abc import Callable
+from time import monotonic, sleep
+from typing import ClassVar
 from urllib.parse import parse_qs
 
 from django.conf import settings
@@ -23,6 +25,7 @@ EXPENSIVE_ROUTES = frozenset(
         "pod-fixes", "pod-answers", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
         "problem-fix", "problems-report", "workload-eviction", "workload-placement", "explain-pod", "step",
         "list-cycle-nodes", "scheduler_node_delete", "pod-json", "pod-issue", "pods-csv", "pods-json", "fix-result",
+        "edit-compare",
     }
 )  # fmt: skip
 SETTLE = "settle"
@@ -36,19 +39,22 @@ EXPENSIVE_POST_ROUTES = frozenset(
         "fix-replay",
         "pod-fix",
         "problem-result",
-        "workload-scale",
-        "workload-add",
         "replace-instance-types",
     }
 )
-"""The admin's node actions, the results of branches, and changes to workloads or instance types: slow POST requests."""
+"""The admin's node actions, the results of branches, and changes to instance types: slow POST requests."""
 _UPLOAD_ROUTES = ("time", "profiles", "scenario", "branch")  # they parse uploaded instance types and scenarios
 _LARGE_FORM_BYTES = 64 << 10
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REJECTION_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After
 MAX_PAUSE_SECONDS = 2.0
+_POLL_SECONDS = 0.01
 BUSY = "The server is busy with other simulations. Try again in a few seconds."
+
+
+def _is_forecast(scope: Message) -> bool:
+    return bool(scope["path"].endswith("/edits/forecast/wait/"))
 
 
 def is_expensive(scope: Message) -> bool:
@@ -77,14 +83,14 @@ def take_settle(request: HttpRequest) -> bool:
 class LimitExpensiveRequests:
     """Run expensive requests in turn; answer 429 once PODIUM_EXPENSIVE_REQUESTS are running or waiting."""
 
-    def __init__(self, application: Application) -> None:
-        self.application = application
+    def __init__(self, application: Application, is_limited: Callable[[Message], bool] = is_expensive) -> None:
+        self.application, self._is_limited = application, is_limited
         self.admitted = 0
         self.turn = asyncio.Lock()
         self.last_ordinary = self.paused_until = 0.0
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
-        if not is_expensive(scope):
+        if not self._is_limited(scope):
             self.last_ordinary = monotonic()
             return await self.application(scope, receive, send)
         if not await self._acquire():
@@ -134,6 +140,39 @@ class LimitExpensiveRequests:
         finally:
             self.admitted -= not is_acquired
         return is_acquired
+
+
+class ShareProcess:
+    """Limits expensive requests, and gives forecasts turns of their own, so that no other request waits for one."""
+
+    other_requests: ClassVar[int] = 0  # under way
+
+    def __init__(self, application: Application) -> None:
+        self._forecasts = LimitExpensiveRequests(application, _is_forecast)
+        self._others = LimitExpensiveRequests(application)
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        if _is_forecast(scope):
+            return await self._forecasts(scope, receive, send)
+        ShareProcess.other_requests += 1
+        try:
+            return await self._others(scope, receive, send)
+        finally:
+            ShareProcess.other_requests -= 1
+
+
+class GivingWay:
+    """A progress callback that leaves the interpreter to other requests. A busy process still gives it a share."""
+
+    def __init__(self) -> None:
+        self._working_until = 0.0
+
+    def __call__(self, stage: str, done: int, total: int) -> None:
+        began = monotonic()
+        while ShareProcess.other_requests and monotonic() >= self._working_until:
+            sleep(_POLL_SECONDS)
+            if monotonic() - began > MAX_PAUSE_SECONDS:
+                self._working_until = monotonic() + MAX_PAUSE_SECONDS / 2
 
 
 async def _send_busy(scope: Message, send: Send) -> None:

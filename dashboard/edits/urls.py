@@ -2,10 +2,15 @@
 
 from django.urls import path
 
-from dashboard.edits import views
+from dashboard.edits import forecast_views, views
 
 cluster_patterns = [
     path("edits/", views.show_menu, name="edits"),
+    path("edits/forecast/", forecast_views.show_bar, name="edit-forecast"),
+    path("edits/forecast/wait/", forecast_views.show_bar, {"waits": True}, name="edit-forecast-wait"),
+    path("edits/forecast/run/", forecast_views.start_run, name="edit-play"),
+    path("edits/compare/", forecast_views.compare_runs, name="edit-compare"),
+    path("edits/draws/", forecast_views.switch_draws, name="edit-draws"),
     path("edits/finish/", views.finish_edit, name="edit-finish"),
     path("edits/run/", views.start_run, name="edit-start"),
     path("edits/run/<int:number>/", views.run_edit, name="edit-run"),

@@ -31,7 +31,7 @@ from scheduler.services.edit_runs import request_run, settle_edit
 from scheduler.services.requeued_pods import format_requeued_pods
 
 
-def _get_next_url(request: HttpRequest, cluster: Cluster) -> str:
+def get_next_url(request: HttpRequest, cluster: Cluster) -> str:
     given = request.POST.get("next") or request.GET.get("next", "")
     return sanitize_redirect(given) or reverse("problems", args=(cluster.name,))
 
@@ -51,7 +51,7 @@ def show_menu(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         "edits/_menu.html",
         page,
         cluster,
-        here=_get_next_url(request, cluster),
+        here=get_next_url(request, cluster),
         at=read_at_seq(request, cluster),
     )
 
@@ -61,7 +61,7 @@ def finish_edit(request: HttpRequest, cluster: str) -> HttpResponseBase:
     """End the edit that the drawer saved up to event `last`. Without `?settle=1`, the stepping is left to the user."""
     require_write_access(request)
     row = cluster_or_404(cluster)
-    edit, address = _get_edit(row, parse_whole_number(request.POST.get("last", ""))), _get_next_url(request, row)
+    edit, address = _get_edit(row, parse_whole_number(request.POST.get("last", ""))), get_next_url(request, row)
     if asks_to_settle(request):
         return settle_and_redirect(request, row, edit.last_seq, address)
     listed = load_edits(row.pk, edit.last_seq).edits[-1]
@@ -84,8 +84,8 @@ def start_run(request: HttpRequest, cluster: str) -> HttpResponseBase:
         head = request_run(row.pk, request.user.get_username())
     except PodiumError as error:
         messages.error(request, str(error))
-        return redirect(_get_next_url(request, row))
-    return settle_and_redirect(request, row, head, _get_next_url(request, row))
+        return redirect(get_next_url(request, row))
+    return settle_and_redirect(request, row, head, get_next_url(request, row))
 
 
 @form_view
@@ -93,7 +93,7 @@ def run_edit(request: HttpRequest, cluster: str, number: int) -> HttpResponseBas
     """POST runs the edit that ends at event `number`. GET shows its progress, or goes on to its result."""
     require_write_access(request)
     row = cluster_or_404(cluster)
-    edit, address, failure = _get_edit(row, number), _get_next_url(request, row), ""
+    edit, address, failure = _get_edit(row, number), get_next_url(request, row), ""
     if request.method == "POST" and row.seq == number:
         try:
             settle_edit(row.pk, number, request.user.get_username())
@@ -131,7 +131,7 @@ def cancel_run(request: HttpRequest, cluster: str, number: int) -> HttpResponseB
         messages.success(request, "Cancelled. The edit is undone.")
     except Refused as error:
         messages.error(request, str(error))
-    return redirect(find_surviving_url(row, _get_next_url(request, row)))
+    return redirect(find_surviving_url(row, get_next_url(request, row)))
 
 
 @require_POST
@@ -159,12 +159,12 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
         messages.success(request, format_html("{} {}", text, render_undo_button(done.first_seq, done.last_seq)))
     except Refused as error:
         messages.error(request, str(error))
-    return redirect(find_surviving_url(row, _get_next_url(request, row)))
+    return redirect(find_surviving_url(row, get_next_url(request, row)))
 
 
 @cluster_view
 def offer_branch(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
-    address = _get_next_url(request, cluster)
+    address = get_next_url(request, cluster)
     if not hasattr(cluster, "mirror"):
         return redirect(address)
     return show(request, "edits/offer.html", "", cluster, here=address)

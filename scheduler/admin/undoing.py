@@ -49,9 +49,11 @@ def get_written_range(request: HttpRequest, cluster_id: int) -> Stretch:
 def _button(cluster: Cluster, stretch: Stretch, one_of_many: bool) -> SafeString:
     words = f"Undo in {cluster}" if one_of_many else "Undo"
     return format_html(
-        '{} (event {}) <button class="button" form="undo" formaction="{}" name="range" value="{}-{}">{}</button>',
+        '{} (event {}) <button data-forecast="{}" '
+        'class="button" form="undo" formaction="{}" name="range" value="{}-{}">{}</button>',
         format_requeued_pods(cluster.pk, *stretch),
         stretch[1],
+        reverse("edit-forecast", args=(cluster.name,)),
         reverse("undo", args=(cluster.name,)),
         *stretch,
         words,

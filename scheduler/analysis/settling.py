@@ -47,6 +47,8 @@ MAX_WAIT_SECONDS = 30 * 86_400
 """A longer toleration counts as indefinite, and a longer wait for a controller cuts the run short."""
 ROLLOUT_US = 1800 * SECOND_US
 """For how long an adaptive UnitedDeployment may move Pending replicas in vain, or two rounds if that is longer."""
+_MAX_ROLLOUTS = 3
+"""How many times as long it may go on if its pods keep getting a node, only to be withdrawn again."""
 _LOOP_US = 60 * SECOND_US
 """For how long a run looks for a quiet moment among pods that are replaced for ever."""
 CONTROLLER_WAIT_US, EVICTION_WAIT_US = 60 * SECOND_US, 86_400 * SECOND_US
@@ -145,6 +147,7 @@ class Ending:
         self._is_watched, self._failures = is_watched, failures
         self._progress_us = failures.get_last_bound_us(state.now_us) if failures else state.now_us
         self._loops_us: dict[ObjectKey, int] = {}  # when each workload first replaces a pod by one that will fare alike
+        self._adapting_us: dict[ObjectKey, int] = {}  # when the run first waited for each UnitedDeployment alone
         self.is_out_of_time = False  # whether `find_next_us` has last passed over a timer beyond the horizon
 
     def find_next_us(self, state: Simulation) -> int | None:
@@ -262,7 +265,9 @@ class Ending:
             len(composite.subsets) * composite.owner.critical_seconds + composite.owner.unschedulable_seconds
         )
         patience_us = max(ROLLOUT_US, 2 * round_seconds * SECOND_US)
-        return state.now_us < self._progress_us + patience_us and may_reallocate(state, key)
+        first_us = self._adapting_us.setdefault(key, state.now_us)
+        end_us = min(self._progress_us + patience_us, first_us + _MAX_ROLLOUTS * patience_us)
+        return state.now_us < end_us and may_reallocate(state, key)
 
 
 def _is_in_loop(state: Simulation, timer: Timer, owners: set[ObjectKey]) -> bool:

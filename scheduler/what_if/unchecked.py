@@ -28,6 +28,7 @@ from scheduler.what_if.run import Run
 
 LATENT_CODES = ("breaks-at-restart", "node-shrunk", "node-controller")
 """The caveats that last only as long as the edited objects stay as they are."""
+ADMISSION_INPUTS = (POLICY, BINDING, *WEBHOOK_KINDS, "Service", "Namespace")
 _RELIED_ON = ("StorageClass", "CSIDriver", "DeviceClass", "ResourceSlice", "ResourceClaim", "ResourceClaimTemplate")
 
 
@@ -98,7 +99,7 @@ def _judge_provisioners(before: Simulation, after: Simulation) -> Iterator[Cavea
 def _find_denied(before: Simulation, after: Simulation) -> Iterator[Stranded]:
     """Yield the running workloads whose next pod an admission policy or a webhook newly refuses."""
     kinds = {key[0] for key in after.changes.objects}
-    if has_reviewers(after) and not kinds.isdisjoint((POLICY, BINDING, *WEBHOOK_KINDS, "Service", "Namespace")):
+    if has_reviewers(after) and not kinds.isdisjoint(ADMISSION_INPUTS):
         old, new = Run(before, max_steps=0), Run(after, max_steps=0)
         kept = (pod for pod in after.pods.values() if pod.node_name and pod.key in before.pods)
         for owner, pod in choose_samples(kept).items():

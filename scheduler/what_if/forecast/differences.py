@@ -88,7 +88,13 @@ class Differences:
     `moves_daemons` says that DaemonSet pods come or go with their nodes, which `effects` leaves out.
     """
 
-    def __init__(self, without: ForecastRun, edited: ForecastRun, required: Collection[ObjectKey]) -> None:
+    def __init__(
+        self,
+        without: ForecastRun,
+        edited: ForecastRun,
+        required: Collection[ObjectKey],
+        reviewed: Collection[ObjectKey],
+    ) -> None:
         self.effects: list[Effect] = []
         self.own_lives: list[PodLife] = []
         self.starved: list[ObjectKey] = []
@@ -103,13 +109,15 @@ class Differences:
                 self.effects.append(effect)
             if key in required or (effect and effect.fate < Fate.ELSEWHERE):
                 self.own_lives += own_lives
+            elif key in reviewed:
+                self.own_lives += [life for life in new.lives if not life.deletion]
             if new.count_nodes().total() < old.count_nodes().total() and not new.end.is_node_bound:
                 self.starved.append(key)
         self.effects.sort(key=lambda effect: (effect.fate, -effect.pods, effect.owner))
 
     def _drop_node_followers(self, old: _Side, new: _Side) -> bool:
         """Leave out the DaemonSet pods on new nodes, or on those that only one run has. Return whether it is one."""
-        if not any(is_node_bound(life.pod) for life in (*old.lives[:1], *new.lives[:1])):
+        if not (old.end.is_node_bound or new.end.is_node_bound):
             return False
         self.moves_daemons |= old.end.scheduled != new.end.scheduled
         for side in (old, new):

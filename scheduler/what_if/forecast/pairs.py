@@ -1,5 +1,6 @@
 """Plays a cluster with an edit and without it, and judges the difference."""
 
+from scheduler.analysis.autoscaling.review import list_launches
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -8,13 +9,16 @@ from scheduler.analysis.stepping import LoadFacts
 from scheduler.analysis.workload_changes import is_short
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.events import Event, ObjectDeleted
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED
+from scheduler.what_if.admission.reviews import has_reviewers
 from scheduler.what_if.edit_assessment import TIES, EditAssessment, Unsimulated, get_written_key
 from scheduler.what_if.forecast.differences import Differences, Fate
 from scheduler.what_if.forecast.runs import ForecastRun, UneditedBaseline
 from scheduler.what_if.result import FAILING, WorkloadResult, decide_verdict
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, needs_copy
+from scheduler.what_if.unchecked import ADMISSION_INPUTS
 
 _NOT_REPLACED = Caveat.unknown("unknown-controller", "Its controller is not simulated, so its pods are not replaced.")
 
@@ -83,7 +87,7 @@ class RunPair:
         if self.without in runs:
             self._align_runs()
             self.baseline.conclude()
-        self.differences = Differences(self.without, self.edited, self.assessment.required)
+        self.differences = Differences(self.without, self.edited, self.assessment.required, self._list_reviewed())
         self._prepare_assessment()
         task = self.assessment.finish()
         self.result = task.result
@@ -95,6 +99,11 @@ class RunPair:
     def has_keyed_draws(self) -> bool:
         return all(run.after.settings.keyed_draws for run in (self.without, self.edited))
 
+    def count_launches(self) -> tuple[int, int]:
+        """Return how many nodes the autoscalers have added without the edit, and with it."""
+        source = self.edited.source
+        return len(list_launches(source, self.without.after)), len(list_launches(source, self.edited.after))
+
     def _align_runs(self) -> None:
         """Give both runs the same controllers and, if pods are replaced for ever, the same length."""
         for run, other in ((self.without, self.edited), (self.edited, self.without)):
@@ -103,6 +112,11 @@ class RunPair:
         shorter, longer = sorted((self.without, self.edited), key=lambda run: run.after.now_us)
         if shorter.after.departures.next_us() is not None or shorter.after.node_timers.repeating:
             shorter.wait_until(longer.after.now_us)
+
+    def _list_reviewed(self) -> set[ObjectKey]:
+        """Return the controllers whose new pods must be judged even if they fare alike: Run enforces no policies."""
+        changes_admission = any(key[0] in ADMISSION_INPUTS for key in self.assessment.edited)
+        return set(self.baseline.replicas) if changes_admission and has_reviewers(self.edited.after) else set()
 
     def _prepare_assessment(self) -> None:
         run, state, assessment = self.edited, self.edited.after, self.assessment

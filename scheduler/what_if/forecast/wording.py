@@ -1,5 +1,6 @@
 """Says in one sentence what an edit changes, and lists the rest for Compare."""
 
+from scheduler.engine.formatting import list_names
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import groupby
@@ -10,6 +11,7 @@ from scheduler.analysis.autoscaling.review import list_launches
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, capitalize, count, format_name, join_words
 from scheduler.engine.objects import ObjectKey
+from scheduler.what_if.edit_assessment import TIES
 from scheduler.what_if.edit_outcome import EditOutcome, build_outcome, find_own_row
 from scheduler.what_if.forecast.differences import NEW_NODE, Effect, Fate
 from scheduler.what_if.forecast.pairs import RunPair
@@ -38,6 +40,13 @@ _VERBS = {
     Fate.ENDS_SOONER: ("ends {shift} sooner", "end up to {shift} sooner"),
     Fate.ENDS_LATER: ("ends {shift} later", "end up to {shift} later"),
 }
+_RESIZES = (Fate.PLACED, Fate.DELETED, Fate.NOT_DELETED, Fate.NOT_CREATED)
+_TENSES = {
+    "` fits at ": "` would fit at ",
+    "` has **": "` would have **",
+    "` still has **": "` would still have **",
+    "` does not run": "` would not run",
+}
 _HARMS = (Fate.UNPLACED, Fate.PREEMPTED, Fate.EVICTED, Fate.UNREADY, Fate.DELETED, Fate.PENDING)
 
 
@@ -51,11 +60,39 @@ def describe_forecast(pair: RunPair) -> EditOutcome:
     failing = {row.key for row in result.workloads if row.status in FAILING}
     effects = [effect for effect in select_effects(pair) if effect.owner not in failing]
     sentence, rest = ("", effects) if result.verdict == "fails" else _write_sentence(pair, effects)
-    details = [*_list_clauses(pair, rest)[:3], *_describe_context(pair)]
+    details = [*_list_clauses(pair, rest)[:3], *(text for text in _describe_context(pair) if text not in sentence.lower())]
     outcome = build_outcome(pair.assessment, result, f"{sentence}.", (f"{capitalize(text)}." for text in details))
-    if result.verdict == "unknown":
-        return replace(outcome, heading=f"{sentence}, but a real cluster may differ.")
-    return outcome
+    if result.verdict == "fails":
+        return replace(outcome, heading=_word_failure(pair, outcome))
+    return _add_doubt(outcome, sentence if effects else "", result.unknowns[0]) if result.unknowns else outcome
+
+
+def _word_failure(pair: RunPair, outcome: EditOutcome) -> str:
+    heading, own = outcome.heading, find_own_row(pair.assessment, pair.result)
+    if own and own.status in FAILING and 0 < own.before == own.after:
+        heading = heading.replace("` has **", "` still has **")
+    for played, foreseen in _TENSES.items():
+        heading = heading.replace(played, foreseen)
+    return heading
+
+
+def _add_doubt(outcome: EditOutcome, sentence: str, doubt: str) -> EditOutcome:
+    """Qualify the sentence. If no pod is affected so far, the doubt itself is the answer."""
+    others = outcome.details.removeprefix(doubt).strip()
+    if not sentence:
+        return replace(outcome, heading=doubt, details=others)
+    if doubt == TIES.text:
+        return replace(
+            outcome, heading=f"{sentence}, but with another order of pods or another tie it may fail.", details=others
+        )
+    return replace(outcome, heading=f"{sentence}, but a real cluster may differ.")
+
+
+def word_as_played(heading: str) -> str:
+    """Return a forecast's heading for a cluster that has run to its end."""
+    for played, foreseen in _TENSES.items():
+        heading = heading.replace(foreseen, played)
+    return heading
 
 
 def select_effects(pair: RunPair) -> list[Effect]:
@@ -67,24 +104,35 @@ def select_effects(pair: RunPair) -> list[Effect]:
 
 def _write_sentence(pair: RunPair, effects: list[Effect]) -> tuple[str, list[Effect]]:
     """Return the sentence without its full stop, and the effects that it leaves out."""
-    own = find_own_row(pair.assessment, pair.result)
-    if own and own.kind != "Pod" and own.after >= own.desired > own.before:
-        clauses = [f"`{format_name(own.key)}` would fit at **{count(own.desired, 'replica')}**"]
-        told = [effect for effect in effects if effect.owner == own.key and effect.fate is Fate.PLACED]
-    else:
-        told = [effect for effect in effects if own and effect.owner == own.key]
-        told = told or [effect for effect in effects if effect.fate is effects[0].fate]
-        clauses = _list_clauses(pair, told) or [_describe_no_effect(pair)]
-    if pair.result.launches:
-        clauses[0] += f", {'if' if told else 'and'} {describe_launches(pair.result.launches)}"
+    lead, told = _choose_lead(pair, effects)
+    if lead and (nodes := pair.assessment.added_nodes):
+        lead = f"with {count(len(nodes), 'more node') if nodes[1:] else _quote_node(nodes[0])}, {lead}"
+    condition = f", {'if' if lead else 'and'} {describe_launches(pair.result.launches)}" if pair.result.launches else ""
     rest = [effect for effect in effects if effect not in told]
+    clauses = [f"{lead or _describe_no_effect(pair)}{condition}"]
     clauses += _list_clauses(pair, [effect for effect in rest if effect.fate in _HARMS])
-    if down := [row for row in merge_by_owner(pair.result.workloads) if row.down_seconds is not None]:
-        clauses.append(f"{name_workloads(down)} {'are' if down[1:] else 'is'} down for a while")
-    sentence = "; ".join(clauses)
-    if (nodes := pair.assessment.added_nodes) and told:
-        sentence = f"with {f'`{nodes[0]}`' if len(nodes) == 1 else count(len(nodes), 'more node')}, {sentence}"
-    return capitalize(sentence), [effect for effect in rest if effect.fate not in _HARMS]
+    if down := [row.key for row in merge_by_owner(pair.result.workloads) if row.down_seconds is not None]:
+        clauses.append(f"{list_names(map(format_name, down))} {'are' if down[1:] else 'is'} down for a while")
+    return capitalize("; ".join(clauses)), [effect for effect in rest if effect.fate not in _HARMS]
+
+
+def _choose_lead(pair: RunPair, effects: list[Effect]) -> tuple[str, list[Effect]]:
+    """Return the first clause and the effects that it covers: the edited workload's, or else the most notable."""
+    own = find_own_row(pair.assessment, pair.result)
+    told = [effect for effect in effects if own and effect.owner == own.key]
+    if own and own.kind != "Pod" and own.after >= own.desired != own.before:
+        change = "would fit at" if own.desired > own.before else f"shrinks from {own.before:,} to"
+        lead = f"`{format_name(own.key)}` {change} **{count(own.desired, 'replica')}**"
+        return lead, [effect for effect in told if effect.fate in _RESIZES]
+    if (saving := _describe_saving(pair)) and all(effect.fate >= Fate.ELSEWHERE for effect in effects):
+        return saving, []
+    told = told or [effect for effect in effects if effect.fate is effects[0].fate]
+    return "; ".join(_list_clauses(pair, told)), told
+
+
+def _describe_saving(pair: RunPair) -> str:
+    was, now = pair.count_launches()
+    return f"autoscalers add {count(was - now, 'node')} fewer" if now < was else ""
 
 
 def _describe_no_effect(pair: RunPair) -> str:
@@ -140,10 +188,9 @@ def _name_pods(pods: Counter[ObjectKey]) -> str:
 
 def _describe_context(pair: RunPair) -> Iterator[str]:
     """Yield what Run also leads to, so that the sentence is not taken for the state of the whole cluster."""
-    source = pair.edited.source
-    was, now = (len(list_launches(source, run.after)) for run in (pair.without, pair.edited))
-    if now < was:
-        yield f"autoscalers add {count(was - now, 'node')} fewer"
+    was, now = pair.count_launches()
+    if saving := _describe_saving(pair):
+        yield saving
     elif pair.result.launches and was:
         yield f"autoscalers add {count(now, 'node')} in all, and {was:,} without this edit"
     if removed := pair.result.nodes_removed:

@@ -1,5 +1,8 @@
 """Forecasts a stored cluster's last edit, and runs it as the runner does."""
 
+from pathlib import Path
+from scheduler.manifests.sources import Source
+from scheduler.services.imports import cluster_import
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
 from scheduler.services import forecasts
@@ -20,3 +23,8 @@ def finish_run(cluster):
     while run.advance():
         pass
     cluster.refresh_from_db()
+
+
+def import_production():
+    path = Path(__file__).parents[2] / "data" / "production-cluster.json.gz"
+    return cluster_import("production", [Source(path.name, path)]).cluster

@@ -1,0 +1,46 @@
+"""Builds the bar that answers a cluster's latest edit on every page."""
+
+from dataclasses import dataclass
+
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.selectors.edits import EditLog
+from scheduler.services.forecasts import Forecast, is_forecastable, list_edits_since, peek_forecast
+from scheduler.what_if.forecast.wording import word_as_played
+
+
+@dataclass
+class ForecastBar:
+    """The last `edits` of the `log`, at the virtual time `now_us`. `forecast` is None until it is computed."""
+
+    log: EditLog
+    edits: list[Edit]
+    now_us: int
+    forecast: Forecast | None
+    failure: str = ""
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the cluster has run to the end of the forecast."""
+        end_us = self.forecast and self.forecast.end_us
+        return self.log.is_stepped and end_us is not None and self.now_us >= end_us
+
+    @property
+    def awaits_run(self) -> bool:
+        return self.forecast is None or (self.forecast.has_work and not self.has_ended)
+
+    @property
+    def heading(self) -> str:
+        if self.forecast is None:
+            return self.failure or "Working out what this edit changes…"
+        return word_as_played(self.forecast.outcome.heading) if self.has_ended else self.forecast.outcome.heading
+
+
+def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> ForecastBar | None:
+    """Return the bar for the log's last edit, or for all from event `since` on. Nothing is simulated."""
+    if log.last is None:
+        return None
+    edits = list_edits_since(cluster, since or log.last.first_seq, log.state_seq)
+    if not edits or not all(is_forecastable(cluster, edit) for edit in edits):
+        return None
+    return ForecastBar(log, edits, cluster.now_us, peek_forecast(cluster, edits))

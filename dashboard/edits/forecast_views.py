@@ -1,0 +1,91 @@
+"""Views of a forecast: its bar, the buttons on that, and the comparison behind it."""
+
+from functools import partial
+
+from django.contrib import messages
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.shortcuts import redirect
+from django.urls import reverse
+from django.views.decorators.http import require_POST
+
+from dashboard.board.commands import NO_RUNNER
+from dashboard.common.actions import apply_and_redirect, require_write_access
+from dashboard.common.forecasts import build_forecast_bar
+from dashboard.common.views import cluster_or_404, past_view, read_number, show
+from dashboard.edits.views import get_next_url
+from dashboard.load import GivingWay
+from dashboard.what_if.presenters import PAGE_ROWS, present_answer
+from scheduler import execution
+from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.formatting import count
+from scheduler.models import Cluster
+from scheduler.selectors.edits import load_edits
+from scheduler.services import forecasts
+from scheduler.services.draws import use_keyed_draws
+from scheduler.services.runs import run_to_end
+from scheduler.what_if.forecast.report import complete_result, list_effects
+
+
+@past_view
+def show_bar(request: HttpRequest, cluster: Cluster, waits: bool = False) -> HttpResponse:
+    """Render the bar. Only with `waits` is a forecast computed. The admin asks for all edits from event `since` on."""
+    since = read_number(request, "since", 0)
+    bar = build_forecast_bar(cluster, load_edits(cluster.pk, cluster.seq), since)
+    if bar and waits:
+        try:
+            bar.forecast = forecasts.get_forecast(cluster, bar.edits, GivingWay())
+        except PodiumError as error:
+            bar.failure = f"No forecast: {error}"
+    here = get_next_url(request, cluster)
+    return show(request, "edits/_forecast.html", "", cluster, forecast_bar=bar, here=here, is_in_admin=bool(since))
+
+
+@require_POST
+def start_run(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Run to the end at once, and open the board. The admin has no controls of its own for that."""
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    try:
+        if execution.alive("runner") is False:
+            raise Refused(NO_RUNNER)
+        run_to_end(row.pk)
+    except Refused as error:
+        messages.error(request, str(error))
+    return redirect("board", row.name)
+
+
+@require_POST
+def switch_draws(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    switch = partial(use_keyed_draws, row.pk, request.user.get_username())
+    return apply_and_redirect(request, row, switch, "The cluster uses keyed draws.", get_next_url(request, row))
+
+
+@past_view
+def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    """Compare the ends of Run with and without the edits from event `since` on, or else with and without all."""
+    log, since = load_edits(cluster.pk, cluster.seq), read_number(request, "since", 0)
+    edits = forecasts.list_edits_since(cluster, since, cluster.seq)
+    if not edits:
+        return show(request, "edits/unedited.html", "what-if", cluster)
+    if not all(forecasts.is_forecastable(cluster, edit) for edit in edits):
+        query = f"base={cluster.name}&base_event={max(since - 1, log.snapshot_seq)}&event={cluster.seq}"
+        return redirect(f"{reverse('what-if-compare', args=(cluster.name,))}?{query}")
+    pair = forecasts.play_edits(cluster, edits, shares_later=bool(since))
+    forecast, effects = forecasts.summarize_pair(pair, edits[-1]), list_effects(pair)
+    return show(
+        request,
+        "what_if/result.html",
+        "what-if",
+        cluster,
+        title=f"The end of Run, without and with {count(len(edits), 'edit') if since else 'your edits'}",
+        source=(cluster.get_absolute_url(), cluster.name),
+        seq=cluster.seq,
+        compared_edits=[edit for edit in log.edits if edit.first_seq >= since],
+        effects=[*forecast.skipped, *effects[:PAGE_ROWS]],
+        more_effects=len(effects[PAGE_ROWS:]),
+        is_by_chance=not pair.has_keyed_draws,
+        hides_forecast=True,
+        **present_answer(complete_result(pair, forecast.outcome), cluster),
+    )

@@ -1,0 +1,71 @@
+"""At random moments, present and past: the forecast is what Run does, and Undo returns to the old run."""
+
+import os
+import random
+from functools import partial
+
+import pytest
+
+from scheduler import services, store
+from scheduler.engine.objects.kinds import identify
+from scheduler.services import forecasts
+from scheduler.services.draws import use_keyed_draws
+from scheduler.services.imports import DEMOS
+from scheduler.services.reruns import edit_at
+from scheduler.what_if.forecast.report import complete_result
+from tests.dashboard.edits.forecasting import finish_run, get_last_edit, import_production
+from tests.sampling import IS_FULL
+from tests.scheduler.test_rerun_properties import (
+    list_decisions,
+    make_random_edit,
+    patch,
+    read_head,
+    read_run,
+)
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+SEEDS = range(int(os.environ.get("TEST_FORECASTS", 8)))
+FULL = [(name, seed) for name in (*DEMOS, "production") for seed in SEEDS]
+QUICK = [("tour", 0), ("tour", 1), ("classic", 0), ("autoscaled", 0)]
+
+
+def annotate(cluster):
+    state = store.state_at(cluster.pk)
+    kind = "Namespace" if state.settings.behavior.is_classic else "Node"  # 1.16 recounts an updated node's images
+    patch(cluster, identify(kind, next(iter(state.objects(kind)))), {"metadata": {"annotations": {"note": "unread"}}})
+
+
+def list_steps(events):
+    return [(event.seq, event.at_us, event.kind) for event in events], list_decisions(events)
+
+
+@pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else QUICK)
+def test_the_forecast_is_what_run_does(name, seed):
+    cluster, rng = DEMOS[name]() if name in DEMOS else import_production(), random.Random(f"forecast {name} {seed}")
+    use_keyed_draws(cluster.pk, "")
+    moments = [read_head(cluster)]
+    for _ in range(2):
+        make_random_edit(cluster, rng)
+        for _ in range(rng.randrange(1, 8)):
+            services.take_step(cluster.pk, by_phase=bool(seed % 2))
+            moments.append(read_head(cluster))
+    old_run, harmless = read_run(cluster), partial(annotate, cluster)
+    any_edit = partial(make_random_edit, cluster, rng)
+
+    for change, seq in ((any_edit, moments[-1]), (any_edit, rng.choice(moments)), (harmless, rng.choice(moments))):
+        if not edit_at(cluster.pk, seq, read_head(cluster), change).events:
+            continue
+        edit = get_last_edit(cluster)
+        pair = forecasts.play_edits(cluster, [edit])
+        outcome = forecasts.summarize_pair(pair, edit).outcome
+        from scheduler.services.edit_wording import describe_edit; print("SAID", name, seed, *describe_edit(cluster, edit)[:2], "=>", outcome.verdict, outcome.heading, "||", outcome.details)  # fmt: skip
+        finish_run(cluster)
+        played = list(store.events_between(cluster.pk, edit.first_seq - 1, cluster.seq))
+        foreseen = [event for event in pair.edited.events if event.seq <= pair.edited.last_seq]
+        assert list_steps(foreseen) == list_steps(played)
+        if change is harmless:
+            assert (outcome.verdict, outcome.heading) == ("ok", "No pod is affected.")
+            assert list_decisions(pair.without.events) == list_decisions(played)
+        assert complete_result(pair, outcome).verdict == outcome.verdict
+        services.undo_to(cluster.pk, edit.undo_seq, "", cluster.seq)
+        assert read_run(cluster) == old_run
