@@ -5,12 +5,19 @@ from datetime import datetime
 
 from scheduler import store
 from scheduler.analysis.caveats import Level, list_texts
+from scheduler.engine.formatting import capitalize
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
-from scheduler.selectors.edits import ListedEdit, load_edits, select_warned
+from scheduler.selectors.edits import EditLog, ListedEdit, load_edits, select_warned
+from scheduler.services.edit_runs import load_unsimulated
+from scheduler.services.edit_wording import describe_edit
+from scheduler.services.history import is_in_lineage
+from scheduler.services.later_edits import load_planned_edits
+from scheduler.services.withholding import screen_outcome
 from scheduler.store.cache import LRUCache
+from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.unchecked import judge_earlier_edit
 
 _Originals = dict[ObjectKey, Manifest | None]
@@ -22,13 +29,61 @@ _doubts: LRUCache[tuple[int, datetime, int, int], list[str]] = LRUCache(256)
 def load_edit_warnings(cluster: Cluster) -> list[str]:
     """Return the warnings of all the edits that the cluster's state has."""
     log = load_edits(cluster.pk, cluster.seq)
-    return list_edit_warnings(cluster, cluster.seq, (*log.earlier, *log.edits))
+    warnings = list_edit_warnings(cluster, cluster.seq, (*log.earlier, *log.edits))
+    return [*warnings, *_list_vanished_faults(cluster, log)]
 
 
-def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit]) -> list[str]:
+def load_workload_warnings(cluster: Cluster, log: EditLog, key: ObjectKey) -> list[str]:
+    """Return the warnings of the runs and forecasts that doubt this workload."""
+    settled = [edit.warning for edit in log.warned if edit.outcome and key in edit.outcome.doubted]
+    forecasts = _load_forecasts(cluster, cluster.seq, 0) if log.total else []
+    return settled + [f"{lead}: {outcome.text}" for _, lead, outcome in forecasts if key in outcome.doubted]
+
+
+def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, str, EditOutcome]]:
+    """Return each edit whose forecast has found more than Run shows, with the start of its warning.
+
+    This includes those that an edit in the past has carried. A later forecast of a workload replaces an earlier one.
+    """
+    rows, lineage = Edit.objects.filter(cluster_id=cluster.pk), store.lineage(cluster.pk, seq)
+    reruns = rows.filter(first_seq__gte=since, replaced_seq__isnull=False)
+    steps = (step for row in reruns if is_in_lineage(lineage, row.first_seq) for step in load_planned_edits(row))
+    carried = {step.get_edit().first_seq for step in steps}
+    latest = {}
+    for row in rows.filter(forecast__isnull=False, outcome__isnull=True):
+        if row.first_seq in carried or (row.first_seq >= since and is_in_lineage(lineage, row.first_seq)):
+            outcome = screen_outcome(cluster, row)
+            latest[outcome.workload or row.first_seq] = row, outcome
+    return [
+        (row, f"Forecast of “{' '.join(filter(None, describe_edit(cluster, row)[:2]))}”", outcome)
+        for row, outcome in latest.values()
+        if outcome.is_hidden and not _is_unblocked(cluster, seq, row, outcome)
+    ]
+
+
+def _is_unblocked(cluster: Cluster, seq: int, row: Edit, outcome: EditOutcome) -> bool:
+    """Return whether the forecast was only that a budget blocks a drain, and no drain waits any more."""
+    if not row.is_drain or outcome.verdict != "fails" or outcome.doubted:
+        return False
+    with store.reading(cluster.pk, seq) as state:
+        return not state.node_timers.drains.blocked
+
+
+def _list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
+    """Return the snapshot's problems that Run has removed, only because it does not simulate their cause."""
+    if not log.total or not Edit.objects.filter(cluster_id=cluster.pk, forecast__isnull=False).exists():
+        return []
+    stuck = load_unsimulated(cluster.pk)
+    with store.reading(cluster.pk, cluster.seq) as state:
+        text = stuck.describe_placed(state)
+    return [f"{capitalize(text)}."] if text else []
+
+
+def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit], since: int = 0) -> list[str]:
     """Return a warning for each of these edits that has one at event `seq`.
 
     An edit keeps the warning of its run. If it had no run, or a later edit may have repaired it, it is judged now.
+    The forecasts of all edits from event `since` on count too.
     """
     warned = select_warned(edits)
     warnings: dict[str, str] = {}
@@ -36,8 +91,11 @@ def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit]) 
         if edit in warned and not _may_be_repaired(edit, edits[index + 1 :]):
             warnings[edit.warning] = edit.warning
         elif edit.keys and (edit in warned or edit.outcome is None):  # a replayed fix has no keys
-            for doubt in _judge_now(cluster, seq, edit):
+            for doubt in _judge_now(cluster, seq, edit.first_seq):
                 warnings.setdefault(doubt, f"After edit {edit.number}: {doubt}")
+    for row, lead, outcome in _load_forecasts(cluster, seq, since) if edits else ():
+        for text in _judge_now(cluster, seq, row.first_seq) if outcome.is_latent else [outcome.text]:
+            warnings.setdefault(text, f"{lead}: {text}")
     return list(warnings.values())
 
 
@@ -46,24 +104,24 @@ def _may_be_repaired(edit: ListedEdit, later_edits: Sequence[ListedEdit]) -> boo
     return is_edited_again and edit.outcome is not None and edit.outcome.is_latent
 
 
-def _judge_now(cluster: Cluster, seq: int, edit: ListedEdit) -> list[str]:
-    key = cluster.pk, cluster.created, edit.first_seq
+def _judge_now(cluster: Cluster, seq: int, first_seq: int) -> list[str]:
+    key = cluster.pk, cluster.created, first_seq
 
     def judge() -> list[str]:
-        originals = _originals.get_or_create(key, lambda: _load_originals(cluster, edit))
+        originals = _originals.get_or_create(key, lambda: _load_originals(cluster, first_seq))
         with store.reading(cluster.pk, seq) as state:
             return list_texts(judge_earlier_edit(state, originals), Level.UNKNOWN)
 
     return _doubts.get_or_create((*key, seq), judge)
 
 
-def _load_originals(cluster: Cluster, edit: ListedEdit) -> _Originals:
+def _load_originals(cluster: Cluster, first_seq: int) -> _Originals:
     """Return the objects other than pods that an edit wrote, as they were before it. An added one is None."""
-    last_seq = Edit.objects.get(cluster=cluster.pk, first_seq=edit.first_seq).last_seq
-    writes = Event.objects.filter(cluster=cluster.pk, seq__range=(edit.first_seq, last_seq), kind__in=_WRITES)
+    last_seq = Edit.objects.get(cluster=cluster.pk, first_seq=first_seq).last_seq
+    writes = Event.objects.filter(cluster=cluster.pk, seq__range=(first_seq, last_seq), kind__in=_WRITES)
     names = writes.exclude(object_key__startswith="Pod/").values_list("object_key", flat=True)
     keys = [(kind, namespace, name) for kind, namespace, name in (text.split("/", 2) for text in names)]
     if not keys:
         return {}
-    with store.reading(cluster.pk, edit.first_seq - 1) as state:
+    with store.reading(cluster.pk, first_seq - 1) as state:
         return {key: state.get_manifest(key) if state.cluster.get(*key) else None for key in keys}

@@ -72,5 +72,5 @@ def copy_marks(origin: Cluster, branch: Cluster) -> None:
         edit.pk, edit.cluster = None, branch
         if edit.end_seq > branch.seq:
             edit.last_seq, edit.end_seq = min(edit.last_seq, branch.seq), min(edit.recorded_seq, branch.seq)
-            edit.outcome = None
+            edit.outcome = edit.forecast = None
     Edit.objects.bulk_create(edits, 500)

@@ -44,7 +44,7 @@ def request_run(cluster_id: int, actor: str = "") -> int:
     return write(cluster_id, lambda state: state.switch_controllers(on=True), actor).last_seq
 
 
-def load_unsimulated(cluster_id: int, progress: Progress) -> Unsimulated:
+def load_unsimulated(cluster_id: int, progress: Progress | None = None) -> Unsimulated:
     """Return what every run must leave as it is in the cluster's snapshot."""
     cluster = Cluster.objects.get(pk=cluster_id)
     return _unsimulated.get_or_create(

@@ -89,7 +89,7 @@ def play_edits(
 
     With `shares_later`, both runs play the later edits that the first has carried from an old run.
     """
-    first, stuck = edits[0], load_unsimulated(cluster.pk, progress or _ignore_progress)
+    first, stuck = edits[0], load_unsimulated(cluster.pk, progress)
     _, before = store.borrow(cluster.pk, first.first_seq - 1)  # not given back, as the copies depend on it
     ranges = store.clip_ranges(store.lineage(cluster.pk, edits[-1].recorded_seq), first.first_seq - 1)
     history = list(store.events_in(cluster.pk, ranges))
@@ -119,10 +119,6 @@ def _mask_inputs(
     hidden = [masker.mask_event(before, event) for event in history]
     masked.is_masked |= hidden != history
     return masked, hidden, [masker.mask_event(before, event) for event in shared]
-
-
-def _ignore_progress(stage: str, done: int, total: int) -> None:
-    pass
 
 
 def _build_key(cluster: Cluster, edits: Sequence[Edit]) -> _Key:

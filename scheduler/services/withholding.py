@@ -72,8 +72,8 @@ def _check_stored_job(job: WhatIfJob) -> bool:
 
 
 def screen_outcome(cluster: Cluster, edit: Edit) -> EditOutcome:
-    """Return the outcome of an edit's run as the current request may see it."""
-    outcome = msgspec.convert(edit.outcome, EditOutcome)
+    """Return the outcome of an edit's run, or else of its forecast, as the current request may see it."""
+    outcome = msgspec.convert(edit.outcome or edit.forecast, EditOutcome)
 
     def check_states() -> bool:
         for seq in (edit.first_seq - 1, edit.last_seq, edit.end_seq):

@@ -15,10 +15,12 @@ from scheduler.engine.events import (
     ObjectDeleted,
     ObjectUpdated,
 )
+from scheduler.engine.formatting import list_names
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import plan_drain
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.what_if.assessment import Assessment, TaskResult
@@ -41,7 +43,7 @@ TIES = Caveat.unknown("ties", "With other tie-breaks or another order of pods, t
 class Unsimulated(Struct, frozen=True):
     """The Pending `pods` and the `workloads` that are stuck for a reason outside the simulation.
 
-    A run leaves them alone, or any edit would seem to fix them. `quota_usage` is that of objects that the input lacks.
+    An `EditRun` leaves them alone, or any edit would seem to fix them. `quota_usage` is that of objects that the input lacks.
     `faults` has the title of each such problem, and of crashes and the like, by top-level owner.
     """
 
@@ -49,6 +51,11 @@ class Unsimulated(Struct, frozen=True):
     workloads: frozenset[ObjectKey] = frozenset()
     quota_usage: dict[tuple[str, str], ResourceList] = {}
     faults: dict[ObjectKey, str] = {}
+
+    def describe_placed(self, state: Simulation) -> str:
+        """Return a clause about those of the pods that have a node in `state`, as after Step or Run, or ""."""
+        names = list_names(key for key in sorted(self.pods) if (pod := state.pod(key)) and pod.node_name)
+        return names and f"the simulation schedules {names}, but lacks the reason why the real cluster does not"
 
 
 class EditAssessment(Assessment):

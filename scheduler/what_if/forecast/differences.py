@@ -11,7 +11,6 @@ from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.events import ObjectAdded
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.node_copies import LAUNCHED_BY
 from scheduler.what_if.forecast.lives import PodLife
 from scheduler.what_if.forecast.runs import ForecastRun

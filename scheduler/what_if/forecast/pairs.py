@@ -1,9 +1,9 @@
 """Plays a cluster with an edit and without it, and judges the difference."""
 
-from scheduler.analysis.autoscaling.review import list_launches
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from scheduler.analysis.autoscaling.review import list_launches
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.stepping import LoadFacts
 from scheduler.analysis.workload_changes import is_short

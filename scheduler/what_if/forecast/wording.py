@@ -1,21 +1,18 @@
 """Says in one sentence what an edit changes, and lists the rest for Compare."""
 
-from scheduler.engine.formatting import list_names
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from msgspec.structs import replace
 
-from scheduler.analysis.autoscaling.review import list_launches
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, capitalize, count, format_name, join_words
+from scheduler.engine.formatting import age, capitalize, count, format_name, join_words, list_names
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.edit_assessment import TIES
 from scheduler.what_if.edit_outcome import EditOutcome, build_outcome, find_own_row
 from scheduler.what_if.forecast.differences import NEW_NODE, Effect, Fate
 from scheduler.what_if.forecast.pairs import RunPair
-from scheduler.what_if.headings import name_workloads
 from scheduler.what_if.result import FAILING, describe_launches, merge_by_owner
 
 _VERBS = {
@@ -60,7 +57,10 @@ def describe_forecast(pair: RunPair) -> EditOutcome:
     failing = {row.key for row in result.workloads if row.status in FAILING}
     effects = [effect for effect in select_effects(pair) if effect.owner not in failing]
     sentence, rest = ("", effects) if result.verdict == "fails" else _write_sentence(pair, effects)
-    details = [*_list_clauses(pair, rest)[:3], *(text for text in _describe_context(pair) if text not in sentence.lower())]
+    details = [
+        *_list_clauses(pair, rest)[:3],
+        *(text for text in _describe_context(pair) if text not in sentence.lower()),
+    ]
     outcome = build_outcome(pair.assessment, result, f"{sentence}.", (f"{capitalize(text)}." for text in details))
     if result.verdict == "fails":
         return replace(outcome, heading=_word_failure(pair, outcome))
@@ -195,5 +195,7 @@ def _describe_context(pair: RunPair) -> Iterator[str]:
         yield f"autoscalers add {count(now, 'node')} in all, and {was:,} without this edit"
     if removed := pair.result.nodes_removed:
         yield f"autoscalers remove {count(len(removed), 'node')}"
+    if placed := pair.assessment.stuck.describe_placed(pair.edited.after):
+        yield placed
     if pair.pending and pair.result.verdict != "fails":
         yield f"{count(pair.pending, 'pod stays', 'pods stay')} Pending"

@@ -1,11 +1,12 @@
 """Forecasts a stored cluster's last edit, and runs it as the runner does."""
 
 from pathlib import Path
+
 from scheduler.manifests.sources import Source
-from scheduler.services.imports import cluster_import
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
 from scheduler.services import forecasts
+from scheduler.services.imports import cluster_import
 from scheduler.services.runs import run_to_end
 
 

@@ -1,0 +1,246 @@
+"""What the forecast of an edit says, on pages and in the admin, and what is left of it after Run."""
+
+# ruff: noqa: F811
+import html
+import re
+
+import pytest
+from django.utils.html import strip_tags
+
+from scheduler import services, store
+from scheduler.engine.objects import merge_patch
+from scheduler.models import Node, Pod
+from scheduler.selectors.edit_warnings import load_edit_warnings
+from scheduler.services.draws import use_keyed_draws
+from scheduler.services.imports import DEMOS
+from scheduler.services.reruns import edit_at
+from scheduler.services.workloads import workloads_scale
+from scheduler.what_if.forecast.differences import Effect, Fate
+from scheduler.what_if.forecast.wording import describe_effects
+from tests import twins
+from tests.agreement.change_cases import generate_case
+from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.edits.test_edits import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
+from tests.dashboard.test_masked_twins import administrator, observe_twins, reader  # noqa: F401
+from tests.diagnosis.test_findings import CASES
+from tests.scheduler.builders import a_node, a_pod
+from tests.what_if import manifests as build
+from tests.what_if.test_admission import policy
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
+WEB_ON_A = [a_node("a"), a_node("b"), *build.running(build.deployment("web", 2), "a", "a")]
+
+
+@pytest.fixture
+def tour():
+    tour = DEMOS["tour"]()
+    services.take_step(tour.pk)
+    tour.refresh_from_db()
+    return tour
+
+
+def read_answer(cluster):
+    outcome = forecast_last(cluster).outcome
+    return outcome.verdict, outcome.heading
+
+
+def read_bar(client, name="test", query=""):
+    return " ".join(html.unescape(strip_tags(client.get(f"/c/{name}/edits/forecast/wait/{query}").text)).split())
+
+
+def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(tour, admin_client):
+    admin_client.post("/c/tour/nodes/node-a3/", {"form": "cordon"})
+    assert read_bar(admin_client, "tour").startswith("No pod is affected. Forecast of edit 1, Cordon node-a3, not run")
+    assert store.state_at(tour.pk).now_us == tour.now_us
+    finish_run(tour)
+    assert "has run to its end" in read_bar(admin_client, "tour")
+    assert admin_client.get("/c/tour/edits/compare/").context["result"].verdict == "ok"
+
+
+def test_compare_needs_an_edit_and_covers_all_of_them(tour, admin_client):
+    assert "no edit to compare" in admin_client.get("/c/tour/edits/compare/").text
+    services.object_create(tour.pk, a_node("extra"))
+    services.take_step(tour.pk)
+    services.undo(tour.pk)
+    services.take_step(tour.pk)
+    last = services.nodes_cordon(tour.pk, ["node-a3"])
+    assert "`shop/preview` is no longer preempted." in admin_client.get("/c/tour/edits/compare/").context["effects"]
+    assert admin_client.get(f"/c/tour/edits/compare/?since={last.first_seq}").context["effects"] == []
+
+
+def test_an_edit_in_the_past_is_not_credited_with_later_edits_and_names_those_that_it_spoils(tour):
+    services.take_step(tour.pk)
+    services.object_create(tour.pk, a_node("extra"))
+    head = services.nodes_cordon(tour.pk, ["node-a3"]).last_seq
+    edit_at(tour.pk, tour.seq, head, lambda: services.node_delete(tour.pk, "node-a3"))
+    forecast = forecast_last(tour)
+    assert "preview" not in forecast.outcome.text
+    assert ["Cordon" in text for text in forecast.skipped] == [True]
+
+
+def test_a_pod_that_would_have_finished_counts_if_it_never_runs(tmp_path):
+    short = merge_patch(a_pod("short"), {"metadata": {"annotations": {"podium.dev/duration": "5s"}}})
+    cluster = import_objects(tmp_path, [a_node("a"), short])
+    services.nodes_cordon(cluster.pk, ["a"])
+    assert read_answer(cluster) == ("fails", "`default/short` would not run.")
+    services.nodes_cordon(cluster.pk, ["a"], cordoned=False)
+    assert read_answer(cluster) == ("ok", "`default/short` is scheduled to `a`.")
+
+
+def test_a_fit_that_depends_on_the_order_is_unknown(tmp_path):
+    cluster = import_objects(tmp_path, [a_node("a"), a_node("b")])
+    services.objects_apply(cluster.pk, [a_pod("p1", cpu="4"), a_pod("p2", cpu="2"), a_pod("p3", cpu="2")])
+    verdict, heading = read_answer(cluster)
+    assert (verdict, "another order of pods" in heading) == ("unknown", True)
+
+
+def test_a_victim_is_in_the_sentence(tmp_path):
+    cluster = import_objects(tmp_path, [*WEB_ON_A, build.priority_class("high", 9)])
+    services.object_create(
+        cluster.pk, a_pod("big", cpu="4", priorityClassName="high", nodeSelector={"kubernetes.io/hostname": "a"})
+    )
+    assert read_answer(cluster)[1] == (
+        "`default/big` is scheduled to `a`; 2 pods of `default/web` are preempted and replaced; "
+        "`default/web` is down for a while."
+    )
+
+
+def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
+    cluster = import_objects(tmp_path, [*WEB_ON_A, build.budget("web", minAvailable=2)])
+    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False, graceful=True)
+    assert read_answer(cluster)[0] == "fails"
+    finish_run(cluster)
+    assert ["blocked" in text for text in load_edit_warnings(cluster)] == [True]
+    services.object_delete(cluster.pk, "PodDisruptionBudget", "default", "web")
+    assert read_answer(cluster)[1].startswith("2 pods of `default/web` are evicted and replaced")
+    finish_run(cluster)
+    assert load_edit_warnings(cluster) == []
+
+
+@pytest.mark.database
+def test_a_doubt_outlasts_run_and_an_edit_in_the_past(tmp_path, admin_client):
+    cluster = import_objects(tmp_path, [*WEB_ON_A, *policy("false", "pods", operations=("CREATE",))])
+    start = cluster.seq
+    workloads_scale(cluster.pk, [WEB], 3)
+    assert read_answer(cluster) == ("fails", "`default/web` would still have **2 of 3** replicas ready.")
+    finish_run(cluster)
+    edit_at(cluster.pk, start, cluster.seq, lambda: services.object_create(cluster.pk, a_node("c")))
+    finish_run(cluster)
+    for page in ("problems/", "workloads/Deployment/default/web/"):
+        assert ["refuses its pods" in text for text in admin_client.get(f"/c/test/{page}").context["warned"]] == [True]
+
+
+def test_run_does_not_seem_to_fix_what_it_lacks_the_cause_of(tmp_path):
+    cluster = import_objects(tmp_path, CASES["no scheduler"][0])
+    services.object_create(cluster.pk, a_node("extra"))
+    assert "lacks the reason" in forecast_last(cluster).outcome.text
+    finish_run(cluster)
+    assert any("lacks the reason" in text for text in load_edit_warnings(cluster))
+
+
+def test_run_ends_a_reported_refusal_whose_cause_is_gone(tmp_path):
+    status = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": "exceeded quota: team"}]}
+    refused = merge_patch(DEPLOYMENT, {"spec": {"replicas": 1}, "status": status})
+    cluster = import_objects(tmp_path, [a_node("a"), build.quota({"pods": "0"}), refused])
+    services.object_delete(cluster.pk, "ResourceQuota", "default", "team")
+    assert read_answer(cluster) == ("ok", "1 pod of `default/web` is scheduled to `a`.")
+    finish_run(cluster)
+    assert list_findings(cluster) == {}
+
+
+def test_a_doubt_is_the_answer_if_no_pod_is_affected_yet(tmp_path):
+    cluster = import_objects(tmp_path, WEB_ON_A)
+    change_node(cluster, {"status": {"allocatable": {"cpu": "1"}}})
+    verdict, heading = read_answer(cluster)
+    assert (verdict, heading.startswith("The pods on a request more cpu")) == ("unknown", True)
+
+
+def test_a_run_that_is_too_large_is_unknown(cluster, browser):
+    workloads_scale(cluster.pk, [WEB], 50_000)
+    assert read_answer(cluster) == ("unknown", "The run is too long to forecast.")
+    assert browser.get("/c/test/edits/compare/").context["result"].verdict == "unknown"
+
+
+def test_subsets_that_preempt_and_withdraw_for_ever_do_not_keep_a_run_going(tmp_path):
+    case = generate_case(36)
+    cluster = import_objects(tmp_path, case.objects)
+    finish_run(cluster)
+    services.objects_apply(cluster.pk, [case.manifest])
+    assert read_answer(cluster)[0] == "fails"
+
+
+def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(cluster, browser):
+    workloads_scale(cluster.pk, [WEB], 2)
+    services.nodes_cordon(cluster.pk, ["a"])
+    assert re.match("No workload gains or loses a pod.*Use keyed draws", read_bar(browser))
+    browser.post("/c/test/edits/draws/")
+    services.nodes_cordon(cluster.pk, ["a"], cordoned=False)
+    text = read_bar(browser)
+    assert text.startswith("1 pod of default/web goes to a instead of b.")
+    assert "keyed" not in text
+
+
+def test_a_page_never_waits_for_the_forecast_and_says_that_the_edit_has_not_run(cluster, browser, monkeypatch):
+    monkeypatch.setattr("scheduler.services.forecasts.play_edits", None)
+    page = browser.post("/c/test/workloads/Deployment/default/web/scale/", {"replicas": 3}, follow=True)
+    assert ("Working out" in page.text, Pod.objects.count()) == (True, 1)
+    assert "not run yet" in browser.get("/c/test/problems/").text
+
+
+def test_a_bulk_action_of_the_admin_gets_one_forecast(cluster, browser):
+    workloads_scale(cluster.pk, [WEB], 16)
+    fields = {
+        "action": "clone",
+        "_selected_action": [node.pk for node in Node.objects.all()],
+        "copies": 1,
+        "post": "yes",
+    }
+    page = browser.post("/admin/scheduler/node/", fields, follow=True)
+    since = re.search(r'data-forecast="/c/test/edits/forecast/"[^>]* value="(\d+)-', page.text)[1]
+    assert read_bar(browser, query=f"?since={since}").startswith(
+        "With 2 more nodes, 8 pods of default/web are scheduled."
+    )
+
+
+def test_a_forecast_shows_no_masked_value_and_still_sees_that_one_has_changed(reader, administrator):
+    def observe(cluster):
+        use_keyed_draws(cluster.pk, "")
+        finish_run(cluster)
+        seen = []
+        changed = twins.add_values(build.deployment("web", 3), twins.FIRST + "-new")
+        for edit in (
+            lambda: workloads_scale(cluster.pk, [WEB], 3),
+            lambda: services.objects_apply(cluster.pk, [changed]),
+        ):
+            edit()
+            seen.append((read_bar(administrator, "demo").split(".")[0], read_bar(reader, "demo")))
+            pages = "".join(reader.get(f"/c/demo/{page}").text for page in ("edits/compare/", "problems/"))
+            assert twins.FIRST not in pages
+            assert twins.SECOND not in pages
+            finish_run(cluster)
+        return seen
+
+    first, second = observe_twins(
+        lambda secret: [a_node("a"), twins.add_values(build.deployment("web", 1), secret)], observe
+    )
+    assert first == second
+    assert [full for full, masked in first if masked.startswith(f"{full}.")] == [
+        "default/web would fit at 3 replicas",
+        "3 pods of default/web are replaced",
+    ]
+
+
+def test_a_policy_does_not_reveal_a_masked_value_through_a_forecast(reader, administrator):
+    def observe(cluster):
+        workloads_scale(cluster.pk, [WEB], 3)
+        full = read_bar(administrator, "demo")
+        return full, read_bar(reader, "demo"), reader.get("/c/demo/problems/").context["warned"]
+
+    first, second = observe_twins(lambda secret: [*twins.build_cluster(secret), *twins.PROBE], observe)
+    assert first[0] != second[0]
+    assert first[1:] == second[1:]
+
+
+@pytest.mark.parametrize("pods", [1, 2])
+def test_every_fate_has_words_of_its_own(pods):
+    assert len({describe_effects([Effect(fate, WEB, pods)]) for fate in Fate}) == len(Fate)
