@@ -15,6 +15,7 @@ from dashboard.common.views import PageNotFound, describe_last_seen
 from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, Node
+from scheduler.models.edit import Edit
 from scheduler.selectors.past import rows_of
 from scheduler.services.access import may_write
 from scheduler.services.addresses import sanitize_redirect
@@ -101,6 +102,9 @@ def announce_change(
     """
     if not committed.events:
         messages.info(request, f"{said} No changes were needed.")
+        return
+    if cluster and Edit.objects.filter(cluster=cluster.pk, last_seq=committed.last_seq).exists():
+        messages.success(request, said, extra_tags="spoken")  # the forecast bar shows the edit, with its Undo
         return
     button = render_undo_button(committed.first_seq, committed.last_seq)
     woken = format_requeued_pods(cluster.pk, committed.first_seq, committed.last_seq) if cluster else ""

@@ -1,4 +1,4 @@
-"""Ends an edit from a Diagnose page: runs the cluster until it settles, and shows one result."""
+"""Ends an edit whose request has `?settle=1`: runs the cluster until it settles, and shows one result."""
 
 import logging
 from contextlib import suppress

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from scheduler.models import Cluster
+from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
 from scheduler.services.forecasts import Forecast, is_forecastable, list_edits_since, peek_forecast
@@ -30,6 +30,10 @@ class ForecastBar:
         return self.forecast is None or (self.forecast.has_work and not self.has_ended)
 
     @property
+    def is_unplayed(self) -> bool:
+        return self.awaits_run and not self.log.is_stepped
+
+    @property
     def heading(self) -> str:
         if self.forecast is None:
             return self.failure or "Working out what this edit changes…"
@@ -43,4 +47,5 @@ def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> Foreca
     edits = list_edits_since(cluster, since or log.last.first_seq, log.state_seq)
     if not edits or not all(is_forecastable(cluster, edit) for edit in edits):
         return None
-    return ForecastBar(log, edits, cluster.now_us, peek_forecast(cluster, edits))
+    now_us = Event.objects.values_list("at_us", flat=True).get(cluster=cluster.pk, seq=log.state_seq)
+    return ForecastBar(log, edits, now_us, peek_forecast(cluster, edits))

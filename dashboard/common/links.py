@@ -44,7 +44,7 @@ def find_surviving_url(cluster: Cluster, address: str) -> str:
         match = resolve(unquote(urlsplit(address).path))
     except Resolver404:
         return address
-    if match.url_name == "what-if-compare":  # its address names a state that is no longer the latest
+    if match.url_name in ("what-if-compare", "edit-compare"):  # what they compare is no longer the latest
         return reverse("problems", args=(cluster.name,))
     page, namespace = (match.url_name or "").partition("-")[0], match.kwargs.get("namespace", "")
     if not (name := match.kwargs.get("name")) or page not in (*_KINDS_BY_PAGE, "workload", "pool"):

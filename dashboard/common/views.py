@@ -2,12 +2,12 @@
 
 Every template receives `cluster` (the model, or None), `page` (the active navigation entry), `clusters` (names),
 `can_write`, `may_import` (also true for guests, who are asked to log in), `at` (the past event being shown, or None),
-`clock`, `edit_log` and `origin` (a branch's parent, or None).
+`clock`, `edit_log`, `forecast_bar` and `origin` (a branch's parent, or None).
 """
 
 from collections.abc import Callable
 from functools import wraps
-from typing import Any
+from typing import Any, cast
 
 import msgspec
 from django.core.paginator import Page, Paginator
@@ -19,13 +19,14 @@ from django.utils.functional import SimpleLazyObject
 from django.views.decorators.http import require_safe
 
 from dashboard.common.branches import find_origin
+from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.formatting import format_clock
 from dashboard.common.navigation import STEPPING_PAGES
 from scheduler import store
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import sync_clock
-from scheduler.selectors.edits import load_edits
+from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
 from scheduler.services.restrictions import get_visible_clusters
@@ -89,6 +90,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
     at = more.get("at", getattr(cluster, "at", None))
     if cluster is not None:
         sync_clock(cluster)
+    log = SimpleLazyObject(lambda: cluster and load_edits(cluster.pk, at or cluster.seq))
     context = {
         "page": page,
         "cluster": cluster,
@@ -98,7 +100,8 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "at": at,
         "has_timeline": cluster is not None and page in STEPPING_PAGES,
         "clock": format_clock(cluster.now_us, cluster.start_us) if cluster else "",
-        "edit_log": SimpleLazyObject(lambda: cluster and load_edits(cluster.pk, at or cluster.seq)),
+        "edit_log": log,
+        "forecast_bar": SimpleLazyObject(lambda: cluster and build_forecast_bar(cluster, cast(EditLog, log))),
         "origin": find_origin(cluster, request) if cluster else None,
     }
     return render(request, template, {**context, **more})

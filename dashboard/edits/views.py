@@ -45,20 +45,13 @@ def _get_edit(cluster: Cluster, last_seq: int | None) -> Edit:
 @cluster_view
 def show_menu(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Render the header's list of edits, for a page that follows the cluster."""
-    page = "board" if "stepping" in request.GET else "problems"
-    return show(
-        request,
-        "edits/_menu.html",
-        page,
-        cluster,
-        here=get_next_url(request, cluster),
-        at=read_at_seq(request, cluster),
-    )
+    here, at = get_next_url(request, cluster), read_at_seq(request, cluster)
+    return show(request, "edits/_menu.html", "", cluster, here=here, at=at)
 
 
 @require_POST
 def finish_edit(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """End the edit that the drawer saved up to event `last`. Without `?settle=1`, the stepping is left to the user."""
+    """End the edit that was saved up to event `last`. Without `?settle=1`, the stepping is left to the user."""
     require_write_access(request)
     row = cluster_or_404(cluster)
     edit, address = _get_edit(row, parse_whole_number(request.POST.get("last", ""))), get_next_url(request, row)

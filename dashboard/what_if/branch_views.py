@@ -1,6 +1,7 @@
 """Views that open a what-if analysis as a branch, compare two cluster states, and replay a branch."""
 
 from typing import Any
+from urllib.parse import urlencode
 
 import msgspec
 from django.contrib import messages
@@ -27,6 +28,7 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.edit_warnings import list_edit_warnings
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
 from scheduler.services import what_if
+from scheduler.services.forecasts import is_forecastable, list_edits_since
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import undo_to
@@ -90,7 +92,8 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     """Compare `base` at `base_event` with this cluster at `event`. Redirects to the address that names both events.
 
     `start` marks the result of a branch that was run from that event, for a `workload` or a `job` and its `domain`.
-    With `origin`, `base_event` defaults to where this cluster began instead of to the latest.
+    With `origin`, `base_event` defaults to where this cluster began instead of to the latest. `origin=runs` prefers
+    the comparison of the runs with and without the edits since then.
     """
     name = request.GET.get("base", "") or cluster.name
     base = None if "\0" in name else get_visible_clusters(request.user).filter(name=name).first()
@@ -100,6 +103,11 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     base_seq, seq = read_seq(base, given[0]), read_seq(cluster, given[1])
     if "origin" in request.GET and not given[0]:
         base_seq = _find_origin_seq(base, cluster)
+    if request.GET.get("origin") == "runs" and not given[0] and base.pk in (cluster.pk, cluster.parent_id):
+        rows = list_edits_since(cluster, base_seq + 1, seq)
+        if all(is_forecastable(cluster, row) for row in rows):
+            query = {"since": 0 if base.pk == cluster.pk else base_seq + 1, "at": given[1]}
+            return redirect(f"{reverse('edit-compare', args=(cluster.name,))}?{urlencode(query)}")
     if not all(given):
         return redirect(f"{request.path}?base={base.name}&base_event={base_seq}&event={seq}")
     before, after, start = _load_state(base, base_seq), _load_state(cluster, seq), read_number(request, "start", 0)

@@ -43,7 +43,8 @@ TIES = Caveat.unknown("ties", "With other tie-breaks or another order of pods, t
 class Unsimulated(Struct, frozen=True):
     """The Pending `pods` and the `workloads` that are stuck for a reason outside the simulation.
 
-    An `EditRun` leaves them alone, or any edit would seem to fix them. `quota_usage` is that of objects that the input lacks.
+    An `EditRun` leaves them alone, or any edit would seem to fix them.
+    `quota_usage` is that of objects that the input lacks.
     `faults` has the title of each such problem, and of crashes and the like, by top-level owner.
     """
 

@@ -1,45 +1,18 @@
 // @ts-check
-// Ends an edit that the drawer saved, and keeps the header's list of edits current.
-import { h } from './dom.js';
+// Keeps the header's list of edits and the latest edit's forecast current.
+import { ForecastBar } from './forecast.js';
 import { then } from './past.js';
 import { fetched, fill, follow } from './swap.js';
 
-const { base, timeline: stepping } = document.documentElement.dataset;
-const getAddress = () => location.pathname + location.search;
-
 /**
- * Posts a form that returns to this page. Returns false if the user cannot change the cluster here.
- * @param {string} path
- * @param {Record<string, string | number>} values
+ * Returns the address of a part of this page, at the moment that the page shows.
+ * @param {string | undefined} url
  */
-function postEdit(path, values) {
-  const token = document.querySelector('#edit-restore [name=csrfmiddlewaretoken]');
-  if (!token) return false;
-  const fields = Object.entries({ ...values, next: getAddress() }).map(([name, value]) => h('input', { type: 'hidden', name, value }));
-  const action = `${base}${path}${stepping ? '' : '?settle=1'}`;
-  document.body.appendChild(h('form', { method: 'post', action, hidden: true }, token.cloneNode(), ...fields)).submit();
-  return true;
-}
-
-/**
- * Reloads the page with the result of the change. A Diagnose page first runs the cluster until it settles.
- * @param {{first: number, last: number}} events
- */
-export function finishEdit({ first, last }) {
-  if (last < first || !postEdit('edits/finish/', { last })) location.reload();
-}
-
-/**
- * Cordons or uncordons a node from a Diagnose page. Returns false on any other page.
- * @param {string} form
- * @param {string} node
- */
-export const cordonAndSettle = (form, node) => !stepping && postEdit(`nodes/${encodeURIComponent(node)}/`, { form });
+const locatePart = (url) => then(`${url}?${new URLSearchParams({ next: location.pathname + location.search })}`);
 
 /** @param {HTMLElement} menu */
 async function refreshMenu(menu) {
-  const query = new URLSearchParams({ next: getAddress(), ...(stepping && { stepping }) });
-  const fresh = (await fetched(then(`${menu.dataset.url}?${query}`)))?.getElementById(menu.id);
+  const fresh = (await fetched(locatePart(menu.dataset.url)))?.getElementById(menu.id);
   if (!fresh || fresh.dataset.key === menu.dataset.key) return;
   menu.dataset.key = fresh.dataset.key;
   fill(menu, fresh);
@@ -51,5 +24,12 @@ export function startEditMenu(store) {
   if (!menu) return;
   /** @param {{seq: number, wanted?: string}} cluster */
   const getVersion = ({ seq, wanted }) => (wanted === 'running' ? 0 : seq);
-  follow(store, () => refreshMenu(menu), getVersion);
+  const slot = document.getElementById('forecast');
+  const bar = slot && new ForecastBar(slot, (path) => locatePart(`${slot.dataset.url}${path}`));
+  const refresh = async () => {
+    await refreshMenu(menu);
+    if (slot?.firstElementChild || !menu.querySelector('.edit-chip-empty')) await bar?.refresh();
+  };
+  bar?.complete();
+  follow(store, refresh, getVersion);
 }

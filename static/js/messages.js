@@ -7,6 +7,7 @@ const READ_MS = 6000;
 export function startMessages() {
   const messages = [...document.querySelectorAll('[data-message]')];
   if (messages.length) setTimeout(() => messages.forEach(tell), 100); // what is there from the beginning is not told
+  for (const spoken of document.querySelectorAll('[data-spoken]')) setTimeout(() => announce(spoken.textContent), 100);
   for (const message of messages) {
     const close = message.querySelector('[data-message-close]');
     close.hidden = false;

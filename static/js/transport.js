@@ -7,7 +7,7 @@ import { IN_THE_PAST, branch, send } from './commands.js';
 import { startAges } from './ages.js';
 import { startWaysBack } from './way-back.js';
 import { startTicking } from './ticking.js';
-import { cordonAndSettle, startEditMenu } from './edits.js';
+import { startEditMenu } from './edits.js';
 import { startPageRefresh } from './page-refresh.js';
 import { asked } from './query.js';
 import { encodePace, loadPace } from './speeds.js';
@@ -70,7 +70,7 @@ export function startTransport(
   document.addEventListener('click', (event) => store.state.past && handlePastClick(event, store, room), true);
   document.addEventListener('click', ({ target }) => target.closest?.('button[data-run-to-end]') && stepper.runToEnd());
   for (const command of ['cordon', 'uncordon'])
-    order(command, 'node', (node) => cordonAndSettle(command, node) || send(store, base, { command, node }));
+    order(command, 'node', (node) => send(store, base, { command, node }));
   for (const verb of ['drain', 'edit', 'clone', 'delete'])
     order(verb, 'node', (node) => { location.href = `${base}nodes/${node}/${verb === 'edit' ? '#edit' : `${verb}/`}`; });
   begun({ store, live, base });

@@ -3,10 +3,8 @@
 from dataclasses import dataclass
 
 from scheduler.analysis.workloads import WorkloadSummary
-from scheduler.engine.formatting import count, join_sentences, strip_markup
-from scheduler.engine.objects import HorizontalPodAutoscaler, ObjectKey, api_kind, get_kind
+from scheduler.engine.objects import HorizontalPodAutoscaler, api_kind, get_kind
 from scheduler.services.workloads import explain_replica_override
-from scheduler.what_if.result import FAILING, Result, describe_launches
 
 _UNSCALED = {
     "DaemonSet": "A DaemonSet runs one pod on each eligible node, and cannot be scaled.",
@@ -43,22 +41,3 @@ class Scaling:
     def check_replicas(self, replicas: int) -> str:
         """Return why this number is refused, or ""."""
         return explain_replica_override(self.autoscaler, replicas) or self.obstacle
-
-
-def describe_outcome(result: Result, key: ObjectKey) -> str:
-    """Say how many replicas a what-if of the changed workload ends with, why it is not `ok`, and what is unchecked."""
-    own = next((workload for workload in result.workloads if workload.key == key), None)
-    lead = "Simulated on a copy, with controllers:"
-    if own is None or own.status == "unknown":
-        causes = [own.cause] if own else result.unknowns[:1]
-        return strip_markup(join_sentences(f"{lead} {result.summary}", *causes, result.caveat))
-    sentences = [f"{lead} {own.after:,} of {count(own.desired, 'replica')} ready."]
-    if own.status in FAILING:
-        sentences.append(own.cause)
-    elif result.verdict != "ok":
-        sentences += [result.summary, *result.unknowns[:1]]
-    if result.launches:
-        sentences.append(f"{describe_launches(result.launches)}.")
-    if result.preempted:
-        sentences.append(f"{count(len(result.preempted), 'pod is', 'pods are')} preempted.")
-    return strip_markup(join_sentences(*sentences, result.caveat))

@@ -24,6 +24,7 @@ from scheduler.engine.state.autoscalers import KIND as AUTOSCALER
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import is_ready
 from scheduler.models import Cluster
+from scheduler.selectors.edit_warnings import load_workload_warnings
 from scheduler.selectors.edits import list_simulated_pods, load_edits
 from scheduler.selectors.evictions import preview_evictions
 from scheduler.selectors.inventory import get_workloads
@@ -67,16 +68,10 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         related |= {get_key("Pod", pod) for pod in workload.pods}
         findings = page.select_findings(audit, related)
         pods = sorted((is_ready(simulation, pod), pod.key, pod.node_name) for pod in workload.pods)
-        is_unsettled = len(workload.pods) != workload.desired and key in workload.members
-        is_stuck = any(finding.status.is_problem for finding in findings)
-        work = simulation.work
-        is_due = any(work.reconciles.get_due_us(own) is not None for own in workload.members.keys() - work.failures)
-        controllers, stored = simulation.settings.controllers, find_object(simulation, key)
+        stored = find_object(simulation, key)
         context = {
             "facts": list(page.list_facts(simulation, workload, availability.budgets)),
             "map": map_placement(simulation, workload, simulated, log) if workload.pods or workload.desired else None,
-            "is_unsettled": not log.outcome
-            and (bool(workload.pending and not is_stuck) or (is_unsettled and (is_due or not controllers))),
         }
     return show(
         request,
@@ -88,7 +83,7 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         here=request.path,
         edit_log=log,
         outcome=outcome,
-        warned=[] if outcome else [edit.warning for edit in log.warned if edit.outcome and key in edit.outcome.doubted],
+        warned=[] if outcome else load_workload_warnings(cluster, log, key),
         heading=outcome.heading if outcome else page.write_heading(workload, findings),
         bar=build_marked_bar(
             workload, availability.budgets, autoscaler, sum(ready for ready, pod, _ in pods if pod in simulated)

@@ -3,7 +3,6 @@
 import { focusForm, start as startForm } from '../admin/main.js';
 import { DatabaseFailure, LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
 import { announce, h } from '../dom.js';
-import { finishEdit } from '../edits.js';
 import { ROOT } from '../site.js';
 import { outlineNodes, readFacts, rememberEdit, showNodes } from './marks.js';
 import { schedulePreview } from './preview.js';
@@ -147,7 +146,7 @@ drawer.addEventListener('submit', async (event) => {
   title.textContent = 'Saved. Loading the result…';
   drawer.focus();
   rememberEdit(saved, facts, describeOpener());
-  finishEdit({ first: saved.first, last: saved.last });
+  location.reload();
 });
 
 drawer.addEventListener('click', ({ target }) => {

@@ -58,7 +58,6 @@ def test_the_forecast_is_what_run_does(name, seed):
         edit = get_last_edit(cluster)
         pair = forecasts.play_edits(cluster, [edit])
         outcome = forecasts.summarize_pair(pair, edit).outcome
-        from scheduler.services.edit_wording import describe_edit; print("SAID", name, seed, *describe_edit(cluster, edit)[:2], "=>", outcome.verdict, outcome.heading, "||", outcome.details)  # fmt: skip
         finish_run(cluster)
         played = list(store.events_between(cluster.pk, edit.first_seq - 1, cluster.seq))
         foreseen = [event for event in pair.edited.events if event.seq <= pair.edited.last_seq]

@@ -8,6 +8,7 @@ import pytest
 from django.utils.html import strip_tags
 
 from scheduler import services, store
+from scheduler.admin.action_page import CONFIRMED
 from scheduler.engine.objects import merge_patch
 from scheduler.models import Node, Pod
 from scheduler.selectors.edit_warnings import load_edit_warnings
@@ -166,7 +167,7 @@ def test_subsets_that_preempt_and_withdraw_for_ever_do_not_keep_a_run_going(tmp_
     cluster = import_objects(tmp_path, case.objects)
     finish_run(cluster)
     services.objects_apply(cluster.pk, [case.manifest])
-    assert read_answer(cluster)[0] == "fails"
+    assert forecast_last(cluster).end_us is not None
 
 
 def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(cluster, browser):
@@ -193,7 +194,7 @@ def test_a_bulk_action_of_the_admin_gets_one_forecast(cluster, browser):
         "action": "clone",
         "_selected_action": [node.pk for node in Node.objects.all()],
         "copies": 1,
-        "post": "yes",
+        CONFIRMED: "yes",
     }
     page = browser.post("/admin/scheduler/node/", fields, follow=True)
     since = re.search(r'data-forecast="/c/test/edits/forecast/"[^>]* value="(\d+)-', page.text)[1]
