@@ -6,6 +6,7 @@ from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
 from scheduler.services.forecasts import Forecast, is_forecastable, list_edits_since, peek_forecast
+from scheduler.services.requeued_pods import format_requeued_pods
 from scheduler.what_if.forecast.wording import word_as_played
 
 
@@ -32,6 +33,12 @@ class ForecastBar:
     @property
     def is_unplayed(self) -> bool:
         return self.awaits_run and not self.log.is_stepped
+
+    @property
+    def requeued(self) -> str:
+        """HTML that names the Pending pods which the edit has just woken, or ""."""
+        edit = self.edits[-1]
+        return "" if self.log.is_stepped else format_requeued_pods(edit.cluster_id, edit.first_seq, edit.last_seq)
 
     @property
     def heading(self) -> str:

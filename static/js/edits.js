@@ -1,6 +1,7 @@
 // @ts-check
 // Keeps the header's list of edits and the latest edit's forecast current.
 import { ForecastBar } from './forecast.js';
+import { refreshPage } from './page-refresh.js';
 import { then } from './past.js';
 import { fetched, fill, follow } from './swap.js';
 
@@ -30,6 +31,7 @@ export function startEditMenu(store) {
     await refreshMenu(menu);
     if (slot?.firstElementChild || !menu.querySelector('.edit-chip-empty')) await bar?.refresh();
   };
+  slot?.addEventListener('forecast', () => document.querySelector('[data-reads-forecast]') && refreshPage());
   bar?.complete();
   follow(store, refresh, getVersion);
 }

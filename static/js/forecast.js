@@ -41,6 +41,7 @@ export class ForecastBar {
     if (fresh) this.#show(fresh);
     else showFailure(bar);
     announce(this.slot.querySelector('.forecast-heading')?.textContent ?? '');
+    this.slot.dispatchEvent(new Event('forecast'));
   }
 
   /** @param {string} path */

@@ -21,10 +21,12 @@ from django.db import connections
 from django.test import Client
 from playwright.sync_api import Browser, BrowserContext, Error, Locator, Page, expect, sync_playwright
 
+from scheduler.execution import alive
 from scheduler.management.commands.web import UVICORN
 from tests.browser.looks import keep
 from tests.browser.pages import PATIENCE_MS, SharedPage, create_page
-from tests.services import redis_socket, redis_url, shared_worker, start_worker, worker_and_url
+from tests.scheduler.running import Started
+from tests.services import redis_socket, redis_url, shared_worker, start_worker, wait_until, worker_and_url
 
 __all__ = ["redis_socket", "redis_url", "shared_worker", "start_worker", "worker_and_url"]
 
@@ -238,3 +240,11 @@ def elsewhere(call: Callable[..., Result], *arguments: Any) -> Result:
 def writer(transactional_db: None) -> User:
     """A user who may change everything, admin site included."""
     return User.objects.create_superuser("mira", password=PASSWORD)
+
+
+@pytest.fixture
+def runner(site):
+    started = Started()
+    wait_until(lambda: alive("runner"))
+    yield
+    started.end()

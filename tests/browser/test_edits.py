@@ -1,16 +1,18 @@
-"""Cordon, scale, Compare and Reset on the production cluster."""
+"""Edits and their forecasts: on the production cluster, in the admin, and through the route that settles."""
 
 from playwright.sync_api import expect
 
-from dashboard.common import edits
 from scheduler import store
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
-from scheduler.services.imports import cluster_import
+from scheduler.services import nodes_cordon
+from scheduler.services.imports import DEMOS, cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.test_drawer import PRODUCTION
+from tests.scheduler.builders import a_cluster
 
+FORECAST = ".forecast-heading"
 NODE = "ip-10-0-4-155.ec2.internal"
 
 
@@ -19,23 +21,25 @@ def read_state(cluster):
     return list(cluster_objects(cluster)), state.settings, state.now_us
 
 
-def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, monkeypatch):
+def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runner):
     cluster = elsewhere(cluster_import, "prod", [Source(PRODUCTION.name, PRODUCTION)]).cluster
     imported, visitor = elsewhere(read_state, cluster), visit().log_in()
     page = visitor.open(f"/c/prod/nodes/{NODE}/")
     header, message, heading = page.locator(".topbar"), page.locator("[data-message]"), page.locator("h1")
 
     page.get_by_role("button", name="Cordon").click()
-    expect(message).to_contain_text(f"Cordon {NODE}: No running pod moves.")
+    expect(page.locator(FORECAST)).to_have_text("No pod is affected.")
     visitor.open("/c/prod/problems/")
     expect(heading).to_contain_text("No problems")
     expect(page.locator(".problem", has_text="cordoned by edit 1").locator(".cause-source")).to_have_text("simulated")
 
-    monkeypatch.setattr(edits, "WAIT_SECONDS", -1)  # through the page of a long run
     visitor.open("/c/prod/workloads/Deployment/shop/shipping/")
     page.get_by_role("spinbutton", name="Replicas").fill("12")
     page.get_by_role("button", name="Scale").click()
-    expect(heading).to_have_text("shop/shipping fits at 12 replicas, with no new node.")
+    expect(page.locator(FORECAST)).to_have_text("shop/shipping would fit at 12 replicas.")
+    assert elsewhere(read_state, cluster)[2] == imported[2]
+    page.locator("#forecast-run").click()
+    expect(page.locator(FORECAST)).to_have_text("shop/shipping fits at 12 replicas.")
     expect(page.locator(".banner:visible")).to_have_count(0)
     expect(page.locator(".replica-counts li")).to_have_text(["5 from the snapshot", "7 simulated"])
     expect(page.locator(f"[data-node='{NODE}'] .map-tile-note")).to_have_text("cordoned (edit 1)")
@@ -45,8 +49,8 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, monke
     assert looks.violations(page) == []
 
     click_and_load(header.get_by_role("link", name="Compare"))
-    expect(heading).to_contain_text("shop/shipping is scaled from 5 to 12")
-    expect(heading).to_contain_text("cordoned")
+    expect(heading).to_contain_text("at 12 replicas")
+    expect(page.locator(".result-edits li")).to_contain_text(["Cordon", "Scale"])
     header.get_by_text("2 edits").click()
     click_and_load(header.get_by_role("button", name="Reset"))
     expect(heading).to_contain_text("No problems")
@@ -54,3 +58,21 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, monke
     assert elsewhere(read_state, cluster) == imported
     click_and_load(message.get_by_role("button", name="Undo"))
     expect(header).to_contain_text("+ 2 edits")
+
+
+def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):
+    elsewhere(DEMOS["tour"])
+    page = visit().log_in().open("/admin/scheduler/node/")
+    page.locator("#action-toggle").check()
+    page.locator("select[name=action]").select_option("cordon")
+    click_and_load(page.locator("button[name=index]"))
+    expect(page.locator(FORECAST)).to_contain_text("fails")
+    assert looks.violations(page) == []
+    click_and_load(page.locator("#forecast-run"))
+    expect(page.locator(".forecast-note")).to_contain_text("has run to its end")
+
+
+def test_the_page_of_a_long_run_settles_its_edit(visit, writer):
+    head = elsewhere(nodes_cordon, elsewhere(a_cluster, 2, 0, 0).pk, ["n-1"]).last_seq
+    page = visit().log_in().open(f"/c/test/edits/run/{head}/")
+    expect(page.locator("[data-message]")).to_contain_text("No running pod moves.")

@@ -6,28 +6,17 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.execution import alive
 from scheduler.services.imports import DEMOS
 from scheduler.services.login_links import create_token
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import DESK, keep, violations
 from tests.scheduler.builders import a_cluster, a_pod
-from tests.scheduler.running import Started
-from tests.services import wait_until
 
 OUTSIDE_THE_BAR = """() => {
   const bar = document.querySelector('.topbar');
   const boxes = [...bar.children].filter((part) => part.checkVisibility()).map((part) => part.getBoundingClientRect());
   return boxes.filter((box, at) => box.right > innerWidth || (at && box.left < boxes[at - 1].right - 1)).length;
 }"""
-
-
-@pytest.fixture
-def runner(site):
-    started = Started()
-    wait_until(lambda: alive("runner"))
-    yield
-    started.end()
 
 
 @pytest.mark.quick

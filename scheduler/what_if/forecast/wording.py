@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, capitalize, count, format_name, join_words, list_names
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.what_if.edit_assessment import TIES
 from scheduler.what_if.edit_outcome import EditOutcome, build_outcome, find_own_row
 from scheduler.what_if.forecast.differences import NEW_NODE, Effect, Fate
@@ -195,6 +196,10 @@ def _describe_context(pair: RunPair) -> Iterator[str]:
         yield f"autoscalers add {count(now, 'node')} in all, and {was:,} without this edit"
     if removed := pair.result.nodes_removed:
         yield f"autoscalers remove {count(len(removed), 'node')}"
+    for key in sorted(pair.assessment.edited_owners):
+        old, new = (getattr(run.after.cluster.get(*key), "replicas", None) for run in (pair.without, pair.edited))
+        if new and old != new and (autoscaler := find_autoscaler(pair.edited.after, key)):
+            yield f"HorizontalPodAutoscaler `{autoscaler.name}` is not simulated, and would set the replicas again"
     if placed := pair.assessment.stuck.describe_placed(pair.edited.after):
         yield placed
     if pair.pending and pair.result.verdict != "fails":

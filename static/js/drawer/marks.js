@@ -44,7 +44,6 @@ export function rememberEdit({ page, node }, facts, opener) {
 }
 
 export function restoreHighlight() {
-  if (document.documentElement.dataset.page === 'edit-run') return; // a long run's progress comes first
   try {
     const edit = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? 'null');
     sessionStorage.removeItem(STORAGE_KEY);
@@ -60,7 +59,7 @@ function findChanges({ page, node, facts }) {
   }
   const tiles = node ? `, main ${TILE}[data-node="${CSS.escape(node)}"]` : '';
   return [...document.querySelectorAll(`main a[href="${CSS.escape(page)}"]${tiles}`)]
-    .filter((link) => !link.closest('[data-message]'))
+    .filter((link) => !link.closest('[data-message], #forecast'))
     .map((link) => link.closest(`${TILE}, tr`) ?? link);
 }
 

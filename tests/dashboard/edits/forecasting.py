@@ -1,6 +1,9 @@
 """Forecasts a stored cluster's last edit, and runs it as the runner does."""
 
+import html
 from pathlib import Path
+
+from django.utils.html import strip_tags
 
 from scheduler.manifests.sources import Source
 from scheduler.models.edit import Edit
@@ -29,3 +32,7 @@ def finish_run(cluster):
 def import_production():
     path = Path(__file__).parents[2] / "data" / "production-cluster.json.gz"
     return cluster_import("production", [Source(path.name, path)]).cluster
+
+
+def read_bar(client, name="test", query=""):
+    return " ".join(html.unescape(strip_tags(client.get(f"/c/{name}/edits/forecast/wait/{query}").text)).split())

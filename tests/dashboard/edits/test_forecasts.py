@@ -1,11 +1,9 @@
 """What the forecast of an edit says, on pages and in the admin, and what is left of it after Run."""
 
 # ruff: noqa: F811
-import html
 import re
 
 import pytest
-from django.utils.html import strip_tags
 
 from scheduler import services, store
 from scheduler.admin.action_page import CONFIRMED
@@ -20,7 +18,7 @@ from scheduler.what_if.forecast.differences import Effect, Fate
 from scheduler.what_if.forecast.wording import describe_effects
 from tests import twins
 from tests.agreement.change_cases import generate_case
-from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.edits.forecasting import finish_run, forecast_last, read_bar
 from tests.dashboard.edits.test_edits import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
 from tests.dashboard.test_masked_twins import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.test_findings import CASES
@@ -43,10 +41,6 @@ def tour():
 def read_answer(cluster):
     outcome = forecast_last(cluster).outcome
     return outcome.verdict, outcome.heading
-
-
-def read_bar(client, name="test", query=""):
-    return " ".join(html.unescape(strip_tags(client.get(f"/c/{name}/edits/forecast/wait/{query}").text)).split())
 
 
 def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(tour, admin_client):

@@ -199,7 +199,9 @@ def test_every_deed_is_an_event_of_its_actor_and_can_be_undone(mira, lab, deed):
     answer = mira.post(f"/c/lab/{path}", form, follow=True)
     assert tables(lab) != before
     assert Event.objects.filter(cluster=lab).order_by("-seq").values_list("actor", flat=True)[0] == "mira"
-    events = re.search(r'name="range" value="([\d-]+)"', answer.content.decode()).group(1)
+    assert 'id="forecast-undo"' in answer.text
+    edit = answer.context["edit_log"].last
+    events = f"{edit.first_seq}-{edit.end_seq}"
     undone = mira.post("/c/lab/undo/", {"range": events}, follow=True)
     assert "Change undone" in undone.content.decode()
     assert tables(lab) == before

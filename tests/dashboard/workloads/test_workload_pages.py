@@ -9,6 +9,7 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.services.objects import manifest_of
+from tests.dashboard.edits.forecasting import read_bar
 from tests.dashboard.roles import create_user, log_in
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
 
@@ -139,16 +140,16 @@ def test_the_bar_has_the_budget_and_the_range_of_the_autoscaler(browser):
     assert markers == {"HPA min 1": 10, "disruption budget: min 2": 20, "desired 3": 30, "HPA max 10": 100}
 
 
-@pytest.mark.parametrize(("replicas", "outcome"), [(3, "3 of 3 replicas ready"), (5, "3 of 5 replicas ready")])
+@pytest.mark.parametrize(("replicas", "outcome"), [(3, "fit at 3 replicas"), (5, "3 of 5 replicas ready")])
 def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas, outcome):
     cluster = create(*build_web("a1", cpu="3"), nodes=zoned_nodes())
     response = operator.post(f"{WEB}scale/", {"replicas": replicas}, follow=True)
-    assert outcome in read_messages(response)
-    assert "Not checked: " in read_messages(response)
+    assert outcome in read_bar(operator, "c")
+    assert "Not checked" in operator.get("/c/c/edits/compare/").text
     assert f"**1 of {replicas}**" in response.context["heading"]
-    assert "/edits/run/" in response.text
+    assert "data-run-to-end" in response.text
     assert operator.post("/c/c/workloads/controllers/", {"next": WEB}).url == WEB
-    assert "/edits/run/" in operator.get(WEB).text
+    assert "data-run-to-end" in operator.get(WEB).text
     past = operator.get(f"{WEB}?at={cluster.seq}&yaml=1")
     assert "replicas: 1" in past.context["manifest"]
     assert 'name="replicas"' not in past.text
@@ -163,7 +164,8 @@ def test_scaling_refuses_bad_numbers_and_those_that_the_autoscaler_would_undo(op
 
 def test_scaling_warns_of_an_autoscaler_and_is_refused_for_an_operator_or_a_mirror(operator):
     cluster = create(*build_web("a1", "b1"), build_autoscaler(2, 4), *build_operated("data", "b1"))
-    assert "sets the replicas again" in read_messages(operator.post(f"{WEB}scale/", {"replicas": 3}, follow=True))
+    assert "sets the replicas again" in operator.post(f"{WEB}scale/", {"replicas": 3}, follow=True).text
+    assert "would set the replicas again" in read_bar(operator, "c")
     refused = operator.post("/c/c/workloads/Database/default/db/scale/", {"replicas": 3}, follow=True)
     assert "would undo the change" in read_messages(refused)
     Mirror.objects.create(cluster=cluster)
@@ -185,7 +187,7 @@ def test_a_deployment_is_added_without_yaml(operator):
     fields = FORM | {"replicas": "5", "node_selector": "pool=x", "zone_spread": "DoNotSchedule"}
     response = operator.post("/c/c/workloads/new/", fields, follow=True)
     assert response.redirect_chain == [("/c/c/workloads/Deployment/default/new/", 302)]
-    assert "4 of 5 replicas ready" in read_messages(response)
+    assert "4 of 5 replicas ready" in read_bar(operator, "c")
     spec = manifest_of(cluster.pk, ("Deployment", "default", "new"))["spec"]["template"]["spec"]
     assert spec["topologySpreadConstraints"][0]["whenUnsatisfiable"] == "DoNotSchedule"
 
