@@ -5,11 +5,13 @@ run (with `until`) and speed (both with `speed` or `steps_per_second`), pause,
 advance (to `to_us`, or the next timer), undo and redo
 (`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`),
 early-pop-on and early-pop-off, weights (`profile`, and `weights` by score plugin).
+With `head`, the latest event that the client knows of, a cordon, Early Pop or weights are changed `at` a past event.
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -20,12 +22,13 @@ from django.views.decorators.http import require_POST
 from config.installation import PROGRAM
 from dashboard.common.branches import announce_branch
 from dashboard.common.views import refuse
-from dashboard.profiles.weights import save_weights
+from dashboard.profiles.weights import rerun_with_weights, save_weights
 from scheduler import execution, services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write
 from scheduler.services.profiles import set_early_pop
+from scheduler.services.reruns import NotNow, edit_at
 from scheduler.services.runs import set_run_pace
 
 BODY_LIMIT = 10_000
@@ -34,6 +37,7 @@ NOTHING_TO_POP = "No pod to schedule: ActiveQ is empty."
 NOTHING_COMES = "Nothing to do: no pod is ready for scheduling and no timer is set."
 PAST = "Event {} is in the past and read-only. Go to the latest event, or create a branch."
 OF_THE_PAST = ("branch", "reset")
+_EDITS = ("cordon", "uncordon", "early-pop-on", "early-pop-off", "weights")
 
 
 class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -48,6 +52,7 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     profile: str = ""
     weights: dict[str, int] = {}
     steps_per_second: int | None = None
+    head: int | None = None
 
 
 @require_POST
@@ -66,7 +71,9 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
         return refuse(f"Invalid command: {error}.", 400)
     except KeyError:
         return refuse(f"Unknown command {order.command!r}. Valid commands: {', '.join(COMMANDS)}.", 400)
-    if order.at is not None and order.command not in OF_THE_PAST:
+    if order.at is not None and order.head is not None and order.command in _EDITS:
+        carry_out = partial(_edit_past, order.at, order.head)
+    elif order.at is not None and order.command not in OF_THE_PAST:
         return refuse(PAST.format(order.at), 409)
     if order.command == "branch" and not may_create(request.user):
         return refuse("Creating a branch requires permission to add clusters.", 403)
@@ -80,6 +87,8 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
         return refuse(f"Cluster {cluster} not found.", 404)
     except Invalid as error:
         return refuse(f"{error}.", 400)
+    except NotNow as error:
+        return JsonResponse({"ok": False, "error": str(error), "head": _read_head_seq(row.pk)["seq"]}, status=409)
     except Refused as error:
         return refuse(str(error), 409)
 
@@ -178,6 +187,16 @@ def _switch_early_pop(cluster_id: int, order: CommandRequest, actor: str) -> dic
 
 def _set_weights(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
     return {"seq": save_weights(cluster_id, order.profile, order.weights, actor).last_seq}
+
+
+def _edit_past(at: int, head: int, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    if order.command == "weights":
+        committed = rerun_with_weights(cluster_id, at, head, order.profile, order.weights, actor)
+    else:
+        committed = edit_at(cluster_id, at, head, partial(COMMANDS[order.command], cluster_id, order, actor), actor)
+    if not committed.events:
+        raise Refused("Nothing was changed: it was so already at that moment.")
+    return _read_head_seq(cluster_id)
 
 
 def _read_head_seq(cluster_id: int) -> dict[str, Any]:

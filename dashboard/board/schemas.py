@@ -68,6 +68,7 @@ class ClusterState(TypedDict):
     version_note: str
     profiles: list[str]
     weights: NotRequired[dict[str, dict[str, int]]]  # of the enabled score plugins, by profile
+    latest_weights: NotRequired[dict[str, dict[str, int]] | None]  # in the past, those from which Rerun starts
     node_count: int
     pod_count: int
     pods_foreign: int  # Pending, and of a scheduler that has no profile here: in no queue

@@ -3,6 +3,7 @@
 Every template receives `cluster` (the model, or None), `page` (the active navigation entry), `clusters` (names),
 `can_write`, `may_import` (also true for guests, who are asked to log in), `at` (the past event being shown, or None),
 `clock`, `edit_log`, `forecast_bar` and `origin` (a branch's parent, or None).
+Unlike `can_write`, `can_edit` holds in the past too.
 """
 
 from collections.abc import Callable
@@ -87,6 +88,8 @@ def describe_last_seen(cluster: Cluster, object_key: str) -> str:
 
 def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None = None, **more: Any) -> HttpResponse:
     """Render a page with the context that every template relies on."""
+    cluster = getattr(request, "past_cluster", cluster)  # the view has seen a rewind that is not stored
+    can_edit = may_write(request.user) and not hasattr(cluster, "mirror")
     at = more.get("at", getattr(cluster, "at", None))
     if cluster is not None:
         sync_clock(cluster)
@@ -95,7 +98,9 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "page": page,
         "cluster": cluster,
         "clusters": list(get_visible_clusters(request.user).values_list("name", flat=True)) if cluster else [],
-        "can_write": may_write(request.user) and at is None and not hasattr(cluster, "mirror"),
+        "can_write": can_edit and at is None,
+        "can_edit": can_edit,
+        "head_seq": cluster and getattr(cluster, "head_seq", cluster.seq),
         "may_import": may_create(request.user) or not request.user.is_authenticated,
         "at": at,
         "has_timeline": cluster is not None and page in STEPPING_PAGES,

@@ -18,6 +18,7 @@ from dashboard.mirror.presenters import build_status, describe_size
 from scheduler import services, store
 from scheduler.analysis.agreement import PRESETS, REASONS, describe_reasons
 from scheduler.engine.errors import Refused
+from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import WINDOW, list_bindings, list_gaps
@@ -84,19 +85,22 @@ def show_status(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 
 @require_POST
 def open_branch(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Branch the mirror at its latest event, and redirect to the branch's version of the page in `next`."""
+    """Branch the mirror at event `seq` or its latest, and redirect to the branch's version of the page in `next`."""
     actions.require_write_access(request)
     if not may_create(request.user):
         raise PermissionDenied("Creating a branch requires permission to add clusters.")
     origin = _get_mirror(cluster_or_404(cluster)).cluster
     board = reverse("board", args=(origin.name,))
     try:
-        branch = services.cluster_branch(origin.pk, actor=request.user.get_username())
+        seq = parse_whole_number(request.POST.get("seq", ""))
+        branch = services.cluster_branch(origin.pk, seq, actor=request.user.get_username())
     except Refused as error:
         messages.error(request, str(error))
         return redirect(board)
     announce_branch(request, origin.name, branch)
     page = sanitize_redirect(request.POST.get("next", ""))
+    if seq:
+        page = page.partition("?")[0]  # that event is the branch's latest
     is_shared = page.startswith(board) and not page.startswith(reverse("mirror", args=(origin.name,)))
     return redirect(reverse("board", args=(branch.name,)) + (page.removeprefix(board) if is_shared else ""))
 

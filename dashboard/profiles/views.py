@@ -61,7 +61,8 @@ def profile_page(request: HttpRequest, cluster: str) -> HttpResponseBase:
         return _render_editor(request, edited)
     if not may_write(request.user):
         raise PermissionDenied("You do not have permission to change clusters.")
-    if at is not None:
+    is_trial = "try" in request.POST and "rewind" in request.POST
+    if at is not None and not is_trial:
         raise PermissionDenied(f"Event {at} is in the past and read-only.")
     if request.POST.get("form") in ("settings", "autoscalers"):
         errors = FormErrors()
@@ -138,7 +139,7 @@ def _try_configuration(request: HttpRequest, row: Cluster, configuration: dict[s
     """Compare an unsaved configuration with the current one. Raises `Refused`."""
     question = {"kind": "profile", "restarts": DEFAULT_RESTARTS, "to": json.dumps(configuration)}
     try:
-        job = submit_question(row, question, request.user)
+        job = submit_question(row, question, request.user, getattr(row, "at", None))
     except Invalid as error:
         raise Refused(error.message) from None  # its path names an option, not a field of this page
     return redirect("what-if-job", row.name, job.pk)

@@ -5,6 +5,7 @@ from functools import partial
 from typing import Any
 
 from dashboard.profiles.form import apply_forms, build_form
+from scheduler import store
 from scheduler.analysis.weights import HIGHEST_WEIGHT
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.framework.profile import Profile
@@ -12,6 +13,7 @@ from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.services.commit import Committed
 from scheduler.services.profiles import update_configuration
+from scheduler.services.reruns import edit_at
 
 
 def get_weights(profile: Profile) -> dict[str, int]:
@@ -25,6 +27,21 @@ def save_weights(cluster_id: int, scheduler_name: str, weights: Mapping[str, int
     0 disables a plugin's scoring. It is never written, because kube-scheduler reads it as 1 and a Policy forbids it.
     """
     return update_configuration(cluster_id, partial(build_weighted_configuration, scheduler_name, weights), actor)
+
+
+def load_latest_weights(cluster_id: int) -> dict[str, dict[str, int]]:
+    with store.reading(cluster_id) as latest:
+        return {profile.scheduler_name: get_weights(profile) for profile in latest.profiles}
+
+
+def rerun_with_weights(
+    cluster_id: int, seq: int, head: int, scheduler_name: str, weights: Mapping[str, int], actor: str = ""
+) -> Committed:
+    """Save the latest profiles with these weights as an edit at event `seq`. Raises `Invalid`, `Refused`."""
+    with store.reading(cluster_id) as latest:
+        configuration = build_weighted_configuration(scheduler_name, weights, latest)
+    save = partial(update_configuration, cluster_id, lambda state: configuration, actor)
+    return edit_at(cluster_id, seq, head, save, actor, has_profiles=True)
 
 
 def build_weighted_configuration(

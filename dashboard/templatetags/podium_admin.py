@@ -13,6 +13,7 @@ from django.urls import reverse
 
 from dashboard.clusters.presenters.recent_actions import RecentAction, list_recent_actions
 from scheduler.admin import origin as origins
+from scheduler.admin.drawer import build_object_id
 from scheduler.admin.summaries import summarize_fields
 from scheduler.engine.formatting import capitalize
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
@@ -73,6 +74,8 @@ def locate_form(context: Any, kind: str, namespace: str = "", name: str = "", li
     if not name:
         query = {"cluster": cluster.name, "workload": kind if model is KubeObject else "", "like": like}
         return admin_url(context, f"{noun}_add", **{key: value for key, value in query.items() if value})
+    if context.get("at"):
+        return admin_url(context, f"{noun}_change", build_object_id(cluster.name, (kind, namespace, name)))
     identity = {"kind": kind, "namespace": namespace, "name": name}
     rows = model.objects.filter(
         cluster=cluster.pk, **{key: value for key, value in identity.items() if hasattr(model, key)}

@@ -148,7 +148,7 @@ def _find_origin_seq(base: Cluster, cluster: Cluster) -> int:
 def _name_state(log: EditLog, cluster: str) -> str:
     name = "Snapshot" if log.state_seq >= log.snapshot_seq else "Part of the snapshot"
     name += f" of {cluster}" if cluster else ""
-    name += f" + {count(log.total, 'edit')}" if log.total else ""
+    name += f" + {count(log.applied, 'edit')}" if log.total else ""
     return f"{name}, stepped further" if log.is_stepped else name
 
 

@@ -17,14 +17,30 @@ from scheduler.admin.redirects import ReturningAdmin
 from scheduler.admin.suggestions import list_suggestions
 from scheduler.admin.summaries import summarize_fields
 from scheduler.admin.undoing import get_written_range
+from scheduler.engine.objects import ObjectKey
 
 
 def is_in_drawer(request: HttpRequest) -> bool:
     return "_drawer" in request.GET
 
 
+def build_object_id(cluster_name: str, key: ObjectKey) -> str:
+    """Return what stands for an object's primary key in a URL, also if it has a row only in the past."""
+    return ":".join((cluster_name, *key))
+
+
 class DrawerAdmin(ReturningAdmin):
     """Admin page with a `ManifestForm`."""
+
+    def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> Any:
+        """Find a row by its primary key, by `build_object_id`, or a node by `CLUSTER:NAME`, as the board knows it."""
+        cluster, *key = str(object_id).split(":", 3)
+        if len(key) == 1 and self.opts.model_name == "node":
+            key = ["Node", "", *key]
+        if len(key) != 3 or not str(object_id).isprintable():
+            return super().get_object(request, object_id, from_field)
+        rows = self.get_queryset(request).filter(cluster__name=cluster, name=key[2])
+        return next((row for row in rows if row.object_key == tuple(key)), None)
 
     def require_editable(self, request: HttpRequest, object_id: str | None) -> Any:
         """Return the row to change, or None to add one. Raises `PermissionDenied` and `Http404`."""

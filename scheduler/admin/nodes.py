@@ -201,13 +201,6 @@ class NodeAdmin(NodeActions):
         YAML,
     )
 
-    def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> Any:
-        """Find a node by its primary key, or by `CLUSTER:NAME`, which is all that the board knows."""
-        cluster, _, name = str(object_id).partition(":")
-        if not name or not str(object_id).isprintable():
-            return super().get_object(request, object_id, from_field)
-        return self.get_queryset(request).filter(cluster__name=cluster, name=name).first()
-
     def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
         if obj is None:
             kwargs["form"] = _NewNodeForm

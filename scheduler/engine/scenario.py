@@ -13,7 +13,7 @@ from scheduler.engine.objects import ObjectKey
 
 DRAIN = "drain"
 """The step action with which the logs of earlier releases retry a blocked drain."""
-EDIT = "edit"
+_EDIT = "edit"
 """The action of a step that holds a carried edit. The step's `name` is the edit's title."""
 
 
@@ -41,7 +41,7 @@ class CarriedEdit(msgspec.Struct, frozen=True, omit_defaults=True):
     is_in_cycle: bool = False
 
     def build_step(self, at_us: int, title: str) -> ScenarioStep:
-        return ScenarioStep(at_us, EDIT, "", "", title, edit=self)
+        return ScenarioStep(at_us, _EDIT, "", "", title, edit=self)
 
 
 class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):

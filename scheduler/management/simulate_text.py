@@ -109,7 +109,10 @@ def _format_evictions(run: Run) -> list[str]:
 
 def describe_refused_steps(steps: list[ScenarioStepPlayed]) -> Iterator[str]:
     for step in steps[:MAX_PENDING_SHOWN]:
-        yield f"warning: the scenario could not {step.action} {step.object_kind} {step.name}: {step.refused}"
+        if step.edit_seq:
+            yield f"warning: the edit “{step.name}” was skipped: {step.refused}"
+        else:
+            yield f"warning: the scenario could not {step.action} {step.object_kind} {step.name}: {step.refused}"
     if unlisted := len(steps[MAX_PENDING_SHOWN:]):
         yield f"warning: the scenario could not play {count(unlisted, 'more step')}"
 

@@ -96,6 +96,10 @@ def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit], 
     for row, lead, outcome in _load_forecasts(cluster, seq, since) if edits else ():
         for text in _judge_now(cluster, seq, row.first_seq) if outcome.is_latent else [outcome.text]:
             warnings.setdefault(text, f"{lead}: {text}")
+    if any(edit.replaced_seq for edit in edits):
+        for repeated in load_edits(cluster.pk, seq).repeated:
+            for doubt in _judge_now(cluster, seq, repeated.first_seq):
+                warnings.setdefault(doubt, f"After the edit “{repeated.title}”: {doubt}")
     return list(warnings.values())
 
 

@@ -1,11 +1,11 @@
 """Lists the edits that separate a cluster's state from its snapshot."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 from scheduler import store
 from scheduler.engine.objects import ObjectKey, Pod
-from scheduler.models import Cluster
+from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.edit_wording import Change, describe_edit
@@ -51,11 +51,27 @@ def select_warned(edits: Sequence[ListedEdit]) -> list[ListedEdit]:
 
 
 @dataclass(frozen=True, slots=True)
+class _CarriedEntry:
+    """An edit that was made at event `first_seq` of a replaced run. `refusal` is why this run skips it."""
+
+    first_seq: int
+    title: str
+    refusal: str
+    is_played: bool
+
+    @property
+    def status(self) -> str:
+        if self.refusal:
+            return "skipped"
+        return "repeated" if self.is_played else "planned"
+
+
+@dataclass(frozen=True, slots=True)
 class EditLog:
     """`edits` are the latest of `total`. `state_seq` is the event that made the state, which an undo does not.
 
     `restorable` counts the edits that the latest event took back. `earlier` are the unlisted edits that have an
-    outcome; they are not described.
+    outcome; they are not described. `carried` are the edits of replaced runs, which have no numbers.
     """
 
     snapshot_seq: int
@@ -64,6 +80,16 @@ class EditLog:
     total: int = 0
     restorable: int = 0
     earlier: tuple[ListedEdit, ...] = ()
+    carried: tuple[_CarriedEntry, ...] = ()
+
+    @property
+    def repeated(self) -> list[_CarriedEntry]:
+        return [entry for entry in self.carried if entry.status == "repeated"]
+
+    @property
+    def applied(self) -> int:
+        """The number of edits that the state has, with the repeated ones."""
+        return self.total + len(self.repeated)
 
     @property
     def is_changed(self) -> bool:
@@ -99,7 +125,7 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
     if seq <= (snapshot := get_snapshot_seq(cluster)):
         return EditLog(snapshot, seq)
     rows, lineage = Edit.objects.filter(cluster_id=cluster_id), store.lineage(cluster_id, seq)
-    starts = list(rows.values_list("first_seq", flat=True))
+    starts = dict(rows.values_list("first_seq", "replaced_seq"))
     kept = [first for first in starts if is_in_lineage(lineage, first)]
     numbers = {first: number for number, first in enumerate(kept, 1)}
     listed = rows.filter(first_seq__in=kept[-_LISTED:])
@@ -112,11 +138,27 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
         for row in runs
         if row.first_seq in numbers
     )
+    rerun = next((first for first in kept if starts[first]), None)
+    carried = tuple(_iterate_carried(cluster_id, seq, store.clip_ranges(lineage, rerun))) if rerun else ()
     if lineage[-1].after < seq:
-        return EditLog(snapshot, seq, edits, len(kept), 0, earlier)
+        return EditLog(snapshot, seq, edits, len(kept), 0, earlier, carried)
     previous = store.lineage(cluster_id, seq - 1)
     restorable = sum(first > lineage[-2].last and is_in_lineage(previous, first) for first in starts)
-    return EditLog(snapshot, lineage[-2].last, edits, len(kept), restorable, earlier)
+    return EditLog(snapshot, lineage[-2].last, edits, len(kept), restorable, earlier, carried)
+
+
+def _iterate_carried(cluster_id: int, seq: int, ranges: list[store.EventRange]) -> Iterator[_CarriedEntry]:
+    """Yield the carried edits that were played in these ranges, and then those that are still planned at `seq`."""
+    played = Event.objects.filter(cluster_id=cluster_id, kind="ScenarioStepPlayed").order_by("seq")
+    for after, last in ranges:
+        for payload in played.filter(seq__gt=after, seq__lte=last).values_list("payload", flat=True):
+            if "edit_seq" in payload:
+                yield _CarriedEntry(payload["edit_seq"], payload["name"], payload.get("refused", ""), is_played=True)
+    identity, state = store.borrow(cluster_id, seq)  # titles need no masking
+    planned = [step for _, step in state.agenda.edits]
+    store.restore(identity, state)
+    for step in planned:
+        yield _CarriedEntry(step.get_edit().first_seq, step.name, step.get_edit().refusal, is_played=False)
 
 
 def list_simulated_pods(cluster: Cluster, log: EditLog, pods: Collection[Pod]) -> set[str]:

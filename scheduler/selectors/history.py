@@ -14,6 +14,7 @@ from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseRea
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.store.log import find_run_end
 
 _FIRST_WINDOW = 64  # events
 
@@ -49,8 +50,7 @@ class History:
         self._ranges = _list_ranges(cluster.pk, cluster.seq)
         self.is_undone = not any(after < self.here.seq <= last for after, last in self._ranges)
         if self.is_undone:
-            undo = min(seq for seq in store.read_resets(cluster.pk, cluster.seq) if seq > self.here.seq)
-            self._ranges = _list_ranges(cluster.pk, undo - 1)
+            self._ranges = _list_ranges(cluster.pk, find_run_end(cluster.pk, self.here.seq, cluster.seq))
         oldest = max(get_snapshot_seq(cluster), store.pruned_seq(cluster.pk))
         self.start = Position(max(min(oldest, last) for after, last in self._ranges if after < oldest))
         self.end = Position(self._ranges[-1].last)

@@ -34,7 +34,7 @@ def as_of(cluster: Cluster, at: int) -> Cluster:
     then = copy(cluster)
     at_us = Event.objects.filter(cluster=cluster, seq=at).values_list("at_us", flat=True).first()
     then.seq, then.now_us = at, cluster.start_us if at_us is None else at_us
-    vars(then)["at"] = at
+    vars(then).update(at=at, head_seq=getattr(cluster, "head_seq", cluster.seq))
     return then
 
 

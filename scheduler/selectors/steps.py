@@ -22,6 +22,7 @@ from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, KubeObject, Node, Pod
 from scheduler.models import Event as EventRow
+from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import History, Position, Step
 from scheduler.selectors.step_wording import describe_carried_edits, describe_events
@@ -117,13 +118,29 @@ def _describe_last(cluster: Cluster, state: Simulation, step: Step, phase: str) 
     if _sets_controllers(step.events):
         before = store.borrow(cluster.pk, step.events[0].seq - 1)[1]
         starts_controllers = not before.settings.controllers
-    return describe_events(step.events, starts_controllers=starts_controllers)
+    rewind = _describe_rewind(cluster, step.events[0].seq - 1) if step.events else ""
+    return join_sentences(describe_events(step.events, starts_controllers=starts_controllers), rewind)
 
 
 def _describe_edit(cluster: Cluster, events: store.EventRange) -> str:
     edit = load_edits(cluster.pk, events.last).edits[-1]
     subject = f": `{edit.subject}`" if edit.subject else ""
-    return f"Edit {edit.number}. {edit.action}{subject}."
+    sentences = [f"Edit {edit.number}. {edit.action}{subject}."]
+    if edit.replaced_seq:
+        sentences.append(f"{_name_actor(cluster, edit.first_seq - 1)} went back to make it.")
+        sentences += describe_carried_edits(store.events_between(cluster.pk, *events))
+    return " ".join(sentences)
+
+
+def _describe_rewind(cluster: Cluster, seq: int) -> str:
+    """Say who made the edit in the past that ends at `seq`, if any. After Rerun, others see only the next step."""
+    if not Edit.objects.filter(cluster=cluster.pk, end_seq=seq, replaced_seq__isnull=False).exists():
+        return ""
+    return f"{_name_actor(cluster, seq)} went back to just before this step."
+
+
+def _name_actor(cluster: Cluster, seq: int) -> str:
+    return EventRow.objects.values_list("actor", flat=True).get(cluster=cluster.pk, seq=seq) or "Somebody"
 
 
 def _sets_controllers(events: Sequence[Event]) -> bool:

@@ -20,10 +20,14 @@ from scheduler.services.clusters import cluster_reset
 from scheduler.services.commit import Committed, check_writable, write
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_carried_edit, describe_change
-from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
+from scheduler.store.log import find_run_end
 
 _STEP_STARTS = ("CycleStarted", "PhaseReached", "CycleFinished", "ProfileChanged", "Reset")
+
+
+class NotNow(Refused):
+    """Raised when the cluster is running, or has changed since the user saw it. The same edit can be tried again."""
 
 
 def edit_at(
@@ -33,7 +37,7 @@ def edit_at(
 
     `change` calls ordinary services, whose writes become one edit. Return its events. If it raises or changes nothing,
     the cluster stays as it was. With `has_profiles`, it includes the later changes to profiles, so none is skipped.
-    Raises `Refused` if `head` is no longer the latest event, or the cluster is running or a mirror.
+    Raises `NotNow` if `head` is no longer the latest event or the cluster is running, and `Refused`.
     """
     with transaction.atomic():
         _check_unchanged(Cluster.objects.select_for_update().get(pk=cluster_id), head, actor)
@@ -55,6 +59,7 @@ def edit_at(
 @contextmanager
 def visit_past(cluster_id: int, seq: int) -> Iterator[None]:
     """Within the block, this thread finds the cluster and its tables as `edit_at` would. Nothing is stored."""
+    check_writable(cluster_id)
     with transaction.atomic():
         _rewind(cluster_id, seq, Cluster.objects.select_for_update().get(pk=cluster_id).seq, "")
         yield
@@ -79,11 +84,11 @@ def list_skipped_edits(edit: Edit, events: Iterable[Event]) -> list[str]:
 def _check_unchanged(cluster: Cluster, head: int, actor: str) -> None:
     check_writable(cluster.pk)
     if cluster.wanted == Cluster.Wanted.RUNNING:
-        raise Refused("The cluster is running, so nothing was saved. Pause it to edit the past.")
+        raise NotNow("The cluster is running, so nothing was saved. Pause it to edit the past.")
     if cluster.seq != head:
         writer = EventRow.objects.values_list("actor", flat=True).get(cluster=cluster, seq=cluster.seq)
         by = f" by {writer}" if writer not in ("", actor) else ""
-        raise Refused(f"The cluster was changed{by} in the meantime, so nothing was saved.")
+        raise NotNow(f"The cluster was changed{by} in the meantime, so nothing was saved.")
 
 
 def _rewind(cluster_id: int, seq: int, head: int, actor: str) -> tuple[int, list[store.EventRange]]:
@@ -93,12 +98,9 @@ def _rewind(cluster_id: int, seq: int, head: int, actor: str) -> tuple[int, list
     seq = _list_ranges(cluster_id, seq)[-1].last
     if seq < (snapshot := get_snapshot_seq(Cluster.objects.get(pk=cluster_id))):
         raise Refused(f"Event {seq} precedes the snapshot. Edits start at event {snapshot}.")
-    run = latest = _list_ranges(cluster_id, head)
-    if not is_in_lineage(latest, seq):  # a run that was undone or replaced
-        undo = min(reset for reset in store.read_resets(cluster_id, head) if reset > seq)
-        run = _list_ranges(cluster_id, undo - 1)
+    run = _list_ranges(cluster_id, find_run_end(cluster_id, seq, head))  # it may have been undone or replaced
     seq = _finish_command(cluster_id, seq, next(last for _, last in run if seq <= last))
-    if seq == latest[-1].last:
+    if seq == _list_ranges(cluster_id, head)[-1].last:
         return head, []
     return cluster_reset(cluster_id, seq, actor, head).last_seq, store.clip_ranges(run, seq)
 
@@ -127,7 +129,7 @@ def _finish_command(cluster_id: int, seq: int, last: int) -> int:
 def _keeps_state(cluster_id: int, event: Event) -> bool:
     change = event.happening
     if isinstance(change, ObjectUpdated):
-        return change.manifest == load_base(cluster_id, event.seq, change)
+        return {"spec": {}} | change.manifest == {"spec": {}} | load_base(cluster_id, event.seq, change)
     if isinstance(change, ProfileChanged):
         return describe_change(cluster_id, event.seq, event.seq).action == KEEP_SETTINGS
     return event.kind == "ClusterEventRecorded"

@@ -5,6 +5,7 @@ They use plain SQL because a step runs about twenty of them, and the ORM takes l
 
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
+from itertools import compress
 from typing import Any, NamedTuple
 
 import msgspec
@@ -136,6 +137,16 @@ def lineage(cluster_id: int, seq: int) -> list[EventRange]:
     """
     first, *later = find_replay_path(cluster_id, seq)
     return [first, *(EventRange(after + 1, last) for after, last in later if after + 1 < last or last == seq)]
+
+
+def find_run_end(cluster_id: int, seq: int, head: int) -> int:
+    """Return the last event, up to `head`, whose state follows from event `seq`, which must not be a `Reset`."""
+    resets = {reset: target for reset, target in reversed(read_resets(cluster_id, head).items()) if reset > seq}
+    starts, follows = [seq, *resets], [True]
+    for target in resets.values():
+        follows.append(target >= seq and follows[bisect_right(starts, target) - 1])
+    ends = [*(reset - 1 for reset in resets), head]
+    return max(compress(ends, follows))
 
 
 def clip_ranges(ranges: Sequence[EventRange], after: int) -> list[EventRange]:

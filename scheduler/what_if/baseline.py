@@ -164,8 +164,9 @@ class Baseline:
     def _prepare(self, inputs: AutoscalerInputs) -> None:
         state, run = self.state, self.run
         if len(state.agenda) or state.node_timers.drains.blocked:
+            planned = "scenario, planned edits" if state.agenda.edits else "scenario"
             run.apply([CancelScenario()])
-            text = "The cluster's scenario and unfinished drains are not played."
+            text = f"The cluster's {planned} and unfinished drains are not played."
             self.caveats.append(Caveat.assumption("no-scenario", text))
         preparation = Preparation(state, run.change)
         self.caveats += preparation.caveats

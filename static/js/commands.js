@@ -8,6 +8,7 @@ export function csrf() {
 // Why a command cannot be given now; '' if it can.
 export function blocked(state, name) {
   const { cluster } = state;
+  if (state.past && EDITS.includes(name) && !isMirror()) return 'mayEdit' in document.documentElement.dataset ? '' : mayNot();
   if (state.past && name !== 'branch') return IN_THE_PAST;
   if (state.past) return document.documentElement.dataset.user ? '' : LOG_IN;
   if (!cluster.can_write) return mayNot();
@@ -17,8 +18,9 @@ export function blocked(state, name) {
 
 export const isMirror = () => Boolean(globalThis.document?.documentElement?.dataset.mirror);
 const ON_A_BRANCH = ['next', 'cordon', 'uncordon'];
+const EDITS = ['cordon', 'uncordon', 'early-pop-on', 'early-pop-off'];
 
-export const IN_THE_PAST = 'The past cannot be changed. Branch from here to edit a copy, or go to the latest state.';
+const IN_THE_PAST = 'This is not possible in the past. Go to the latest state, or branch from here.';
 export const LOG_IN = 'Log in to step, run or branch.';
 const NO_PERMISSION =
   'Read-only: you need the “Can change cluster” permission. An administrator can grant it under Admin, Users.';
@@ -73,9 +75,21 @@ async function give(store, base, body) {
     return null;
   }
   store.dispatch({ type: 'command', command: { pending: body.command, error: '' } });
-  const answer = await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);
+  const isPastEdit = store.state.past && EDITS.includes(body.command);
+  const answer = isPastEdit
+    ? await postPastEdit(base, store.state.cluster.seq, body)
+    : await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);
   const error = answer.ok ? '' : answer.error;
   store.dispatch({ type: 'command', command: { pending: '', error, seq: answer?.seq ?? 0 } });
+  if (isPastEdit && answer.ok) store.dispatchEvent(new Event('rewound'));
+  return answer;
+}
+
+// Makes an edit at event `at`. After the user was told of a newer state, the next try may replace it.
+export async function postPastEdit(base, at, body) {
+  const { dataset } = document.documentElement;
+  const answer = await postCommand(base, { ...body, at, head: Number(dataset.head) });
+  if (answer.head) dataset.head = answer.head;
   return answer;
 }
 

@@ -2,6 +2,7 @@
 // The position in the history that a page shows. Links and filters within the cluster keep it as ?at=.
 const { dataset } = document.documentElement;
 const CYCLE_PAGE = /\/cycles\/\d+\/$/; // says the same at every event, and nothing before its cycle
+const FORM_PAGE = /\/(nodes\/[^/]+\/(drain|delete|clone|edit)|workloads\/new)\/$/; // as in dashboard/edits/rewinding.py
 
 /** @type {Map<HTMLAnchorElement, [string, string]>} the address of each changed link, before and after */
 const changedLinks = new Map();
@@ -10,15 +11,15 @@ const changedLinks = new Map();
 export function then(address) {
   const url = new URL(address, location.href);
   if (!dataset.at || !url.pathname.startsWith(dataset.base ?? '') || url.searchParams.has('at')) return address;
-  url.searchParams.set('at', dataset.at);
-  return url.pathname + url.search + url.hash;
+  return locateMoment(Number(dataset.at), '', address);
 }
 
 /** Return an address, by default this page's, at a position. @param {number | null} at null for the latest state */
 export function locateMoment(at, upto = '', address = location.href) {
   const url = new URL(address, location.href);
-  for (const name of ['at', 'upto']) url.searchParams.delete(name);
+  for (const name of ['at', 'upto', 'rewind']) url.searchParams.delete(name);
   if (at !== null) url.searchParams.set('at', String(at));
+  if (at !== null && FORM_PAGE.test(url.pathname)) url.searchParams.set('rewind', '1');
   if (upto) url.searchParams.set('upto', upto);
   return url.pathname + url.search + url.hash;
 }

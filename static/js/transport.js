@@ -3,12 +3,14 @@ import { Store, initial } from './store.js';
 import { Live } from './live.js';
 import { paintOn } from './paint.js';
 import { bind, offer, order } from './keys.js';
-import { IN_THE_PAST, branch, send } from './commands.js';
+import { branch, send } from './commands.js';
 import { startAges } from './ages.js';
 import { startWaysBack } from './way-back.js';
 import { startTicking } from './ticking.js';
 import { startEditMenu } from './edits.js';
 import { startPageRefresh } from './page-refresh.js';
+import { startPastEdits } from './past-edits.js';
+import { then } from './past.js';
 import { asked } from './query.js';
 import { encodePace, loadPace } from './speeds.js';
 import { Stepper, wasByPhase } from './stepper.js';
@@ -55,6 +57,7 @@ export function startTransport(
   startTicking(store);
   if (!whole) startAges(store); // on the board the server writes none
   startWaysBack(store);
+  startPastEdits(store, stepper);
   startEditMenu(store);
   startPageRefresh(store, isScripted);
   paintOn(store, all);
@@ -72,25 +75,20 @@ export function startTransport(
   for (const command of ['cordon', 'uncordon'])
     order(command, 'node', (node) => send(store, base, { command, node }));
   for (const verb of ['drain', 'edit', 'clone', 'delete'])
-    order(verb, 'node', (node) => { location.href = `${base}nodes/${node}/${verb === 'edit' ? '#edit' : `${verb}/`}`; });
+    order(verb, 'node', (node) => { location.href = then(`${base}nodes/${node}/${verb === 'edit' ? '#edit' : `${verb}/`}`); });
   begun({ store, live, base });
   return { store, live, base };
 }
 
-// An edit would change the latest state and not the one on screen, so a branch is offered instead.
 function handlePastClick(event, store, { base, stepper }) {
   const control = event.target.closest?.('a, button');
-  const isEdit = control?.matches('[data-opens-drawer], [data-picks-node]') || (document.documentElement.dataset.timeline && stepper.inPlace && isSubmitted(control));
   if (control?.matches('[data-branch]')) branch(store, base);
   else if (control?.matches('step-bar [data-now]')) stepper.goTo(null);
-  else if (isEdit) store.dispatch({ type: 'command', command: { error: IN_THE_PAST } });
   else return;
   control.closest('details.menu')?.removeAttribute('open');
   event.preventDefault();
   event.stopPropagation();
 }
-
-const isSubmitted = (button) => button?.type === 'submit' && button.form?.method === 'post' && !button.closest('.topbar');
 
 function fromHtml() {
   const { seq, at, now, start, wanted, speed, rate, pace, write } = document.documentElement.dataset;

@@ -18,8 +18,7 @@ export function describePreview({ cycle, weights, leaders, totals, order }) {
   const names = leaders.length > NAMED_LEADERS ? plural(leaders.length, 'node') : LIST.format(leaders.map((name) => `\`${name}\``));
   const isSame = leaders.length === 1 && leaders[0] === cycle.winner;
   const sentences = [leaders.length > 1 ? `${names} would tie at ${best}.` : `${names} would ${isSame ? 'still ' : ''}win with ${best}.`];
-  if (cycle.winner && !isSame) sentences.push(`The cycle chose \`${cycle.winner}\`, and no pod moves.`);
-  if (!cycle.winner) sentences.push('This cycle finishes with its own weights.');
+  if (cycle.winner && !isSame) sentences.push(`The cycle chose \`${cycle.winner}\`.`);
   const disabled = listScored(cycle).filter(({ name }) => weights[name] === 0);
   if (disabled.length) sentences.push(`0 disables scoring by ${LIST.format(disabled.map(({ short }) => short))}.`);
   const added = listAdded(cycle, weights);
@@ -40,7 +39,7 @@ export function describeProfileChange(cycle, saved) {
   const columns = [...changed, ...listAdded(cycle, saved).map((name) => ({ name, short: name }))];
   if (!columns.length) return '';
   const texts = columns.map(({ name, short }) => `${short} ${saved[name] ? `×${saved[name]}` : 'disabled'}`);
-  return `The next cycles of \`${cycle.profile}\` run with ${LIST.format(texts)}. This cycle keeps the weights that it ran with.`;
+  return `Since this cycle began, \`${cycle.profile}\` was changed to ${LIST.format(texts)}.`;
 }
 
 /** @param {Cycle} cycle */

@@ -10,7 +10,7 @@ import { ranks } from './scores.js';
  * @typedef {{number: number, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows}} Cycle
  * @typedef {{key: string, texts: Record<string, string>}} Draft what was typed for the cycle with this key
  * @typedef {{cycle: Cycle | null, past?: boolean, draft?: Draft | null, allScores?: {key: string, rows: Rows | null},
- *   cluster: {seq: number, wanted: string, can_write: boolean, weights?: Record<string, Weights>}}} State
+ *   cluster: {seq: number, wanted: string, weights?: Record<string, Weights>, latest_weights?: Record<string, Weights> | null}}} State
  * @typedef {{cycle: Cycle, weights: Weights, rows: Rows, totals: number[], rank: number[], order: number[], leaders: string[]}} Preview
  *   `rows` has every scored node, and `order` their indexes, best first
  */
@@ -31,7 +31,7 @@ export const listScored = ({ algorithms, rows }) => algorithms.filter((_, at) =>
 
 /** The weights that the cycle's profile has now, or null if it is gone or has none of these plugins. @param {State} state @param {Cycle} cycle */
 export function getProfileWeights({ cluster }, { profile, algorithms }) {
-  const saved = cluster.weights?.[profile];
+  const saved = (cluster.latest_weights ?? cluster.weights)?.[profile];
   if (!saved || !algorithms.some(({ name }) => name in saved)) return null;
   return { ...Object.fromEntries(algorithms.map(({ name }) => [name, 0])), ...saved };
 }
@@ -40,7 +40,7 @@ export function getProfileWeights({ cluster }, { profile, algorithms }) {
 export const isValidWeight = (text) => /^\d+$/.test(text) && Number(text) <= MAX_WEIGHT;
 
 /**
- * The edit in progress, or null. It starts from the profile's current weights, so that it previews what Apply would leave.
+ * The edit in progress, or null. It starts from the profile's current weights, so that it previews what Rerun would use.
  * `changes` are the weights that differ from those.
  * @param {State} state
  */

@@ -14,10 +14,8 @@ def test_a_weight_is_tried_on_all_pods_and_replayed(visit, writer):
     elsewhere(lambda: services.cycle_step(Cluster.objects.get().pk))
     seq = elsewhere(Cluster.objects.get).seq
     visitor = visit().log_in()
-    page = visitor.open("/c/tour/")
+    page = visitor.open("/c/tour/what-if/?question=profile&profile=default-scheduler&weight=NodeResourcesFit:7")
     weight = page.get_by_role("spinbutton", name="Weight of NodeResourcesFit")
-    weight.fill("7")
-    click_and_load(page.get_by_role("link", name="Try on all pods"))
     expect(page.get_by_text("the current one with NodeResourcesFit ×7")).to_be_visible()
     expect(page.get_by_label("Scoring strategy")).to_be_hidden()
     page.get_by_label("Restarts of every workload").fill("1")

@@ -123,7 +123,7 @@ def test_restart_deletes_nothing_and_run_goes_on_from_the_end_of_the_history(vis
     assert elsewhere(read_log, cluster)[: len(log)] == log
 
 
-def test_an_edit_in_the_past_offers_a_branch(visit, writer):
+def test_the_past_can_be_branched(visit, writer):
     cluster = elsewhere(lambda: a_cluster(3, 2, 0, name="demo"))
     page = visit().log_in().open("/c/demo/queue/")
     press_and_wait(page, "s", "s", "b", "b")
@@ -132,8 +132,6 @@ def test_an_edit_in_the_past_offers_a_branch(visit, writer):
     address = page.url
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="Queue"))
     assert page.url == address
-    page.get_by_role("link", name="Add a node").click()
-    expect(page.locator("main run-note")).to_contain_text("The past cannot be changed")
     click_and_load(page.get_by_role("button", name="Branch from here"))
     expect(page).to_have_url(re.compile(r"/c/demo-at-\d+/queue/$"))
     expect(page.locator("#step-next")).to_contain_text("Schedule default/web-1")

@@ -1,4 +1,4 @@
-"""Weights in the score columns' headings: the preview, Apply and Discard."""
+"""Weights in the score columns' headings: the preview, Rerun and Discard."""
 
 from playwright.sync_api import expect
 
@@ -6,7 +6,7 @@ from scheduler import services
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
-from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.conftest import elsewhere
 from tests.browser.looks import too_wide, violations_in_both
 from tests.scheduler.builders import a_cluster, a_node
 
@@ -15,7 +15,7 @@ def load_cluster(name):
     return elsewhere(lambda: Cluster.objects.get(name=name))
 
 
-def test_a_weight_is_previewed_discarded_and_applied_now_or_in_a_branch(visit, writer):
+def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, writer):
     elsewhere(DEMOS["tour"])
     elsewhere(services.cycle_step, load_cluster("tour").pk)
     seq = load_cluster("tour").seq
@@ -38,22 +38,26 @@ def test_a_weight_is_previewed_discarded_and_applied_now_or_in_a_branch(visit, w
     page.keyboard.type("12", delay=50)
     expect(page.locator(".matrix-twin tbody tr").first).to_have_attribute("data-state", "preview")
     page.keyboard.press("Enter")
-    expect(line.get_by_role("button", name="Apply")).to_be_focused()
+    expect(line.get_by_role("button", name="Rerun")).to_be_focused()
+    expect(line.get_by_role("button")).to_have_text(["Rerun", "Discard"])
     assert load_cluster("tour").seq == seq
     page.keyboard.press("Enter")
-    expect(line).to_contain_text("Saved. The next cycles of default-scheduler run with Fit ×12.")
-    expect(page.locator(".matrix-twin [data-state=win] th")).to_have_text("node-a1")
-    expect(page.locator(".matrix-twin .weight-next")).to_have_text("next ×12")
+    expect(page.locator(".matrix-twin [data-state=win] th")).to_have_text("node-b1")
+    expect(page.locator("#step-last")).to_contain_text("went back to just before this step")
 
-    visitor.open(f"/c/tour/?at={seq}")
+    visitor.open(f"/c/tour/?at={seq}")  # the old run
+    expect(page.locator("cycle-says")).to_contain_text("shop/checkout was scheduled to node-a1")
+    expect(line).to_contain_text("was changed to Fit ×12")
     field.fill("3")
-    click_and_load(line.get_by_role("button", name="Rerun in a branch"))
+    expect(line).to_have_attribute("data-state", "preview")
+    line.get_by_role("button", name="Rerun").click()
     expect(page.locator("cycle-says")).to_contain_text("shop/checkout was scheduled to node-b1")
+    assert page.url.endswith("/c/tour/")
     field.fill("7")
     page.keyboard.press("s")  # the next cycle has the saved weight, and the preview ends
     expect(field).to_have_value("3")
     expect(line).to_have_attribute("data-state", "hint")
-    assert load_cluster("tour").seq == seq + 1
+    assert elsewhere(Cluster.objects.count) == 1
 
 
 def test_anybody_can_preview_a_winner_that_had_no_row(visit):
@@ -67,7 +71,7 @@ def test_anybody_can_preview_a_winner_that_had_no_row(visit):
     line = page.locator("weight-preview")
     page.get_by_role("spinbutton", name="TaintToleration").fill("0")
     expect(page.locator(".matrix-labels [data-state=preview] a")).to_have_text("largest")
-    expect(line).to_contain_text("Log in to apply weights.")
+    expect(line).to_contain_text("Log in to rerun it.")
     expect(line.get_by_role("button")).to_have_text(["Discard"])
     page.get_by_role("button", name="Map and reduce").click()
     expect(page.locator(".mr-table [data-state=preview] .mr-node")).to_have_text("largest")

@@ -24,8 +24,8 @@ function buildState(texts, saved = USED) {
 const describe = (texts, saved) => describePreview(getPreview(buildState(texts, saved)) ?? assert.fail('no preview'));
 
 test('a preview names the winner or the tie, and what the cycle chose', () => {
-  assert.equal(describe({ Fit: '2' }), '`b` would win with 260. The cycle chose `a`, and no pod moves.');
-  assert.equal(describe({ Fit: '2', Taint: '5' }), '`a`, `b` and `c` would tie at 300. The cycle chose `a`, and no pod moves.');
+  assert.equal(describe({ Fit: '2' }), '`b` would win with 260. The cycle chose `a`.');
+  assert.equal(describe({ Fit: '2', Taint: '5' }), '`a`, `b` and `c` would tie at 300. The cycle chose `a`.');
   assert.equal(describe({ Fit: '0' }), '`a` would still win with 180. 0 disables scoring by Fit.');
   assert.match(describe({ Fit: '2' }, { ...USED, Quiet: 1 }), /Not counted: Quiet/);
 });

@@ -123,7 +123,7 @@ class _Form(HTMLParser):
             self.area = name
             self._put(name, "")
         elif tag == "input" and _is_sent(given):
-            self._put(name, given.get("value") or ("on" if given["type"] == "checkbox" else ""))
+            self._put(name, given.get("value") or ("on" if given.get("type") == "checkbox" else ""))
 
     def handle_endtag(self, tag: str) -> None:
         self.hidden -= tag == "template"

@@ -20,6 +20,7 @@ from scheduler.management.running import wait_until_paused
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Event
 from scheduler.services.projection import differences
+from scheduler.services.reruns import edit_at
 from scheduler.services.restrictions import get_visible_clusters, restrict_cluster
 from scheduler.services.tokens import authenticate_token
 from tests.dashboard.roles import ApiClient, create_user, log_in
@@ -67,6 +68,9 @@ def test_a_backup_taken_during_a_run_restores_to_an_equal_cluster(file, target):
     log_in(user)
     restrict_cluster("prod", ["team"])
     services.cycle_step(cluster.pk)
+    head = services.nodes_cordon(cluster.pk, ["node-1"]).last_seq
+    edit_at(cluster.pk, cluster.seq, head, lambda: services.nodes_drain(cluster.pk, ["node-2"]))
+    edits = list(cluster.edits.values())
     services.run_start(cluster.pk, 0)
     committed = read_cluster()
     with transaction.atomic():  # a writer is in the middle of a commit, and earlier commits are only in the WAL
@@ -81,6 +85,7 @@ def test_a_backup_taken_during_a_run_restores_to_an_equal_cluster(file, target):
         call_command("restore", file)
         store.forget()
         assert (read_cluster(), differences(cluster.pk)) == (committed, [])
+        assert list(cluster.edits.values()) == edits
         assert (Cluster.objects.get().wanted, Session.objects.count()) == ("paused", 0)
         assert get_visible_clusters(authenticate_token(token)).count() == 1
         assert get_visible_clusters(AnonymousUser()).count() == 0

@@ -16,13 +16,14 @@ from scheduler.engine.objects.kinds import identify
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.fork import fork
 from scheduler.manifests.export import cluster_objects
+from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.runner.pace import Pace
 from scheduler.runner.slices import StopConditions, run_slice
 from scheduler.services.commit import write
 from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS
+from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.services.objects import save_objects
 from scheduler.services.pods import pods_clone, pods_requeue
 from scheduler.services.projection import differences
@@ -32,7 +33,6 @@ from scheduler.services.steps import load_snapshot_facts
 from scheduler.services.workloads import workloads_scale
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_node, a_pod
-from tests.scheduler.commands import written
 
 pytestmark = pytest.mark.django_db
 PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
@@ -44,7 +44,7 @@ UNREAD = "unread"
 def create_cluster(name):
     if name in DEMOS:
         return DEMOS[name]()
-    written("import_cluster", name, str(PRODUCTION))
+    cluster_import(name, [Source(PRODUCTION.name, PRODUCTION)])
     return Cluster.objects.get(name=name)
 
 

@@ -11,7 +11,7 @@ from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.cycles.schemas import CycleView
 from dashboard.nodes.presenters.tiles import Marks
 from dashboard.nodes.schemas import ClusterView
-from dashboard.profiles.weights import get_weights
+from dashboard.profiles.weights import get_weights, load_latest_weights
 from dashboard.queue.presenters.cards import present_queues
 from dashboard.queue.schemas import Lane
 from scheduler import execution, store
@@ -122,10 +122,11 @@ def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = Fa
 def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = False) -> ClusterState:
     """Return the cluster's clock, run state and counts. The run state is the current one even for a past snapshot."""
     until = describe_run_target(cluster) if seen.seq == cluster.seq else []
+    head_seq = getattr(cluster, "head_seq", cluster.seq)
     return {
         "name": cluster.name,
         "seq": seen.seq,
-        "head_seq": cluster.seq,
+        "head_seq": head_seq,
         "now_us": present_us(cluster, seen.now_us) if seen.seq == cluster.seq else seen.now_us,
         "start_us": cluster.start_us,
         "next_timer_us": seen.next_timer_us,
@@ -140,6 +141,7 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "version_note": seen.settings.describe_version(),
         "profiles": seen.profiles,
         "weights": seen.weights or {},
+        "latest_weights": None if seen.seq == head_seq else load_latest_weights(cluster.pk),
         "node_count": seen.map["node_count"],
         "pod_count": seen.pod_count,
         "pods_foreign": sum(one["count"] for one in seen.foreign),

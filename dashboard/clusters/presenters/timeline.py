@@ -24,6 +24,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
 from scheduler.engine.state.work import AUTOSCALER
 from scheduler.models import Cluster, Event
+from scheduler.services.edit_wording import describe_carried_edit
 
 UNITED = "UnitedDeployment/"
 WORKLOADS = select_kinds(lambda kind: kind.is_simulated)
@@ -136,6 +137,10 @@ def _describe_event(payload: dict[str, Any]) -> tuple[Literal["error", "node"], 
 
 
 def _describe_scenario_event(kind: str, payload: dict[str, Any]) -> str:
+    if payload.get("edit_seq"):
+        return describe_carried_edit(payload["name"], payload.get("refused", ""))[:200]
+    if kind == "ScenarioLoaded" and payload["steps"][0].get("edit"):
+        return f"{count(len(payload['steps']), 'later edit')} planned"
     if kind == "ScenarioLoaded":
         return f"Scenario {payload['name']} planned: {count(len(payload['steps']), 'step')}"
     if kind == "ScenarioCancelled":

@@ -231,8 +231,6 @@ def _build_scenario_context(cluster: Cluster) -> dict[str, Any]:
 
 def _get_disabled_reason(request: HttpRequest, cluster: Cluster) -> str:
     """Return the reason why the page's forms are disabled, or "" if they are enabled."""
-    if getattr(cluster, "at", None) is not None:
-        return "The past is read-only."
     if hasattr(cluster, "mirror"):
         return "A mirror is read-only."
     if may_write(request.user):

@@ -4,6 +4,8 @@
 /** The server answered, and did not carry out the request. */
 export class Refusal extends Error {}
 export class LoginRequired extends Refusal {}
+/** An edit in the past was refused. The message says why. */
+export class Conflict extends Refusal {}
 /** The database failed. The message says what was saved. */
 export class DatabaseFailure extends Error {}
 
@@ -28,6 +30,11 @@ export async function request(url, options = {}) {
   if (!response) throw new Error('The server did not respond.');
   if (response.type === 'opaqueredirect') throw new LoginRequired('Your login has expired, or no longer allows this.');
   if (response.status in REFUSALS) throw new Refusal(REFUSALS[response.status]);
+  if (response.status === 409) {
+    const { error, head } = await response.json();
+    document.documentElement.dataset.head = head; // the user is told, so the next try may replace that state
+    throw new Conflict(error);
+  }
   if (response.status === 503) {
     const answer = await response.json().catch(() => null);
     if (answer?.ok === false) throw new DatabaseFailure(answer.error);
@@ -55,6 +62,6 @@ export function postForm(form, extra = {}, url = form.dataset.url ?? location.hr
 /** Return what the user can have changed, for comparison. @param {HTMLFormElement} form */
 export function serializeInput(form) {
   const fields = readFields(form);
-  for (const name of ['tab', 'csrfmiddlewaretoken']) fields.delete(name);
+  for (const name of ['tab', 'rewind', 'csrfmiddlewaretoken']) fields.delete(name);
   return fields.toString();
 }

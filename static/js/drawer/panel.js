@@ -1,8 +1,9 @@
 // @ts-check
 // The drawer: loads an admin form beside the page, saves it, and guards unsaved input.
 import { focusForm, start as startForm } from '../admin/main.js';
-import { DatabaseFailure, LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
+import { Conflict, DatabaseFailure, LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
 import { announce, h } from '../dom.js';
+import { showPosition } from '../past.js';
 import { ROOT } from '../site.js';
 import { outlineNodes, readFacts, rememberEdit, showNodes } from './marks.js';
 import { schedulePreview } from './preview.js';
@@ -58,6 +59,8 @@ export async function openDrawer(address, control) {
   if (!address) return askForNode();
   const [url, ownTurn] = [new URL(address, location.href), turn];
   url.searchParams.set('_drawer', '1');
+  const { at } = document.documentElement.dataset;
+  if (at) url.search += `&at=${at}&rewind=1`;
   try {
     const html = await (await request(url)).text();
     if (ownTurn === turn) pristine = serializeInput(showForm(html));
@@ -126,6 +129,7 @@ async function save(form) {
     showForm(await response.text());
   } catch (error) {
     if (error instanceof DatabaseFailure) showError(error, 'Your input is kept.');
+    else if (error instanceof Conflict) showError(error, 'Your input is kept for another try.');
     else showError(error, `${error instanceof Refusal ? 'Nothing was saved.' : 'The edit may not have been saved.'} Your input is kept.`);
   } finally {
     isSaving = form.inert = false;
@@ -146,6 +150,7 @@ drawer.addEventListener('submit', async (event) => {
   title.textContent = 'Saved. Loading the result…';
   drawer.focus();
   rememberEdit(saved, facts, describeOpener());
+  showPosition(null, '');
   location.reload();
 });
 

@@ -55,7 +55,7 @@ export class WeightFields {
       'aria-label': `Weight of ${name}`,
       'aria-invalid': draft?.invalid.includes(name) && 'true',
     });
-    const next = saved !== used && h('span', { class: 'weight-next' }, saved ? `next ×${saved}` : 'next: off');
+    const next = saved !== used && h('span', { class: 'weight-next' }, saved ? `now ×${saved}` : 'now off');
     return h('span', { class: 'weight-field' }, h('span', { 'aria-hidden': 'true' }, '×'), input, next);
   }
 

@@ -1,6 +1,6 @@
 // @ts-check
-// The line below a cycle's scores: what edited weights would do, with Apply, a rerun and Discard.
-import { isMirror, postCommand } from '../commands.js';
+// The line below a cycle's scores: what edited weights would do, with Rerun and Discard.
+import { isMirror, postCommand, postPastEdit } from '../commands.js';
 import { announce, h, sentence } from '../dom.js';
 import { morph } from '../morph.js';
 import { describeInvalid, describePreview, describeProfileChange, suggestWeight } from '../weight-sentences.js';
@@ -11,23 +11,28 @@ import { setDraft } from './weight-fields.js';
 /** @typedef {import('../weights.js').State} State */
 /** @typedef {NonNullable<ReturnType<typeof readDraft>>} Draft */
 
-/** Why this user cannot apply the draft, or ''. @param {State} state @param {Draft} draft */
-function describeObstacle(state, { cycle, changes }) {
+const { dataset } = document.documentElement;
+
+/** What a real scheduler did, or what led to the snapshot, cannot be replaced. @param {Draft['cycle']} cycle */
+const needsBranch = (cycle) => isMirror() || cycle.popped_seq <= Number(dataset.snapshot);
+
+/** Why this user cannot rerun the cycle, or ''. @param {State} state @param {Draft['cycle']} cycle */
+function describeObstacle(state, cycle) {
   if (!getProfileWeights(state, cycle)) return describeProfileChange(cycle, null);
-  if (!Object.keys(changes).length) return 'The profile already has these weights.';
-  if (state.cluster.can_write) return '';
-  if (!document.documentElement.dataset.user) return 'Log in to apply weights.';
-  return state.past ? '' : 'Applying needs the “Can change cluster” permission.';
+  if (!dataset.user) return 'Log in to rerun it.';
+  if (!('mayEdit' in dataset)) return 'A rerun needs the “Can change cluster” permission.';
+  return needsBranch(cycle) && !document.querySelector('[data-branch]') ? 'A rerun needs the “Can add cluster” permission.' : '';
 }
 
 class WeightPreview extends HTMLElement {
   store = /** @type {Store} */ ({});
   base = '';
-  /** The event at which this page last saved weights. */ savedSeq = 0;
+  stepper = /** @type {import('../stepper.js').Stepper} */ ({});
   isSaving = false;
 
-  /** @param {Store} store @param {{base: string}} page */
-  start(store, { base }) {
+  /** @param {Store} store @param {{base: string, stepper: import('../stepper.js').Stepper}} page */
+  start(store, { base, stepper }) {
+    this.stepper = stepper;
     this.store = store;
     this.base = base;
     this.tabIndex = -1;
@@ -53,9 +58,8 @@ class WeightPreview extends HTMLElement {
     if (draft) return this.showDraft(state, draft);
     const saved = getProfileWeights(state, cycle);
     const change = describeProfileChange(cycle, saved);
-    const rerun = change && saved && state.cluster.can_write && !isMirror() ? [this.createRerun(cycle, saved)] : [];
-    if (state.cluster.seq === this.savedSeq) this.show('saved', 'Saved. ', change || 'The next cycles run with these weights.', ...rerun);
-    else if (change) this.show('saved', '', change, ...rerun);
+    const rerun = change && saved && !describeObstacle(state, cycle) ? [this.createRerun(cycle, saved)] : [];
+    if (change) this.show('saved', '', change, ...rerun);
     else this.show('hint', '', suggestWeight(cycle));
   }
 
@@ -69,31 +73,18 @@ class WeightPreview extends HTMLElement {
       const hasFailed = state.allScores?.key === getCycleKey(draft.cycle);
       return this.show('preview', 'No preview yet: ', hasFailed ? 'the scores could not be loaded. Edit a weight to retry.' : 'loading all scores.', discard);
     }
-    const trial = Object.keys(draft.changes).length ? [this.createTrial(draft)] : [];
-    const obstacle = describeObstacle(state, draft);
-    if (obstacle) return this.show('preview', 'Preview: ', `${describePreview(preview)} ${obstacle}`, ...trial, discard);
-    const title = `Save to the profile ${draft.cycle.profile}, for the next cycles`;
-    const apply = h('button', { class: 'button button-primary', type: 'button', title, onclick: () => this.apply(draft) }, isMirror() ? 'Apply in a branch' : 'Apply');
-    const buttons = [...trial, discard];
-    if (!isMirror()) buttons.unshift(this.createRerun(draft.cycle, draft.weights));
-    if (isMirror() || !state.past) buttons.unshift(apply);
-    this.show('preview', 'Preview: ', describePreview(preview), ...buttons);
-  }
-
-  /** @param {Draft} draft */
-  createTrial({ cycle, changes }) {
-    const query = new URLSearchParams({ question: 'profile', profile: cycle.profile });
-    for (const [name, weight] of Object.entries(changes)) query.append('weight', `${name}:${weight}`);
-    const title = 'Compare these weights with the current ones, on a copy of the cluster';
-    return h('a', { class: 'button', href: `${this.base}what-if/?${query}`, title }, 'Try on all pods');
+    const obstacle = describeObstacle(state, draft.cycle);
+    if (obstacle) return this.show('preview', 'Preview: ', `${describePreview(preview)} ${obstacle}`, discard);
+    this.show('preview', 'Preview: ', describePreview(preview), this.createRerun(draft.cycle, draft.weights), discard);
   }
 
   /** @param {Draft['cycle']} cycle @param {Draft['weights']} all */
   createRerun(cycle, all) {
     const weights = Object.fromEntries(listScored(cycle).map(({ name }) => [name, all[name]]));
-    const rerun = () => this.branch(cycle.popped_seq - 1, { command: 'weights', profile: cycle.profile, weights }, { command: 'next' });
-    const title = 'Copy the cluster as it was before this cycle, and schedule the pod there with these weights';
-    return h('button', { class: 'button', type: 'button', title, onclick: rerun }, 'Rerun in a branch');
+    const command = { command: 'weights', profile: cycle.profile, weights };
+    const title = 'Go back to just before this cycle, and continue with these weights';
+    const onclick = () => this.rerun(cycle, command);
+    return h('button', { class: 'button button-primary', type: 'button', title, onclick }, needsBranch(cycle) ? 'Rerun in a branch' : 'Rerun');
   }
 
   /** @param {string} kind @param {string} label @param {string} text @param {Node[]} buttons */
@@ -109,32 +100,31 @@ class WeightPreview extends HTMLElement {
     setDraft(this.store, null);
   }
 
-  /** @param {Draft} draft */
-  async apply({ cycle, changes }) {
-    const command = { command: 'weights', profile: cycle.profile, weights: changes };
-    if (isMirror()) return this.branch(this.store.state.cluster.seq, command);
-    const answer = await this.post(this.base, command);
-    if (!answer) return;
-    this.savedSeq = answer.seq;
-    this.endPreview();
-  }
-
-  /** Create a branch at an event, give it the commands and open it. @param {number} seq @param {...object} commands */
-  async branch(seq, ...commands) {
-    const created = await this.post(this.base, { command: 'branch', seq });
-    if (!created) return;
-    for (const command of commands) if (!(await this.post(created.address, command))) return;
-    location.assign(created.address);
-  }
-
-  /** Return the answer, or null after showing an error. @param {string} base @param {object} command */
-  async post(base, command) {
-    if (this.isSaving) return null;
+  /** Save the weights just before the cycle, schedule its pod again, and show that. @param {Draft['cycle']} cycle @param {object} command */
+  async rerun(cycle, command) {
+    if (this.isSaving) return;
     this.isSaving = true;
-    const answer = await postCommand(base, command);
+    const base = await this.saveBefore(cycle, command);
+    if (base) this.report(await postCommand(base, { command: 'next' }));
     this.isSaving = false;
-    this.store.dispatch({ type: 'command', command: { error: answer.ok ? '' : answer.error } });
-    return answer.ok ? answer : null;
+    if (!base) return;
+    this.endPreview();
+    if (base === location.pathname) this.stepper.goTo(null);
+    else location.assign(base);
+  }
+
+  /** Return the address of the cluster that has the weights, or '' after an error. @param {Draft['cycle']} cycle @param {object} command */
+  async saveBefore(cycle, command) {
+    const seq = cycle.popped_seq - 1;
+    if (!needsBranch(cycle)) return this.report(await postPastEdit(this.base, seq, command)) ? this.base : '';
+    const branch = await postCommand(this.base, { command: 'branch', seq });
+    return this.report(branch) && this.report(await postCommand(branch.address, command)) ? branch.address : '';
+  }
+
+  /** Show an answer's error, and return whether it has none. @param {{ok: boolean, error?: string}} answer */
+  report({ ok, error = '' }) {
+    this.store.dispatch({ type: 'command', command: { error } });
+    return ok;
   }
 }
 

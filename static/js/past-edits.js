@@ -1,0 +1,22 @@
+// @ts-check
+// Makes the forms that have edits/_rewind.html edit the moment on screen, which Back and Step change without a reload.
+import { locateMoment } from './past.js';
+
+const { dataset } = document.documentElement;
+
+/** @param {import('./store.js').Store} store @param {import('./stepper.js').Stepper} stepper */
+export function startPastEdits(store, stepper) {
+  store.addEventListener('change', () => {
+    const head = store.state.cluster.head_seq;
+    if (head > Number(dataset.head)) dataset.head = String(head);
+  });
+  store.addEventListener('rewound', () => stepper.goTo(null));
+  document.addEventListener('formdata', (event) => {
+    const { formData } = /** @type {FormDataEvent} */ (event);
+    if (formData.has('rewind')) formData.set('rewind', dataset.at ? `${dataset.at}-${dataset.head}` : '');
+  });
+  document.addEventListener('submit', ({ target: form }) => {
+    if (!(form instanceof HTMLFormElement) || !form.elements.namedItem('rewind')) return;
+    form.setAttribute('action', locateMoment(Number(dataset.at) || null, '', form.getAttribute('action') || location.href));
+  });
+}

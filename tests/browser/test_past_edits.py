@@ -1,0 +1,46 @@
+"""An edit after Back continues from there."""
+
+import re
+
+from playwright.sync_api import expect
+
+from scheduler import services
+from scheduler.models import Node
+from scheduler.services.imports import DEMOS
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.pages import press_and_wait
+from tests.browser.test_drawer import choose_on_board, create_users, find_field, find_save
+
+
+def list_cordoned():
+    return elsewhere(lambda: sorted(Node.objects.filter(unschedulable=True).values_list("name", flat=True)))
+
+
+def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(visit):
+    elsewhere(create_users)
+    tour = elsewhere(DEMOS["tour"])
+    visitor = visit().log_in("operator")
+    page, other = visitor.open("/c/tour/"), visit().open("/c/tour/queue/")
+    press_and_wait(page, "s", "s", "b")
+    choose_on_board(page, "Add a node")
+    find_field(page, "name").fill("early")
+    elsewhere(services.nodes_cordon, tour.pk, ["node-a3"], "ben")
+    find_save(page).click()
+    expect(page.locator("#edit-drawer-notice")).to_contain_text("changed by ben")
+    assert visitor.complaints.pop().startswith("409")
+    click_and_load(find_save(page))
+    assert page.url.endswith("/c/tour/")
+    expect(other.locator("#step-last")).to_contain_text("Add: early. operator went back to make it.")
+    assert list_cordoned() == []
+    press_and_wait(page, "s")
+    expect(page.locator("#step-last")).to_contain_text("The edit “Cordon: node-a3” is repeated.")
+
+    visitor.open("/c/tour/nodes/node-a1/")
+    press_and_wait(page, "b")
+    drain = page.get_by_role("link", name="Drain…")
+    expect(drain).to_have_attribute("href", re.compile("rewind"))
+    click_and_load(drain)
+    click_and_load(page.get_by_role("button", name="Drain node-a1"))
+    assert list_cordoned() == ["node-a1"]
+    click_and_load(page.locator("#forecast-undo"))
+    assert list_cordoned() == ["node-a3"]
