@@ -334,6 +334,8 @@ class Columns:
             row_of=self.row_of,
             lowest_priority=self.lowest_priority,
         )
+        if "name_hashes" in self.__dict__:
+            copy.name_hashes = self.name_hashes
         copy._owned = set()
         copy._start_logs(keep)
         return copy
