@@ -135,6 +135,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "cron-job-run": ({_ASSUMED}, "One Job stands for a run of its CronJob."),
         "failing-pods": ({_UNKNOWN}, "A workload's pods already fail, and new ones may too."),
         "held-rollout": ({_ASSUMED}, "A workload's own settings hold back its rollout."),
+        "lifecycle-hook": ({_UNKNOWN}, "An OpenKruise lifecycle hook makes pods wait for another controller."),
         "abandoned-claims": ({_ASSUMED}, "Replicas leave a subset of a UnitedDeployment without their data."),
         "reserved-pods": ({_ASSUMED}, "A UnitedDeployment keeps Pending pods by design, and runs substitutes."),
         "later-restarts": ({_ASSUMED}, "The next restart of some workloads was not checked."),

@@ -67,6 +67,7 @@ class WorkloadSpec(Value, frozen=True):
     completion_mode: Any = None
     success_policy: Any = None
     scheduling: Any = None
+    lifecycle: Any = None
 
 
 class Workload(KubernetesObject, frozen=True):

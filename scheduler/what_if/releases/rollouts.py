@@ -32,6 +32,7 @@ from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 from scheduler.what_if.assessment import Assessment, choose_pending, describe_shortfall, find_creation_obstacle
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.checks import judge_release
+from scheduler.what_if.releases.lifecycle_hooks import judge_lifecycle_hooks
 from scheduler.what_if.releases.tools import Tool
 from scheduler.what_if.result import Result
 from scheduler.what_if.unchecked import judge_later_effects
@@ -45,6 +46,7 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
         summary = summarize_workload(state, key)
         if refusal := _explain_refused_update(state, key) or _explain_invalid_subset(assessment, key):
             assessment.failures[key] = refusal
+        yield from judge_lifecycle_hooks(assessment, key, summary)
         partitions = strip_markup(describe_partitions(state, key))
         if partitions:
             text = f"{format_title(key)} has {partitions}, so some pods keep the old template."
