@@ -302,7 +302,7 @@ class QueueControl:
             self.emit(ClusterEventRecorded.of(event, None))
 
 
-def _by_order(woken: tuple[QueuedPod, Strategy, str]) -> tuple[tuple[int, int], str]:
+def _by_order(woken: tuple[QueuedPod, Strategy, str]) -> tuple[tuple[int, int, str], str]:
     return woken[0].order, woken[0].key
 
 
