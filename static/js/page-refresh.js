@@ -2,10 +2,11 @@
 // Keeps a page that the server renders at the moment that the top bar shows.
 import { ServerNode } from './patch.js';
 import { fetchWithRetry } from './retry.js';
-import { follow, isPlaying, swap } from './swap.js';
+import { IN_BACKGROUND, follow, isPlaying, swap } from './swap.js';
 
 const CONTENT = 'main > .doc';
 const BADGE_LINKS = 'a[data-label=Problems]';
+const LEAVING_MS = 3000; // a sent form leads to another page, which a refresh of this one would only delay
 const FAILED = 'This page could not be updated, and shows another moment. Reload it.';
 
 const { dataset } = document.documentElement;
@@ -28,7 +29,7 @@ export function followPage(refresh = refreshPage) {
 
 /** Return this page as it is now. Return null if that fails, or if its object is absent, which is then shown. */
 export async function fetchPage() {
-  const response = await fetchWithRetry(location.href, { headers: { accept: 'text/html' } }).catch(() => null);
+  const response = await fetchWithRetry(location.href, IN_BACKGROUND).catch(() => null);
   const page = new DOMParser().parseFromString((await response?.text().catch(() => '')) ?? '', 'text/html');
   const fresh = page.documentElement.dataset.page === dataset.page ? page.querySelector(CONTENT) : null;
   hasFailed = !fresh;
@@ -92,8 +93,13 @@ export function startPageRefresh(store, isScripted) {
     follow(store, () => showBadge(null));
     return;
   }
+  let leaving = Promise.resolve();
+  addEventListener('submit', (event) => {
+    if (!event.defaultPrevented) leaving = new Promise((resolve) => setTimeout(resolve, LEAVING_MS));
+  });
   const isWaiting = () => !follower.duringRun && isPlaying(store.state);
   const refresh = async () => {
+    await leaving;
     if (isWaiting()) return store.dispatch({ type: 'part', part: { isPageWaiting: true } });
     content.ariaBusy = 'true';
     await follower.refresh();

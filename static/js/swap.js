@@ -2,9 +2,12 @@
 // A part with a data-key is the same while its key is, whatever script made of it; what has a data-keep survives in it.
 import { fetchWithRetry } from './retry.js';
 
+// Such a request leaves the user's messages for the next page that is opened.
+export const IN_BACKGROUND = { headers: { accept: 'text/html', 'x-background': '1' } };
+
 // The page behind an address, or null.
 export async function fetched(url) {
-  const answer = await fetchWithRetry(url, { headers: { accept: 'text/html' } }).catch(() => null);
+  const answer = await fetchWithRetry(url, IN_BACKGROUND).catch(() => null);
   return answer?.ok ? new DOMParser().parseFromString(await answer.text(), 'text/html') : null;
 }
 

@@ -95,9 +95,10 @@ def test_the_tour(demo, visit):
     expect(find_card("backoff")).to_contain_text("Attempt 1: 1s")
     expect(countdown).to_be_in_viewport()
     before = countdown.get_attribute("width")
+    page.locator(".topbar .run-speed").select_option(label="1 step/s")
     page.keyboard.press("Space")
     expect(countdown).not_to_have_attribute("width", before)
-    page.locator(".topbar .run-speed").select_option(label="real time")  # only to save the test's time
+    page.locator(".topbar .run-speed").select_option(label="at once")  # only to save the test's time
     expect(active).to_have_text("0")
     expect(find_card("backoff")).to_have_count(0)
     expect(page.locator("#step-next")).to_contain_text("Nothing is left to step")

@@ -2,6 +2,7 @@
 // A UnitedDeployment's page. The server previews each edit, and renders the page again when the cluster changes.
 import { startCopying } from '../copy.js';
 import { announce } from '../dom.js';
+import { IN_BACKGROUND } from '../swap.js';
 import { startTransport } from '../transport.js';
 import { restoreFlow, startFlow } from '../united-flow.js';
 import { showNow, startFolds } from '../united-folds.js';
@@ -32,7 +33,7 @@ async function loadUntilCurrent() {
     const url = buildAddress();
     if (isEdited) history.replaceState(null, '', url);
     url.searchParams.set('scale', getSliderLimit());
-    const response = await fetch(url, { headers: { accept: 'text/html' } }).catch(() => null);
+    const response = await fetch(url, IN_BACKGROUND).catch(() => null);
     const isAbsent = response?.status === 404;
     document.getElementById('u-absent')?.toggleAttribute('hidden', !isAbsent);
     document.querySelector('.ud-page')?.toggleAttribute('hidden', isAbsent);
