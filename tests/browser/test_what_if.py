@@ -29,7 +29,7 @@ def expect_short_result(page, heading):
     page.wait_for_load_state()
     expect(page.locator(".cluster-map")).to_be_in_viewport(ratio=1)
     assert page.evaluate("document.documentElement.scrollHeight") <= MAX_HEIGHT, heading
-    assert not any(word in page.locator("body").inner_text() for word in ("Paused", "seed", " event ")), heading
+    assert not any(word in page.locator("main > .doc").inner_text() for word in ("seed", " event ")), heading
 
 
 def ask_once(page, heading):

@@ -11,7 +11,7 @@ from tests.scheduler.builders import START_US, a_node, a_pod
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
 PODS = "/c/demo/pods/"
 LOSES = "other pending pods are scheduled first"
-WAITING = '<div class="banner" id="dry-run" role="note">'
+WAITING = '<div class="banner" id="dry-run" data-scripted role="note">'
 
 
 @pytest.fixture
