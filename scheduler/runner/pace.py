@@ -16,7 +16,7 @@ def is_watchable(speed: float, cycle_us: int) -> bool:
 
 
 def is_run_watchable(speed: float, steps_per_second: int | None, cycle_us: int) -> bool:
-    """Return the same for a run that may be paced by steps."""
+    """Return whether a run is slow enough for the workers, by its pace if it has one, or else by its speed."""
     if steps_per_second is None:
         return is_watchable(speed, cycle_us)
     return 0 < steps_per_second <= MAX_WATCHABLE_CYCLES_PER_SECOND

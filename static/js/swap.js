@@ -64,6 +64,10 @@ function isEdited(field) {
 }
 
 function sameAs(element) {
+  if (element.matches('a[href^="/"]:not([id])') && /^(\?at=\d+)?$/.test(element.search + element.hash)) {
+    const path = CSS.escape(element.pathname); // the same link at another moment
+    return `[href="${path}"], [href^="${path}?at="]`;
+  }
   const name = ['id', 'href', 'name', 'data-copy'].find((one) => element.hasAttribute(one));
   return name ? `[${name}="${CSS.escape(element.getAttribute(name))}"]` : null;
 }
