@@ -3,7 +3,7 @@
 Every template receives `cluster` (the model, or None), `page` (the active navigation entry), `clusters` (names),
 `can_write`, `may_import` (also true for guests, who are asked to log in), `at` (the past event being shown, or None),
 `clock`, `edit_log`, `forecast_bar` and `origin` (a branch's parent, or None).
-Unlike `can_write`, `can_edit` holds in the past too.
+Unlike `can_write`, `can_edit` holds in the past too, back to the snapshot.
 """
 
 from collections.abc import Callable
@@ -30,6 +30,7 @@ from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
+from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.write_failures import correct_run_state
 
@@ -93,6 +94,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
     at = more.get("at", getattr(cluster, "at", None))
     if cluster is not None:
         sync_clock(cluster)
+        can_edit = can_edit and (at is None or at >= get_snapshot_seq(cluster))
     log = SimpleLazyObject(lambda: cluster and load_edits(cluster.pk, at or cluster.seq))
     context = {
         "page": page,

@@ -75,7 +75,9 @@ def locate_form(context: Any, kind: str, namespace: str = "", name: str = "", li
         query = {"cluster": cluster.name, "workload": kind if model is KubeObject else "", "like": like}
         return admin_url(context, f"{noun}_add", **{key: value for key, value in query.items() if value})
     if context.get("at"):
-        return admin_url(context, f"{noun}_change", build_object_id(cluster.name, (kind, namespace, name)))
+        is_offered = context.get("can_edit") or hasattr(cluster, "mirror")  # which offers a branch
+        object_id = build_object_id(cluster.name, (kind, namespace, name))
+        return admin_url(context, f"{noun}_change", object_id) if is_offered else ""
     identity = {"kind": kind, "namespace": namespace, "name": name}
     rows = model.objects.filter(
         cluster=cluster.pk, **{key: value for key, value in identity.items() if hasattr(model, key)}

@@ -19,7 +19,7 @@ from scheduler.models.edit import Edit
 from scheduler.services.merge import changed_paths
 from scheduler.store.cache import LRUCache
 
-CHANGE_PROFILES, KEEP_SETTINGS, RETRY = "Change profiles", "Keep the settings", "Retry"
+KEEP_SETTINGS, RETRY = "Keep the settings", "Retry"
 _VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
 _COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a workload, node or pod
 _CORDON = "Cordon"
@@ -113,7 +113,7 @@ def _describe_settings(rows: QuerySet[Event]) -> Change:
         return Change("Load scenario", row.payload["name"]) if "name" in row.payload else Change("Cancel scenario")
     events = Event.objects.filter(kind__in=("ClusterCreated", "ProfileChanged"))
     if next(_list_earlier(row, events)).payload.get("configuration", {}) != row.payload["configuration"]:
-        return Change(CHANGE_PROFILES)
+        return Change("Change profiles")
     old: dict[str, Any] = next(
         filter(None, (event.payload.get("settings") for event in _list_earlier(row, events))), {}
     )

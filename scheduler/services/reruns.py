@@ -19,7 +19,8 @@ from scheduler.models.edit import Edit
 from scheduler.services.clusters import cluster_reset
 from scheduler.services.commit import Committed, check_writable, write
 from scheduler.services.edit_marks import get_snapshot_seq
-from scheduler.services.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_carried_edit, describe_change
+from scheduler.services.edit_wording import KEEP_SETTINGS, describe_carried_edit, describe_change
+from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
 from scheduler.store.log import find_run_end
 
@@ -36,7 +37,7 @@ def edit_at(
     """Go back to event `seq`, call `change`, and plan the edits that followed, all in one transaction.
 
     `change` calls ordinary services, whose writes become one edit. Return its events. If it raises or changes nothing,
-    the cluster stays as it was. With `has_profiles`, it includes the later changes to profiles, so none is skipped.
+    the cluster stays as it was. With `has_profiles`, it saves the latest profiles, so their edits are not skipped.
     Raises `NotNow` if `head` is no longer the latest event or the cluster is running, and `Refused`.
     """
     with transaction.atomic():
@@ -50,7 +51,8 @@ def edit_at(
         if start != head:
             steps = collect_later_edits(cluster_id, later)
             if has_profiles:
-                steps = [step for step in steps if step.name != CHANGE_PROFILES]
+                included = _find_profile_changes(cluster_id, seq, head)
+                steps = [step for step in steps if step.get_edit().first_seq not in included]
             end = write(cluster_id, partial(_plan_steps, steps), actor, is_step=True).last_seq
             _mark_rerun(cluster_id, store.EventRange(start, events[-1].seq), end, head)
         return Committed(start + 1, events[-1].seq, events)
@@ -124,6 +126,13 @@ def _finish_command(cluster_id: int, seq: int, last: int) -> int:
                 return seq
             seq, at_us = row.seq, row.at_us
     return seq
+
+
+def _find_profile_changes(cluster_id: int, after: int, head: int) -> set[int]:
+    """Return the events after `after` that led to the profiles at `head`, and changed no settings."""
+    lineage = store.lineage(cluster_id, head)
+    rows = EventRow.objects.filter(cluster_id=cluster_id, kind="ProfileChanged", seq__gt=after)
+    return {row.seq for row in rows if is_in_lineage(lineage, row.seq) and not row.payload.get("settings")}
 
 
 def _keeps_state(cluster_id: int, event: Event) -> bool:

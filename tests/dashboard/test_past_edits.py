@@ -6,11 +6,15 @@ import re
 import pytest
 from django.test import Client
 
+from dashboard.profiles.weights import load_latest_weights, rerun_with_weights, save_weights
 from scheduler import services
 from scheduler.models import Cluster, Node, Pod
 from scheduler.models.edit import Edit
+from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
+from scheduler.services.profiles import set_early_pop
 from scheduler.services.projection import differences
+from scheduler.services.reruns import list_skipped_edits
 from scheduler.services.restrictions import restrict_cluster
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.admin_page import edited, fields_of, log_in_with, opened, page
@@ -136,3 +140,21 @@ def test_it_takes_the_rights_to_undo_and_to_edit(cluster, operator, permission):
     assert operator.post(address, form).status_code == 404
     assert operator.post(page(Node, "add") + "?_drawer=1&cluster=demo", cluster.rewind).status_code == 404
     assert read_head(cluster) == cluster.head
+
+
+def test_a_rerun_starts_from_the_latest_profile_and_names_the_settings_that_it_drops(cluster):
+    save_weights(cluster.pk, "default-scheduler", {"ImageLocality": 5})
+    head = set_early_pop(cluster.pk, enabled=False).last_seq
+    rerun_with_weights(cluster.pk, cluster.seq, head, "default-scheduler", {"NodeResourcesFit": 2})
+    weights = load_latest_weights(cluster.pk)["default-scheduler"]
+    assert (weights["ImageLocality"], weights["NodeResourcesFit"]) == (5, 2)
+    [skipped] = list_skipped_edits(Edit.objects.last(), [])
+    assert "Change settings" in skipped
+
+
+def test_a_mirror_offers_a_branch_of_the_moment(cluster, operator):
+    Mirror.objects.create(cluster=cluster)
+    assert "/edits/branch/" in operator.get(f"{NODE}?at={cluster.seq}").text
+    assert "Create a branch" in operator.post(NODE, {"form": "cordon"} | cluster.rewind).text
+    offer = opened(operator, f"/c/demo/edits/branch/?at={cluster.seq}&next={NODE}%3Fat={cluster.seq}")
+    assert operator.post("/c/demo/mirror/branch/", offer)["Location"] == f"/c/demo-at-{cluster.seq}/nodes/node-1/"

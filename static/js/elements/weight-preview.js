@@ -82,7 +82,7 @@ class WeightPreview extends HTMLElement {
   createRerun(cycle, all) {
     const weights = Object.fromEntries(listScored(cycle).map(({ name }) => [name, all[name]]));
     const command = { command: 'weights', profile: cycle.profile, weights };
-    const title = 'Go back to just before this cycle, and continue with these weights';
+    const title = 'Go back to just before this cycle, and continue with the latest profile and these weights';
     const onclick = () => this.rerun(cycle, command);
     return h('button', { class: 'button button-primary', type: 'button', title, onclick }, needsBranch(cycle) ? 'Rerun in a branch' : 'Rerun');
   }

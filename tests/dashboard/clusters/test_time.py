@@ -255,12 +255,13 @@ def test_profiles_saves_the_settings_and_keeps_the_controllers(admin_client, is_
     assert (settings.controllers, settings.ready_us) == (is_on, 2_000_000)
 
 
-def test_settings_are_disabled_in_the_past_and_a_mirror_can_change_only_its_autoscalers(admin_client):
+def test_settings_are_disabled_before_the_snapshot_and_a_mirror_changes_only_its_autoscalers(admin_client):
     def list_disabled(client, address):
         return [bool(word) for word in re.findall(r'<fieldset class="time[^"]*"( disabled)?', client.get(address).text)]
 
-    a_cluster(name="demo")
+    snapshot = a_cluster(name="demo").seq
     create_mirror("prod", "prod")
+    assert list_disabled(admin_client, f"/c/demo/profiles/?at={snapshot}") == [False, False]
     assert list_disabled(admin_client, "/c/demo/profiles/") == [False, False]
     assert list_disabled(admin_client, "/c/demo/profiles/?at=2") == [True, True]
     assert list_disabled(writer(), "/c/demo/profiles/") == [True, True]

@@ -236,7 +236,7 @@ def test_who_may_not_write_does_nothing(lab, deed):
     assert tables(lab) == before
 
 
-def test_in_the_past_nothing_is_written(mira, lab):
+def test_before_the_snapshot_nothing_is_written(mira, lab):
     assert "Cordon" not in mira.get("/c/lab/nodes/node-0/?at=5").content.decode()
     for path, form in DEEDS.values():
         assert mira.post(f"/c/lab/{path}?at=5", form).status_code == 403

@@ -152,7 +152,7 @@ def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas
     assert "data-run-to-end" in operator.get(WEB).text
     past = operator.get(f"{WEB}?at={cluster.seq}&yaml=1")
     assert "replicas: 1" in past.context["manifest"]
-    assert 'name="replicas"' not in past.text
+    assert 'name="replicas" min="0" required value="1"' in past.text
 
 
 @pytest.mark.parametrize("replicas", ["", "-1", "1.5", "x", "1" * 5000, "1", "5"])
