@@ -14,7 +14,7 @@ from scheduler.engine.events import CycleFinished
 from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.simulation import until
-from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
@@ -62,9 +62,7 @@ def finish_run(cluster):
 
 
 def copy_state(cluster, seq):
-    copy = fork(store.borrow(cluster.pk, seq)[1], autoscalers=True)
-    copy.stops_at_once = False
-    return copy
+    return fork_for_run(store.borrow(cluster.pk, seq)[1])
 
 
 def list_decisions(events):
@@ -149,3 +147,22 @@ def test_a_harmless_edit_in_the_past_repeats_the_run_and_undo_returns_to_it(name
     assert store.lineage(cluster.pk, read_head(cluster))[-2].last == head
     assert read_run(cluster) == old_run
     assert differences(cluster.pk) == []
+
+
+@pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else QUICK[1:2])
+def test_after_any_edits_in_the_past_a_copy_plays_and_skips_the_later_ones_as_run_does(name, seed):
+    cluster, rng = create_cluster(name), random.Random(f"{name} {seed}")
+    start = read_head(cluster)
+    for _ in range(5):
+        for _ in range(rng.randrange(5)):
+            services.take_step(cluster.pk, by_phase=bool(seed % 2))
+        make_random_edit(cluster, rng)
+        head = read_head(cluster)
+        edit_at(cluster.pk, rng.randint(start, head), head, partial(make_random_edit, cluster, rng))
+    forecast, events = run_to_end(cluster, copy_state(cluster, None)), finish_run(cluster)
+    edit = cluster.edits.last()
+    assert list_decisions(forecast) == list_decisions(events)
+    assert list_skipped_edits(edit, forecast) == list_skipped_edits(edit, events)
+    assert not store.state_at(cluster.pk).agenda.edits
+    assert differences(cluster.pk) == []
+    store.state_at(cluster.pk).validate()
