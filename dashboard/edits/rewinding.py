@@ -60,6 +60,8 @@ class RewindMiddleware(MiddlewareMixin):
                 return respond()
         except Refused as refusal:
             return _show_refusal(request, cluster_or_404(cluster.name), at, refusal)
+        except Cluster.DoesNotExist:  # no `process_exception` sees what is raised here
+            raise Http404("This cluster was deleted.") from None
 
 
 def _asks_to_rewind(request: HttpRequest, view: Any) -> bool:
