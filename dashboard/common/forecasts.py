@@ -11,7 +11,7 @@ from scheduler.what_if.forecast.wording import word_as_played
 
 
 @dataclass
-class ForecastBar:
+class _ForecastBar:
     """The last `edits` of the `log`, at the virtual time `now_us`. `forecast` is None until it is computed."""
 
     log: EditLog
@@ -47,7 +47,7 @@ class ForecastBar:
         return word_as_played(self.forecast.outcome.heading) if self.has_ended else self.forecast.outcome.heading
 
 
-def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> ForecastBar | None:
+def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> _ForecastBar | None:
     """Return the bar for the log's last edit, or for all from event `since` on. Nothing is simulated."""
     if log.last is None:
         return None
@@ -55,4 +55,5 @@ def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> Foreca
     if not edits or not all(is_forecastable(cluster, edit) for edit in edits):
         return None
     now_us = Event.objects.values_list("at_us", flat=True).get(cluster=cluster.pk, seq=log.state_seq)
-    return ForecastBar(log, edits, now_us, peek_forecast(cluster, edits))
+    is_saved = edits[-1].forecast is not None  # until then the page asks, as only a writer's request saves it
+    return _ForecastBar(log, edits, now_us, peek_forecast(cluster, edits) if is_saved else None)

@@ -21,6 +21,7 @@ from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
 from scheduler.services import forecasts
+from scheduler.services.access import may_write
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.runs import run_to_end
 from scheduler.what_if.forecast.report import complete_result, list_effects
@@ -34,6 +35,8 @@ def show_bar(request: HttpRequest, cluster: Cluster, waits: bool = False) -> Htt
     if bar and waits:
         try:
             bar.forecast = forecasts.get_forecast(cluster, bar.edits, GivingWay())
+            if may_write(request.user):
+                forecasts.save_forecast(bar.edits[-1], bar.forecast)
         except PodiumError as error:
             bar.failure = f"No forecast: {error}"
     here = get_next_url(request, cluster)

@@ -14,7 +14,6 @@ from scheduler.selectors.edits import EditLog, ListedEdit, load_edits, select_wa
 from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.history import is_in_lineage
-from scheduler.services.later_edits import load_planned_edits
 from scheduler.services.withholding import screen_outcome
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.edit_outcome import EditOutcome
@@ -47,8 +46,8 @@ def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, 
     """
     rows, lineage = Edit.objects.filter(cluster_id=cluster.pk), store.lineage(cluster.pk, seq)
     reruns = rows.filter(first_seq__gte=since, replaced_seq__isnull=False)
-    steps = (step for row in reruns if is_in_lineage(lineage, row.first_seq) for step in load_planned_edits(row))
-    carried = {step.get_edit().first_seq for step in steps}
+    entries = load_edits(cluster.pk, seq).carried if reruns.exists() else ()
+    carried = {entry.first_seq for entry in entries if not entry.refusal}
     latest = {}
     for row in rows.filter(forecast__isnull=False, outcome__isnull=True):
         if row.first_seq in carried or (row.first_seq >= since and is_in_lineage(lineage, row.first_seq)):

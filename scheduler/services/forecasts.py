@@ -61,14 +61,16 @@ def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
 
 
 def get_forecast(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> Forecast:
-    """Return the forecast of consecutive edits, and keep its outcome with the last, so that its doubts outlast Run."""
-    if forecast := peek_forecast(cluster, edits):
-        return forecast
-    forecast = summarize_pair(play_edits(cluster, edits, progress), edits[-1])
-    if edits[-1].forecast is None or not are_values_hidden():
-        with suppress(DatabaseError):  # the reader still gets the answer
-            Edit.objects.filter(pk=edits[-1].pk).update(forecast=msgspec.to_builtins(forecast.outcome))
-    return _forecasts.put(_build_key(cluster, edits), forecast)
+    """Return the forecast of consecutive edits."""
+    key = _build_key(cluster, edits)
+    return _forecasts.get_or_create(key, lambda: summarize_pair(play_edits(cluster, edits, progress), edits[-1]))
+
+
+def save_forecast(edit: Edit, forecast: Forecast) -> None:
+    """Keep the outcome with the edit, so that its doubts outlast Run. A masked one replaces no other."""
+    if edit.forecast is None or not are_values_hidden():
+        with suppress(DatabaseError):  # the user still gets the answer
+            Edit.objects.filter(pk=edit.pk).update(forecast=msgspec.to_builtins(forecast.outcome))
 
 
 def summarize_pair(pair: RunPair, last: Edit) -> Forecast:

@@ -81,7 +81,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     find_field(page, "zone").fill("zz-last")
     click_and_load(find_save(page))
     expect(page.locator("[data-node=zz-new][data-edited]")).to_be_in_viewport()
-    expect(page.locator("[data-message]")).to_have_count(1)
+    expect(page.locator(".forecast-note")).to_contain_text("Add zz-new")
     expect(page.get_by_label("Add or edit")).to_be_focused()
 
     choose_on_board(page, "Add a pod")

@@ -9,6 +9,7 @@ from scheduler.services import nodes_cordon
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.test_admin_looks import WCAG
 from tests.browser.test_drawer import PRODUCTION
 from tests.scheduler.builders import a_cluster
 
@@ -67,12 +68,12 @@ def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):
     page.locator("select[name=action]").select_option("cordon")
     click_and_load(page.locator("button[name=index]"))
     expect(page.locator(FORECAST)).to_contain_text("fails")
-    assert looks.violations(page) == []
+    assert looks.violations(page, WCAG) == []
     click_and_load(page.locator("#forecast-run"))
     expect(page.locator(".forecast-note")).to_contain_text("has run to its end")
 
 
 def test_the_page_of_a_long_run_settles_its_edit(visit, writer):
-    head = elsewhere(nodes_cordon, elsewhere(a_cluster, 2, 0, 0).pk, ["n-1"]).last_seq
+    head = elsewhere(nodes_cordon, elsewhere(a_cluster, 2, 0, 0).pk, ["node-1"]).last_seq
     page = visit().log_in().open(f"/c/test/edits/run/{head}/")
     expect(page.locator("[data-message]")).to_contain_text("No running pod moves.")

@@ -26,8 +26,10 @@ def test_messages_go_when_dismissed_or_read_and_the_theme_says_what_is_next(visi
     visitor.open(f"/c/demo/nodes/{node.name}/")
     message = page.locator("[data-message]")
     click_and_load(page.get_by_role("button", name="Cordon"))
+    expect(page.locator(".forecast-heading")).to_have_text("No pod is affected.")
+    click_and_load(page.locator("#forecast-undo"))
     page.clock.run_for(200)
-    expect(page.locator("#live")).to_contain_text(f"Cordon {node.name}: No running pod moves.")
+    expect(page.locator("#live")).to_contain_text("Edit 1 is undone.")
     page.locator("h1").click()
     expect(message).to_be_visible()  # nobody has read it in that time
     page.clock.fast_forward(7000)
@@ -40,7 +42,7 @@ def test_messages_go_when_dismissed_or_read_and_the_theme_says_what_is_next(visi
     for now, then in pairwise(("system", *LOOKS)):
         expect(button).to_have_attribute("title", f"Theme: {now}. Click for {then}.")
         button.click()
-    page.get_by_label("Cordoned").uncheck()
+    page.get_by_label("Cordoned").check()
     page.get_by_role("button", name="Save", exact=True).click()
     page.wait_for_url("**/c/demo/nodes/")
     expect(message).to_contain_text(f"Changed node {node.name}.")

@@ -42,7 +42,7 @@ def test_a_saved_profile_is_taken_back_and_the_form_follows(visit, cluster, writ
     weight = page.get_by_label("Weight of NodeResourcesFit")
     weight.fill("7")
     page.get_by_role("button", name="Save profiles").click()
-    page.get_by_role("button", name="Undo", exact=True).click()
+    page.locator("[data-message]").get_by_role("button", name="Undo", exact=True).click()
     expect(page.locator(".banner-ok")).to_contain_text("Change undone")
     expect(weight).to_have_value("1")
     weight.fill("9")

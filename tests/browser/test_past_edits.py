@@ -5,7 +5,7 @@ import re
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.models import Node
+from scheduler.models import Event, Node, Pod
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.pages import press_and_wait
@@ -44,3 +44,22 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     assert list_cordoned() == ["node-a1"]
     click_and_load(page.locator("#forecast-undo"))
     assert list_cordoned() == ["node-a3"]
+
+
+def step_to_preemption(tour):
+    while not Event.objects.filter(kind="CycleFinished", object_key="Pod/shop/payments").exists():
+        assert services.take_step(tour.pk)
+
+
+def test_a_node_that_is_added_after_back_saves_preview(visit, writer):
+    elsewhere(step_to_preemption, elsewhere(DEMOS["tour"]))
+    page = visit().log_in().open("/c/tour/")
+    expect(page.locator("#step-last")).to_contain_text("preview")
+    press_and_wait(page, "b")
+    choose_on_board(page, "Add a node")
+    find_field(page, "name").fill("node-c3")
+    click_and_load(find_save(page))
+    expect(page.locator(".forecast-heading")).to_have_text("With node-c3, shop/preview is no longer preempted.")
+    press_and_wait(page, "s")
+    expect(page.locator("#step-last")).to_contain_text(re.compile("payments.*node-c3"))
+    assert "deletionTimestamp" not in elsewhere(lambda: Pod.objects.get(name="preview").manifest["metadata"])

@@ -115,7 +115,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_an_edit_and_a_release(vi
     click_and_load(page.get_by_role("link", name=next(phrases)))
     page.get_by_role("spinbutton", name="Replicas").fill("6")
     click_and_load(page.get_by_role("button", name=next(phrases)))
-    expect(page.locator("h1")).to_contain_text(next(phrases), timeout=30_000)
+    expect(page.locator(".forecast-heading")).to_contain_text(next(phrases), timeout=30_000)
     save_picture(page, "edit")
     click_and_load(page.get_by_role("button", name=next(phrases)))
 

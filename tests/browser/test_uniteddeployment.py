@@ -7,6 +7,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from scheduler import services
+from scheduler.models.edit import Edit
 from scheduler.services.imports import rollout_create
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import DESK, MOVING, TALL, settle, too_wide, violations, violations_in_both
@@ -24,6 +25,7 @@ def cluster(site: Any) -> Any:
 @pytest.fixture
 def running(cluster: Any) -> Any:
     elsewhere(run, cluster.pk, 15)
+    elsewhere(Edit.objects.all().delete)  # `run` advances the clock by commands, which count as edits
     return cluster
 
 

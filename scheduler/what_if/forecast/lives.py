@@ -11,7 +11,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.workloads.in_place import is_in_place_patch
 
 
-class Deletion(NamedTuple):
+class _Deletion(NamedTuple):
     """The start of a pod's deletion. `cause` and `by` are those of `ObjectDeleted`."""
 
     cause: str
@@ -29,7 +29,7 @@ class PodLife:
     owner: ObjectKey
     node: str
     bound_us: int | None = None
-    deletion: Deletion | None = None
+    deletion: _Deletion | None = None
     is_updated: bool = False
 
     @property
@@ -52,9 +52,9 @@ class PodLives:
                 for life in self.track(change.pod)[-1:]:
                     life.node, life.bound_us = change.decision["node"], event.at_us
             case ObjectDeleted(object_kind="Pod"):
-                self._note_deletion(change, Deletion(change.cause, change.by, event.at_us, event.seq))
+                self._note_deletion(change, _Deletion(change.cause, change.by, event.at_us, event.seq))
             case ObjectPatched(object_kind="Pod") if termination := read_termination(change.patch):
-                self._note_deletion(change, Deletion(*termination, event.at_us, event.seq))
+                self._note_deletion(change, _Deletion(*termination, event.at_us, event.seq))
             case ObjectPatched(object_kind="Pod") if is_in_place_patch(change.patch):
                 for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
                     life.is_updated = True
@@ -76,6 +76,6 @@ class PodLives:
         life.bound_us = at_us if life.node else None
         self.track(name).append(life)
 
-    def _note_deletion(self, change: ObjectDeleted | ObjectPatched, deletion: Deletion) -> None:
+    def _note_deletion(self, change: ObjectDeleted | ObjectPatched, deletion: _Deletion) -> None:
         for life in self.track(f"{change.namespace}/{change.name}")[-1:]:
             life.deletion = life.deletion or deletion

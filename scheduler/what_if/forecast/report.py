@@ -4,12 +4,14 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.engine.formatting import strip_markup
 from scheduler.what_if.assessment import list_all_workloads, list_short
 from scheduler.what_if.edit_outcome import EditOutcome
+from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.wording import describe_effects, select_effects
 from scheduler.what_if.pictures import complete_map, list_later_tiles
 from scheduler.what_if.result import Difference, Result, merge_by_owner
 from scheduler.what_if.shared_launches import align_launches
 
+_SPARED = (Fate.NOT_PREEMPTED, Fate.NOT_EVICTED, Fate.NOT_DELETED)
 _METHOD = "Before is the end of Run without the change, and after is its end with the change. Both ran on copies."
 
 
@@ -18,7 +20,10 @@ def complete_result(pair: RunPair, outcome: EditOutcome) -> Result:
     result, old, new = pair.result, pair.without.after, pair.edited.after
     result.verdict, result.summary = outcome.verdict, strip_markup(outcome.text)
     result.workloads = merge_by_owner(list_all_workloads(pair.baseline, result.workloads))
+    spared = {effect.owner for effect in pair.differences.effects if effect.fate in _SPARED}
     for row in result.workloads:
+        if row.status == "recovers" and row.key in spared:  # its pods are not scheduled; they stay
+            row.status, row.cause = "unaffected", ""
         if row.status == "removed":
             row.cause = ""
     result.existing_problems = list_short(old, pair.baseline.replicas.values())

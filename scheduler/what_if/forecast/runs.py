@@ -55,7 +55,7 @@ class ForecastRun(Run):
         if self.seed and not len(state.agenda):
             self._let_controllers_start()
         self._drive(lambda state: self._failures.get_ending(state).find_next_us(state))
-        if not self.is_exhausted and self._failures.get_ending(state).is_out_of_time:
+        if self.outcome is RunOutcome.IDLE and self._failures.get_ending(state).is_out_of_time:
             self.outcome, self.is_out_of_time = RunOutcome.EXHAUSTED, True
 
     def match_controllers(self, other: "ForecastRun") -> bool:

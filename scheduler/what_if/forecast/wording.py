@@ -125,6 +125,9 @@ def _choose_lead(pair: RunPair, effects: list[Effect]) -> tuple[str, list[Effect
         change = "would fit at" if own.desired > own.before else f"shrinks from {own.before:,} to"
         lead = f"`{format_name(own.key)}` {change} **{count(own.desired, 'replica')}**"
         return lead, [effect for effect in told if effect.fate in _RESIZES]
+    if own and own.kind != "Pod" and own.before < own.after < own.desired:
+        lead = f"`{format_name(own.key)}` would have **{own.after:,} of {own.desired:,}** replicas ready"
+        return lead, [effect for effect in told if effect.fate in _RESIZES]
     if (saving := _describe_saving(pair)) and all(effect.fate >= Fate.ELSEWHERE for effect in effects):
         return saving, []
     told = told or [effect for effect in effects if effect.fate is effects[0].fate]
@@ -183,7 +186,7 @@ def _name_pods(pods: Counter[ObjectKey]) -> str:
     if len(pods) <= 2:
         return join_words(names)
     if all(key[0] != "Pod" for key in pods):
-        return f"{pods.total():,} pods of {len(pods):,} workloads"
+        return f"{count(pods.total(), 'pod')} of {count(len(pods), 'workload')}"
     return f"{names[0]} and {count(pods.total() - max(pods.values()), 'other pod')}"
 
 

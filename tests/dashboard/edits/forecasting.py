@@ -18,7 +18,10 @@ def get_last_edit(cluster):
 
 
 def forecast_last(cluster):
-    return forecasts.get_forecast(cluster, [get_last_edit(cluster)])
+    edit = get_last_edit(cluster)
+    forecast = forecasts.get_forecast(cluster, [edit])
+    forecasts.save_forecast(edit, forecast)
+    return forecast
 
 
 def finish_run(cluster):
