@@ -74,6 +74,6 @@ def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):
 
 
 def test_the_page_of_a_long_run_settles_its_edit(visit, writer):
-    head = elsewhere(nodes_cordon, elsewhere(a_cluster, 2, 0, 0).pk, ["node-1"]).last_seq
+    head = elsewhere(nodes_cordon, elsewhere(a_cluster, 2, 0, 0, "test").pk, ["node-1"]).last_seq
     page = visit().log_in().open(f"/c/test/edits/run/{head}/")
     expect(page.locator("[data-message]")).to_contain_text("No running pod moves.")
