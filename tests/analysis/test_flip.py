@@ -22,7 +22,12 @@ def made_up(chance, *, each_tie=False, extra=0):
     weights = {name: chance.randint(1, 4) for name in names}
     profile = SimpleNamespace(weight=lambda name: weights[name], enabled=lambda point: tuple(names))
     cycle = SimpleNamespace(
-        seed=chance.randint(0, 99), number=1, draws_at_each_tie=each_tie, profile=profile, extra_scores=()
+        seed=chance.randint(0, 99),
+        number=1,
+        draws_at_each_tie=each_tie,
+        profile=profile,
+        extra_scores=(),
+        has_keyed_draws=False,
     )
     cycle.scores = summed(cycle, rows, weights)
     return cycle

@@ -31,5 +31,8 @@ def test_the_watcher_measures_the_history_and_keeps_it_within_its_limit(api, tra
 def test_a_failed_check_of_the_limit_is_not_repeated_every_second(transactional_db, monkeypatch):
     monkeypatch.setattr(session, "limit_history", limit := Mock(side_effect=DatabaseError("disk is full")))
     source = Mock(**{"stopping.wait.side_effect": [False, False, False, True]})
-    session.Session._keep_pruning(SimpleNamespace(_mirror=create_mirror("prod", "prod"), _source=source))
+    mirror = create_mirror("prod", "prod")
+    session.Session._keep_pruning(
+        SimpleNamespace(_mirror=mirror, _source=source, _name="prod", _is_deleted=lambda: False)
+    )
     assert limit.call_count == 1
