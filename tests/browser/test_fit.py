@@ -35,7 +35,7 @@ def test_the_tours_heatmap_queues_and_nodes_fit_at_every_step(visit, writer):
             expect(page.locator(".node-tile")).to_have_count(8)
             assert page.locator(".score-matrix-tools").bounding_box()["height"] < 40
             page.get_by_label("Weight of NodeResourcesFit").fill("2")
-            expect(page.get_by_role("button", name="Apply")).to_be_in_viewport(ratio=1)
+            expect(page.get_by_role("button", name="Rerun")).to_be_in_viewport(ratio=1)
             hidden["preview"] = page.evaluate(FIND_HIDDEN, HEATMAP)
     expect(page.locator("cycle-says")).to_contain_text("shop/web")
     assert {step: parts for step, parts in hidden.items() if parts} == {}
