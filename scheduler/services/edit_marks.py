@@ -23,6 +23,11 @@ def get_snapshot_seq(cluster: Cluster) -> int:
     return cluster.snapshot_seq or store.find_creation_seq(cluster.pk)
 
 
+def is_applied_fix(cluster: Cluster, edit: Edit) -> bool:
+    """Return whether the edit is the fix or the answer that the branch was created to replay."""
+    return bool(cluster.applied_fix) and edit.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1
+
+
 def mark_edit(cluster_id: int, events: Sequence[Event], is_drain: bool = False, journal: _Journal = ()) -> None:
     """Record the events of a user's command as an edit, if they change an object or a setting."""
     if any(event.kind in _CHANGES or _starts_termination(event) for event in events):

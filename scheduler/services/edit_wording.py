@@ -16,6 +16,7 @@ from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
+from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.merge import changed_paths
 from scheduler.store.cache import LRUCache
 
@@ -51,7 +52,7 @@ _changes: LRUCache[tuple[int, datetime, int, int], Change] = LRUCache(2_000)
 
 
 def describe_edit(cluster: Cluster, row: Edit) -> Change:
-    if cluster.applied_fix and row.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1:
+    if is_applied_fix(cluster, row):
         return Change(cluster.applied_fix)
     key = cluster.pk, cluster.created, row.first_seq, row.last_seq
     change = _changes.get_or_create(key, lambda: describe_change(cluster.pk, row.first_seq, row.last_seq))

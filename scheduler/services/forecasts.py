@@ -16,6 +16,7 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
+from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.history import is_in_lineage
 from scheduler.services.reruns import list_skipped_edits, plan_later_edits
@@ -52,8 +53,7 @@ def list_edits_since(cluster: Cluster, since: int, seq: int) -> list[Edit]:
 
 def is_forecastable(cluster: Cluster, edit: Edit) -> bool:
     """Return whether it is a user's change alone. A settled edit or a replayed answer comes with a run of its own."""
-    is_replay = cluster.applied_fix and edit.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1
-    return not (edit.outcome or is_replay)
+    return not (edit.outcome or is_applied_fix(cluster, edit))
 
 
 def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
@@ -95,7 +95,7 @@ def play_edits(
     _, before = store.borrow(cluster.pk, first.first_seq - 1)  # not given back, as the copies depend on it
     ranges = store.clip_ranges(store.lineage(cluster.pk, edits[-1].recorded_seq), first.first_seq - 1)
     history = list(store.events_in(cluster.pk, ranges))
-    shared = plan_later_edits(first, fork_for_run(before)) if shares_later else []
+    shared = plan_later_edits(first, fork_for_run(before)) if shares_later and first.replaced_seq else []
     if are_values_hidden():
         before, history, shared = _mask_inputs(before, history, shared)
     by_seq = {event.seq: event for event in history}

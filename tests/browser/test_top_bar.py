@@ -8,7 +8,6 @@ from scheduler.services.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.pages import press_and_wait
 from tests.scheduler.builders import a_cluster, a_pod
-from tests.scheduler.running import Started
 
 ADD_RUN_BUTTON = "document.querySelector('main').insertAdjacentHTML('beforeend', '<button data-run-to-end>Go</button>')"
 
@@ -16,13 +15,6 @@ ADD_RUN_BUTTON = "document.querySelector('main').insertAdjacentHTML('beforeend',
 @pytest.fixture
 def cluster(site):
     return elsewhere(lambda: a_cluster(3, 2, 0, name="demo"))
-
-
-@pytest.fixture
-def runner(site):
-    started = Started()
-    yield
-    started.end()
 
 
 def test_a_list_follows_step_and_back_and_keeps_input_and_focus(visit, writer, cluster):
