@@ -6,6 +6,7 @@ also pays for examining the snapshot. Exits with status 1 if a ratio of the medi
 """
 
 import argparse
+import gc
 import json
 import subprocess
 import sys
@@ -70,6 +71,7 @@ def _measure_edits(*, forecasts: bool) -> dict[str, float]:
     seconds = {}
     for name, make_edit in edits.items():
         edit = Edit.objects.get(last_seq=make_edit().last_seq)
+        gc.collect()  # or a full collection, which takes as long as a small edit, falls on one of them
         began = time.process_time()
         if forecasts:
             get_forecast(cluster, [edit])

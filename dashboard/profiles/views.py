@@ -12,7 +12,7 @@ from django.views.decorators.http import require_http_methods
 
 from dashboard.clusters.presenters.settings import build_settings_context
 from dashboard.clusters.views.time import FormErrors, submit_form
-from dashboard.common.actions import announce_change as tell_done
+from dashboard.common.actions import announce_change
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.formatting import join_words
 from dashboard.common.views import cluster_or_404, past_view, read_at_seq, show
@@ -102,7 +102,7 @@ def _save_yaml(request: HttpRequest, edited: Edited) -> HttpResponse | None:
     except (Invalid, Refused) as error:
         document.errors.append(str(error))
         return None
-    tell_done(request, "Saved. The next cycle uses this configuration.", committed)
+    announce_change(request, "Saved. The next cycle uses this configuration.", committed, edited.row)
     return redirect("profiles", cluster=edited.row.name)
 
 
@@ -124,8 +124,8 @@ def _save_forms(request: HttpRequest, edited: Edited) -> HttpResponse | None:
             if "try" in request.POST:
                 return _try_configuration(request, row, desired)
             committed = services.profile_change(row.pk, desired, actor=request.user.get_username())
-            tell_done(
-                request, "Saved. The next cycle uses this configuration; Pending pods are not requeued.", committed
+            announce_change(
+                request, "Saved. The next cycle uses this configuration; Pending pods are not requeued.", committed, row
             )
             return redirect("profiles", cluster=row.name)
         except Invalid as error:

@@ -71,13 +71,13 @@ def locate_form(context: Any, kind: str, namespace: str = "", name: str = "", li
     noun, action = model._meta.model_name, "change" if name else "add"
     if not (may_write(user) and may_use_admin(user) and user.has_perm(f"scheduler.{action}_{noun}")):
         return ""
+    if context.get("at") and not (context.get("can_edit") or hasattr(cluster, "mirror")):  # a mirror offers a branch
+        return ""
     if not name:
         query = {"cluster": cluster.name, "workload": kind if model is KubeObject else "", "like": like}
         return admin_url(context, f"{noun}_add", **{key: value for key, value in query.items() if value})
     if context.get("at"):
-        is_offered = context.get("can_edit") or hasattr(cluster, "mirror")  # which offers a branch
-        object_id = build_object_id(cluster.name, (kind, namespace, name))
-        return admin_url(context, f"{noun}_change", object_id) if is_offered else ""
+        return admin_url(context, f"{noun}_change", build_object_id(cluster.name, (kind, namespace, name)))
     identity = {"kind": kind, "namespace": namespace, "name": name}
     rows = model.objects.filter(
         cluster=cluster.pk, **{key: value for key, value in identity.items() if hasattr(model, key)}

@@ -140,6 +140,39 @@ async def test_expensive_requests_take_turns_and_the_rest_are_refused(settings, 
     assert app.admitted == 0
 
 
+async def test_no_request_waits_for_a_forecast():
+    others, finish = [], asyncio.Event()
+
+    async def view(scope, receive, send):
+        others.append(load.ShareProcess.other_requests)
+        if "forecast" in scope["path"]:
+            await finish.wait()
+        await send({"type": "http.response.start", "status": 200, "headers": []})
+        await send({"type": "http.response.body"})
+
+    app = load.ShareProcess(view)
+    forecast = asyncio.create_task(fetch(app, "/c/a/edits/forecast/wait/?at=3"))
+    while not others:
+        await asyncio.sleep(0)
+    assert (await fetch(app, "/c/a/?at=3"))[0] == 200
+    assert not forecast.done()
+    finish.set()
+    assert (await forecast)[0] == 200
+    assert (others, load.ShareProcess.other_requests) == ([0, 1], 0)
+
+
+def test_a_forecast_pauses_for_other_requests_but_not_for_ever(monkeypatch):
+    pauses, give_way = [], load.GivingWay()
+    monkeypatch.setattr(load, "sleep", pauses.append)
+    monkeypatch.setattr(load, "monotonic", lambda: sum(pauses))
+    give_way("", 0, 0)
+    assert not pauses
+    monkeypatch.setattr(load.ShareProcess, "other_requests", 1)
+    for _ in range(3):
+        give_way("", 0, 0)
+        assert sum(pauses) == pytest.approx(load.MAX_PAUSE_SECONDS, abs=0.1)
+
+
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("url", "status"), [("/c/nowhere/x/", 404), ("/c/demo/edit/", 403)])
 async def test_an_error_page_uses_one_connection_and_returns_it(url, status):

@@ -82,6 +82,8 @@ class RunPair:
         for run in runs:
             if first:
                 run.match_controllers(first.edited)
+            elif run is self.without and run.is_idle:  # spares it the trial of every controller
+                run.match_controllers(self.edited)
             run.play()
         self.pending = len(self.edited.after.queue)
         if self.without in runs:

@@ -58,6 +58,12 @@ class ForecastRun(Run):
         if self.outcome is RunOutcome.IDLE and self._failures.get_ending(state).is_out_of_time:
             self.outcome, self.is_out_of_time = RunOutcome.EXHAUSTED, True
 
+    @property
+    def is_idle(self) -> bool:
+        """Whether nothing is left to happen, unless the controllers start."""
+        state = self.after
+        return not len(state.queue) and self._failures.get_ending(state).find_next_us(state) is None
+
     def match_controllers(self, other: "ForecastRun") -> bool:
         """Start the controllers if the other run has, because what they do anyway is no effect. Return whether."""
         if self.after.settings.controllers or not other.after.settings.controllers or self.is_exhausted:

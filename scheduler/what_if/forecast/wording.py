@@ -196,7 +196,7 @@ def _describe_context(pair: RunPair) -> Iterator[str]:
     if saving := _describe_saving(pair):
         yield saving
     elif pair.result.launches and was:
-        yield f"autoscalers add {count(now, 'node')} in all, and {was:,} without this edit"
+        yield f"autoscalers add {count(now, 'node')} {'either way' if now == was else f'instead of {was:,}'}"
     if removed := pair.result.nodes_removed:
         yield f"autoscalers remove {count(len(removed), 'node')}"
     for key in sorted(pair.assessment.edited_owners):
