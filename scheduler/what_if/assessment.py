@@ -309,7 +309,9 @@ class Assessment:
             else:
                 result.explanation = result.explanation or result.cause
             return result
-        caveats = [caveat, *(unknowns.judge_controller(state, pod) for pod in moved[:1] if not excused)]
+        caveats = [caveat]
+        if moved and not excused and self.run.copies_pods:
+            caveats.append(unknowns.judge_controller(state, moved[0]))
         if placed or key in self.required:
             caveats += [self.baseline.workload_caveats.get(key), self._admission_doubts.get(key)]
             samples = placed if self.run.shared_claims else placed[-1:]

@@ -110,6 +110,8 @@ class Run(SettlingRun):
     started, if `check_demand` stopped it.
     """
 
+    copies_pods = True  # in place of a controller that is not simulated
+
     def __init__(
         self,
         simulation: Simulation,

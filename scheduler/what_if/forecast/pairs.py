@@ -143,7 +143,8 @@ class RunPair:
         lives = self.differences.own_lives
         uncontrolled = {life.controller for life in lives if life.deletion and needs_copy(state, life.pod)}
         for row in result.workloads:
-            is_unreplaced = row.status in FAILING and row.controller in uncontrolled
+            has_lost_pods = row.status in FAILING or (row.status != "removed" and row.after < row.before)
+            is_unreplaced = has_lost_pods and row.controller in uncontrolled
             if is_unreplaced and not self.assessment.counts[row.controller].pending:
                 result.add_caveats(row.mark_unknown(_NOT_REPLACED))
         result.verdict = decide_verdict(result.caveats, result.workloads)

@@ -25,6 +25,8 @@ class ForecastRun(Run):
     `progress` is called at every step. After `play`, `last_seq` and `end_us` are where Run would stop.
     """
 
+    copies_pods = False
+
     def __init__(
         self, source: Simulation, load_facts: LoadFacts, max_steps: int, progress: Progress | None, seed: int = 0
     ) -> None:
