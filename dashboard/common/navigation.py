@@ -26,7 +26,7 @@ class Link(NamedTuple):
 
 @dataclass(frozen=True)
 class Navigation:
-    """`groups` and `others` are always shown, and `settings` in a menu."""
+    """`groups` and `others` are always shown, and `settings` in the cluster's menu."""
 
     groups: dict[str, list[Link]]
     others: list[Link]
@@ -44,6 +44,7 @@ _GROUPS = {
         Page("queue", "Queue", "wait"),
         Page("cycles", "Cycles", "cycle"),
         Page("uniteddeployments", "UnitedDeployments", "ud", "UDs"),
+        Page("profiles", "Profiles", "profile"),
     ),
     "Diagnose": (
         Page("problems", "Problems", "warn"),
@@ -54,12 +55,11 @@ _GROUPS = {
     ),
 }
 _SETTINGS = (
-    Page("profiles", "Profiles", "profile"),
     Page("scenario", "Scenario", "clock"),
     Page("branch", "Branch", "branch"),
     Page("export", "Export", "export"),
 )
-STEPPING_PAGES = frozenset(page.name for page in _GROUPS["Simulate"])
+STEPPING_PAGES = frozenset({"board", "queue", "cycles", "uniteddeployments"})
 """The pages that are about the steps themselves, and have the timeline."""
 
 
@@ -67,16 +67,18 @@ def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, m
     def link(page: Page) -> Link:
         assert cluster is not None
         badge = peek_problem_count(cluster) if page.name == "problems" else None
-        return Link(page, reverse(page.name, args=(cluster.name,)) + (f"?at={at}" if at else ""), badge)
+        query = {"at": at} if at else {}
+        if page.name == "uniteddeployments":
+            query["lone"] = 1
+        return Link(page, reverse(page.name, args=(cluster.name,), query=query), badge)
 
     imports = [Link(Page("import", "Import", "import"), reverse("import"))] * may_import
     learn = Link(Page("learn", "Learn", "learn"), reverse("learn"))
-    tools = [Link(Page("api", "API", "file"), reverse("api-v1:reference"))]
     admin_url = reverse("admin:index") + (f"?cluster={cluster.name}" if cluster else "")
     admin = Link(Page("admin", "Admin", "admin"), admin_url)
     if cluster is None:
         return Navigation(
-            {}, [Link(Page("clusters", "Clusters", "board"), reverse("home")), *imports, admin, learn], tools, current
+            {}, [Link(Page("clusters", "Clusters", "board"), reverse("home")), *imports, admin, learn], [], current
         )
     groups = {title: list(map(link, pages)) for title, pages in _GROUPS.items()}
-    return Navigation(groups, [admin, learn], [*map(link, _SETTINGS), *imports, *tools], current)
+    return Navigation(groups, [admin, learn], [*map(link, _SETTINGS), *imports], current)

@@ -47,8 +47,13 @@ _NOT_LINKED = ("open", "sums", "scale")
 
 @past_view
 def united_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """List the UnitedDeployments. With `?lone=1`, as in the navigation, redirect to the only one."""
     with store.reading(cluster.pk, cluster.seq) as simulation:
         rows = listing.build_rows(simulation, cluster.now_us)
+    if len(rows) == 1 and "lone" in request.GET:
+        query = {"at": cluster.seq} if hasattr(cluster, "at") else {}
+        args = (cluster.name, rows[0]["namespace"], rows[0]["name"])
+        return redirect(reverse("uniteddeployment", args=args, query=query))
     return show(
         request,
         "uniteddeployments/list.html",

@@ -24,7 +24,7 @@ function open() {
 }
 
 const listPages = () =>
-  [...document.querySelectorAll('.rail a')].map((link) => ({ icon: 'right', text: link.dataset.label, note: '', href: link.pathname }));
+  [...document.querySelectorAll(':is(.rail, #cluster-menu, #keys) a[data-label]')].map((link) => ({ icon: 'right', text: link.dataset.label, note: '', href: link.pathname }));
 
 class Palette {
   constructor() {

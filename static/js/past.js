@@ -34,8 +34,8 @@ export function showPosition(at, upto) {
   else dataset.at = String(at);
   for (const [link, [before, after]] of changedLinks) if (link.getAttribute('href') === after) link.href = before;
   changedLinks.clear();
-  for (const link of document.querySelectorAll('.rail a[href*="at="], .menu-pages a[href*="at="]')) {
-    if (link instanceof HTMLAnchorElement) link.href = link.pathname; // the server wrote the first position into it
+  for (const link of document.querySelectorAll('a[data-label][href*="at="]')) {
+    if (link instanceof HTMLAnchorElement) link.href = locateMoment(null, '', link.href); // the server wrote the first position into it
   }
 }
 

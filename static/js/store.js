@@ -30,7 +30,6 @@ export function initial(server, ui = {}) {
       sort: 'total',
       filter: '',
       find: '',
-      tab: 'cycle',
       map: 'auto',
       cell: null,
       refusal: null,

@@ -13,9 +13,30 @@ _SHORT = {
     "InterPodAffinity": "PodAff",
     "VolumeBinding": "VolBind",
 }
+_WORDS = {
+    "TaintToleration": "taint toleration",
+    "NodeAffinity": "node affinity",
+    "NodeResourcesFit": "resource fit",
+    "NodeResourcesBalancedAllocation": "balance",
+    "BalancedResourceAllocation": "balance",
+    "ImageLocality": "image",
+    "PodTopologySpread": "topology spread",
+    "InterPodAffinity": "pod affinity",
+    "VolumeBinding": "volume binding",
+    "DynamicResources": "devices",
+    "SelectorSpread": "selector spread",
+    "LeastRequested": "least requested",
+    "MostRequested": "most requested",
+    "NodePreferAvoidPods": "avoid pods",
+}
 
 
 def abbreviate_plugin(algorithm: str) -> str:
     """Return a plugin's abbreviated name for narrow columns, or its full name if it has no abbreviation."""
     plugin = known.registry().get(algorithm) or known.get_registry(get_behavior(CLASSIC_VERSIONS[0])).get(algorithm)
     return _SHORT.get(algorithm) or (plugin.short if plugin else "") or algorithm
+
+
+def describe_plugin(algorithm: str) -> str:
+    """Return a built-in score plugin's name in lower-case words, such as "resource fit". Others keep their names."""
+    return _WORDS.get(algorithm.removesuffix("Priority"), algorithm)

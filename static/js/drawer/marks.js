@@ -18,12 +18,6 @@ export function outlineNodes(names) {
   outlines.replaceSync(selectors.map((selector) => `${selector} { outline: 1.5px solid var(--accent); outline-offset: -1px; }`).join(''));
 }
 
-/** On the board, switch to the pane with the nodes. */
-export function showNodes() {
-  for (const button of document.querySelectorAll('folded-pane[data-pane=cluster] button, .board-tabs [data-tab=cluster]'))
-    if (button instanceof HTMLElement && button.ariaPressed !== 'true' && button.checkVisibility()) button.click();
-}
-
 const listFacts = () => [...document.querySelectorAll(`main :is(${FACTS})`)].filter((fact) => !fact.querySelector(`${FACTS}, ${TILE}`) && !fact.closest(`${TILE}, [data-message]`));
 
 /** Return a fact's text without ages, which change by themselves. @param {Element} fact */
@@ -67,7 +61,6 @@ function findChanges({ page, node, facts }) {
 function watchPage(edit) {
   let isRevealed = edit.page === location.pathname;
   const mark = () => {
-    if (edit.node && !isRevealed) showNodes();
     const opener = document.querySelector(edit.opener);
     if (opener instanceof HTMLElement && document.activeElement === document.body) opener.focus({ preventScroll: true });
     const changes = new Set(findChanges(edit));
@@ -77,7 +70,7 @@ function watchPage(edit) {
     isRevealed ||= visible.length > 0;
   };
   const observer = new MutationObserver(mark);
-  observer.observe(document.querySelector('main') ?? document.body, { childList: true, subtree: true, attributeFilter: ['aria-pressed'] });
+  observer.observe(document.querySelector('main') ?? document.body, { childList: true, subtree: true });
   setTimeout(() => observer.disconnect(), WATCH_MS);
   mark();
 }

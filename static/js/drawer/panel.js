@@ -5,7 +5,7 @@ import { Conflict, DatabaseFailure, LoginRequired, postForm, Refusal, request, s
 import { announce, h } from '../dom.js';
 import { showPosition } from '../past.js';
 import { ROOT } from '../site.js';
-import { outlineNodes, readFacts, rememberEdit, showNodes } from './marks.js';
+import { outlineNodes, readFacts, rememberEdit } from './marks.js';
 import { schedulePreview } from './preview.js';
 
 const [drawer, title, notice, content] = ['edit-drawer', 'edit-drawer-title', 'edit-drawer-notice', 'content-main']
@@ -53,7 +53,6 @@ export async function openDrawer(address, control) {
   opener = menu?.querySelector('summary') ?? control;
   drawer.toggleAttribute('data-picking', !address);
   resetDrawer(true);
-  showNodes();
   title.textContent = address ? 'Loading the form…' : 'Select a node on the board';
   drawer.focus();
   if (!address) return askForNode();

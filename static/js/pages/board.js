@@ -2,7 +2,6 @@
 import { startTransport } from '../transport.js';
 import { explainer } from '../explain.js';
 import { MAP_REDUCE } from '../elements/board-view.js';
-import '../elements/board-tabs.js';
 import '../elements/queue-lanes.js';
 import '../elements/cycle-head.js';
 import '../elements/incoming-nodes.js';
@@ -23,7 +22,7 @@ import '../elements/pod-answers.js';
 import '../elements/explain-card.js';
 
 const PANELS =
-  'board-tabs, folded-pane, queue-lanes, cycle-head, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, weight-preview, preemption-table, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
+  'queue-lanes, cycle-head, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, weight-preview, preemption-table, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const drawer = document.getElementById('explain');
@@ -32,7 +31,7 @@ const scores = new URLSearchParams(location.search).get('view') === MAP_REDUCE ?
 const narrow = matchMedia('(max-width: 600px)').matches;
 
 startTransport(server, {
-  ui: { scores, view: narrow ? 'table' : 'heatmap', ...(picked ? { picked, tab: 'cluster' } : {}) },
+  ui: { scores, view: narrow ? 'table' : 'heatmap', ...(picked ? { picked } : {}) },
   panels: PANELS,
   whole: true,
   isScripted: true,

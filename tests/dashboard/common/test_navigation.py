@@ -28,7 +28,10 @@ def test_the_pages_are_in_two_groups_and_keep_the_event_that_is_shown(browser, c
     simulate, diagnose = re.findall(r'role="group" aria-label="(\w+)">(.*?)</div>', rail, re.DOTALL)
     assert (diagnose[0], simulate[0]) == ("Diagnose", "Simulate")
     assert re.findall(r"/([\w-]+)/\?at=\d", diagnose[1]) == ["problems", "workloads", "pods", "nodes", "what-if"]
-    assert "/api/v1/docs" in rail
+    assert "/profiles/" in simulate[1]
+    menu = page.partition('id="cluster-menu"')[2].partition("</details>")[0]
+    assert re.findall(r'data-label="(\w+)"', menu) == ["Scenario", "Branch", "Export", "Import"]
+    assert "/api/v1/docs" in page.partition('id="keys"')[2]
 
 
 def test_the_time_page_and_the_checkpoints_are_unlisted_but_open(admin_client, cluster):
