@@ -24,6 +24,7 @@ from tests.dashboard.test_masked_twins import administrator, observe_twins, read
 from tests.diagnosis.test_findings import CASES
 from tests.scheduler.builders import a_node, a_pod
 from tests.what_if import manifests as build
+from tests.what_if import test_lifecycle_hooks as hooks
 from tests.what_if.test_admission import policy
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
@@ -239,3 +240,13 @@ def test_a_policy_does_not_reveal_a_masked_value_through_a_forecast(reader, admi
 @pytest.mark.parametrize("pods", [1, 2])
 def test_every_fate_has_words_of_its_own(pods):
     assert len({describe_effects([Effect(fate, WEB, pods)]) for fate in Fate}) == len(Fate)
+
+
+def test_a_lifecycle_hook_that_would_hold_the_update_is_a_doubt(tmp_path):
+    lifecycle = {"inPlaceUpdate": hooks.PRESENT}
+    cluster = import_objects(tmp_path, [a_node("a"), hooks.build_set("CloneSet", lifecycle)])
+    finish_run(cluster)
+    services.objects_apply(cluster.pk, [hooks.build_set("CloneSet", lifecycle, **hooks.IN_PLACE)])
+    outcome = forecast_last(cluster).outcome
+    assert outcome.verdict == "unknown"
+    assert "inPlaceUpdate hook" in outcome.text
