@@ -8,11 +8,12 @@ import msgspec
 from dashboard.clusters.presenters.timeline import QUEUES
 from dashboard.learn.lesson import Lesson
 from dashboard.learn.play import MAX_TIMERS, create_simulation
-from dashboard.queue.presenters.batches import EFFECT_KINDS, MAX_CAUSES, LoggedChange, LoggedMove, build_batches
+from dashboard.queue.presenters.batches import MAX_CAUSES, LoggedMove, build_batches
 from dashboard.queue.presenters.cards import build_card
 from dashboard.queue.presenters.diagram import build_diagram
 from dashboard.queue.presenters.flow import build_flow
 from dashboard.queue.schemas import Card, Diagram, Flow
+from scheduler.analysis.lives.causes import EFFECT_KINDS, LoggedChange
 from scheduler.analysis.settling import wait_for_changes
 from scheduler.engine.events import CycleFinished, Event, PodMoved, get_subject_key
 from scheduler.engine.explain.causes import describe_cause

@@ -38,6 +38,31 @@ class Step(NamedTuple):
     edit: store.EventRange | None = None
 
 
+class RecordedRun(NamedTuple):
+    """The `ranges` of events before and after the event `seq`, which is no undo. Its steps follow `start_seq`.
+
+    `is_open` says whether it ends with the log, so that new events extend its last range.
+    """
+
+    seq: int
+    start_seq: int
+    ranges: list[store.EventRange]
+    is_undone: bool
+    is_open: bool
+
+
+def find_run(cluster: Cluster, seq: int) -> RecordedRun:
+    """Return the run that has the state at event `seq`. If that was undone, the run ends where that happened."""
+    ranges = _list_ranges(cluster.pk, cluster.seq)
+    seq = (ranges if seq == cluster.seq else _list_ranges(cluster.pk, seq))[-1].last
+    is_undone = not any(after < seq <= last for after, last in ranges)
+    if is_undone:
+        ranges = _list_ranges(cluster.pk, find_run_end(cluster.pk, seq, cluster.seq))
+    oldest = max(get_snapshot_seq(cluster), store.pruned_seq(cluster.pk))
+    start_seq = max(min(oldest, last) for after, last in ranges if after < oldest)
+    return RecordedRun(seq, start_seq, ranges, is_undone, ranges[-1].last == cluster.seq)
+
+
 class History:
     """The steps from a cluster's `start` to its `end`, seen from the position `here`. Undone events are left out.
 
@@ -46,13 +71,9 @@ class History:
 
     def __init__(self, cluster: Cluster, position: Position, *, by_phase: bool = False) -> None:
         self._cluster_id, self._by_phase = cluster.pk, by_phase
-        self.here = position._replace(seq=_list_ranges(cluster.pk, position.seq)[-1].last)
-        self._ranges = _list_ranges(cluster.pk, cluster.seq)
-        self.is_undone = not any(after < self.here.seq <= last for after, last in self._ranges)
-        if self.is_undone:
-            self._ranges = _list_ranges(cluster.pk, find_run_end(cluster.pk, self.here.seq, cluster.seq))
-        oldest = max(get_snapshot_seq(cluster), store.pruned_seq(cluster.pk))
-        self.start = Position(max(min(oldest, last) for after, last in self._ranges if after < oldest))
+        self.run = find_run(cluster, position.seq)
+        self.here, self.start = position._replace(seq=self.run.seq), Position(self.run.start_seq)
+        self._ranges, self.is_undone = self.run.ranges, self.run.is_undone
         self.end = Position(self._ranges[-1].last)
         edits = Edit.objects.filter(cluster_id=cluster.pk).defer("commands")
         self._edits = {edit.first_seq: edit.recorded_seq for edit in edits}

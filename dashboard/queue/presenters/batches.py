@@ -7,16 +7,15 @@ from typing import NamedTuple
 
 from dashboard.queue.presenters.arrows import BOXES, choose_arrow
 from dashboard.queue.schemas import Batch
+from scheduler.analysis.lives.causes import LoggedChange, describe_trigger
 from scheduler.engine.explain.causes import SCHEDULER_CAUSES, describe_cause
 from scheduler.engine.formatting import capitalize
-from scheduler.engine.framework.cluster_event import ASSIGNED_POD_DELETE, POD_ADD
+from scheduler.engine.framework.cluster_event import POD_ADD
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, NAMES, NOWHERE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.moves import BOUND, GONE, REMOVE, Move
 
 _MAX_NAMED = 8  # pods of a batch
-EFFECT_KINDS = ("PodMoved", "ClusterEventRecorded")
-"""The kinds of events that can lie between a change in the cluster and a move that it causes."""
 MAX_CAUSES = 8
 """More causes than these in one update are too many to follow."""
 
@@ -25,11 +24,6 @@ class LoggedMove(NamedTuple):
     seq: int
     object_key: str
     move: Move
-
-
-class LoggedChange(NamedTuple):
-    kind: str
-    object_key: str
 
 
 LookBack = Callable[[int], Sequence[LoggedChange]]
@@ -86,17 +80,7 @@ def _split_runs(moves: Iterable[LoggedMove]) -> Iterator[list[LoggedMove]]:
 def _describe_trigger(first: LoggedMove, look_back: LookBack) -> tuple[str, str]:
     """Return the change in the cluster that caused a move and the changed object's name. Either may be ""."""
     cause = first.move.cause
-    if cause in SCHEDULER_CAUSES:
-        return "", ""
-    event, changes = describe_cause(cause) or cause, look_back(first.seq)
-    if not changes:
-        return event, ""
-    kind, _, name = changes[0].object_key.partition("/")
-    is_deletion = changes[0].kind == "ObjectDeleted" and ("PodUnqueued", changes[0].object_key) not in changes
-    if cause == ASSIGNED_POD_DELETE.label and not is_deletion:  # kube-scheduler uses the same label for both
-        is_known = changes[0].kind in ("PodNominated", "CycleFinished", "BindingAwaited", "ObjectDeleted")
-        event = "a pod's nomination ended" if is_known else "a pod freed its place on a node"
-    return event, name.removeprefix("/") if kind and kind in cause else ""
+    return describe_trigger(cause, () if cause in SCHEDULER_CAUSES else look_back(first.seq))
 
 
 def _describe_batch(simulation: Simulation, move: Move, pods: list[str], reason: str) -> str:

@@ -8,10 +8,11 @@ from typing import Any, Literal
 from dashboard.common.formatting import age
 from dashboard.queue.presenters.arrows import list_arrows
 from dashboard.queue.presenters.backoff import describe_backoff
-from dashboard.queue.presenters.batches import EFFECT_KINDS, MAX_CAUSES, LoggedChange, LoggedMove, build_batches
+from dashboard.queue.presenters.batches import MAX_CAUSES, LoggedMove, build_batches
 from dashboard.queue.presenters.groups import build_unschedulable_box, present_pod
 from dashboard.queue.schemas import ActiveBox, BackoffBox, Batch, BoundBox, CycleBox, Diagram, DiagramPod, Share
 from scheduler import store
+from scheduler.analysis.lives.causes import EFFECT_KINDS, LoggedChange
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF
 from scheduler.engine.simulation.simulation import Simulation

@@ -102,8 +102,14 @@ def _new_name(state: SimulationState, workload: Workload, sets: dict[str, Replic
     name = f"{workload.name}-{digest(template, *salts)}"
     if name in sets:
         return name
-    equal = [one for one in sorted(sets) if _without_hash(sets[one].spec.template or {}) == _without_hash(template)]
-    return max(equal, key=lambda one: _number(sets[one].annotations.get(REVISION)) or 0, default=name)
+    return find_template_set(workload, sets) or name
+
+
+def find_template_set(workload: Workload, sets: dict[str, ReplicaSet]) -> str | None:
+    """Return the name of the latest ReplicaSet that has the Deployment's template."""
+    template = _without_hash(workload.spec.template or {})
+    equal = [name for name in sorted(sets) if _without_hash(sets[name].spec.template or {}) == template]
+    return max(equal, key=lambda name: _number(sets[name].annotations.get(REVISION)) or 0, default=None)
 
 
 def _without_hash(template: Manifest) -> Manifest:

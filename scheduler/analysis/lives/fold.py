@@ -1,0 +1,380 @@
+"""Folds the events of a run into the lives of its pods. It reads a state once, and then only events."""
+
+from array import array
+from collections import defaultdict, deque
+from collections.abc import Iterable
+from typing import cast
+
+from scheduler.analysis.lives import causes
+from scheduler.analysis.lives.ownership import Ownership, read_version
+from scheduler.analysis.lives.records import (
+    STRANDED,
+    TERMINATING,
+    UNQUEUED,
+    Census,
+    Family,
+    Group,
+    Life,
+    Mark,
+    Series,
+    Stretch,
+)
+from scheduler.analysis.workloads import WORKLOAD_KINDS
+from scheduler.engine import events
+from scheduler.engine.controllers.node_lifecycle import TAINT_EVICTION
+from scheduler.engine.explain.causes import describe_cause
+from scheduler.engine.formatting import age
+from scheduler.engine.framework.cluster_event import ATTEMPT_FAILURE
+from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, decode, get_kind, key_of, patch_object
+from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE, has_failed, is_daemon
+from scheduler.engine.objects.workloads import AnyWorkload
+from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, PLACES, UNSCHEDULABLE
+from scheduler.engine.simulation.apply import assign_node
+from scheduler.engine.state.moves import BIND, BOUND, GONE, POP, POP_FROM_BACKOFF, REMOVE
+from scheduler.engine.state.state import SimulationState
+
+_Write = events.ObjectAdded | events.ObjectUpdated | events.ObjectPatched
+_ENDINGS = ("preempted", "evicted", "completed")
+_TROUBLE_WEIGHT = 5  # of a move that a user would not want, against 1 of any other
+_PAST_ACTIONS = {"patch": "changed", "update": "changed", "delete": "deleted"}
+
+
+class Lives:
+    """The lives of the pods from `state` on. Pass it each later event, but no undone one; it keeps no hold on `state`.
+
+    `by_pod` has every pod by `namespace/name`, and `families` only the owners to whose pods something has happened.
+    `census` counts those pods. `moment_us` has the times at which something did, and `moment_seqs` their first events.
+    """
+
+    def __init__(self, state: SimulationState, following: Iterable[events.Event] = ()) -> None:
+        self.first_seq = self.seq = state.seq
+        self.start_us, self.now_us = state.start_us, state.recorded_us
+        self.by_pod: dict[str, list[Life]] = {}
+        self.families: dict[ObjectKey, Family] = {}
+        self.census, self.life_count = Census(), 0
+        self.marks: list[Mark] = []
+        self.moment_us, self.moment_seqs = array("q", [self.now_us]), array("q", [self.seq])
+        self.clock, self.cycle = Series(self.now_us), Series(state.last_cycle)
+        self.last_moved, self.last_changed = Series[Life | None](None), Series[Family | None](None)
+        self._all_families: dict[ObjectKey, Family] = {}
+        self._ownership, self._pods = Ownership(), dict(state.pods)
+        self._nodes = {node.name: cast(Node, node) for node in state.objects("Node")}
+        self._down = {name for name, node in self._nodes.items() if is_down(node)}
+        self._residents = defaultdict[str, set[str]](set)
+        self._recent = deque[events.Event](maxlen=2)
+        self._finished: events.CycleFinished | None = None
+        self._read_state(state)
+        for event in following:
+            self.observe(event)
+
+    def list_lives(self, pod: str, seq: int) -> list[Life]:
+        """Return the pods that have had this `namespace/name` up to an event, oldest first."""
+        return [life for life in self.by_pod.get(pod, ()) if life.stretches[0].seq <= seq]
+
+    def find_stretch(self, pod: str, seq: int) -> Stretch | None:
+        lives = self.list_lives(pod, seq)
+        return lives[-1].find_stretch(seq) if lives else None
+
+    def observe(self, event: events.Event) -> None:
+        self.seq, self.now_us = event.seq, max(self.now_us, event.at_us)
+        self.clock.set(self.seq, self.now_us)
+        match change := event.happening:
+            case events.PodMoved():
+                self._follow_move(change)
+            case events.CycleStarted():
+                self.cycle.set(self.seq, change.number)
+                cause = describe_cause(POP_FROM_BACKOFF if change.source == BACKOFF else POP)
+                self._move(change.pod, cause, place=IN_FLIGHT, cycle=change.number)
+            case events.CycleFinished():
+                self._follow_cycle(change)
+            case events.PodUnqueued():
+                self._follow_unqueuing(change)
+            case events.PodNominated():
+                cause = f"nominated to `{change.node}`" if change.node else "its nomination ended"
+                patch = {"status": {"nominatedNodeName": change.node or None}}
+                pod = self._pods[change.pod] = cast(Pod, patch_object("Pod", self._pods[change.pod], patch))
+                self._move(change.pod, cause, node=pod.node_name or change.node)
+            case events.ObjectAdded() | events.ObjectUpdated() | events.ObjectPatched():
+                self._follow_write(change)
+            case events.ObjectDeleted():
+                self._follow_deletion(change)
+            case events.ScenarioStepPlayed():
+                self._mark("edit" if change.edit_seq else "scenario", _describe_step(change))
+            case events.GapObserved():
+                self._mark("gap", f"Not observed for {age(event.at_us - change.since_us)}")
+        if event.kind not in causes.EFFECT_KINDS:
+            self._recent.appendleft(event)
+
+    # --- events -------------------------------------------------------------------------------------------------------
+
+    def _read_state(self, state: SimulationState) -> None:
+        for kind in WORKLOAD_KINDS:
+            for workload in state.objects(kind):
+                self._ownership.put(get_key(kind, workload), workload)
+        for key in self._ownership.workloads:
+            self._note_goal(key)
+        queues = {queued.key: queued.place for queued in (*state.queue.in_flight.pods.values(), *state.queue)}
+        for key, pod in self._pods.items():
+            place = self._find_place(pod, _merge_backoff(queues.get(key, UNQUEUED)))
+            ending = _name_ending(pod.annotations.get(DELETION_CAUSE, "")) if place == TERMINATING else ""
+            life = self._begin_life(pod, place, "", ending)
+            life.is_resting = True
+            self._get_group(life.owner, life.subset).resting[place, life.stretches[0].version] += 1
+            if place in PLACES:
+                self._wake(life)
+
+    def _follow_move(self, move: events.PodMoved) -> None:
+        changes = [causes.LoggedChange(event.kind, events.get_subject_key(event.happening)) for event in self._recent]
+        trigger, subject = causes.describe_trigger(move.cause, changes)
+        cause, cycle = trigger or describe_cause(move.cause), 0
+        if subject and subject != move.pod:
+            cause += f" (`{subject}`)"
+        if move.cause == ATTEMPT_FAILURE and self._finished and self._finished.pod == move.pod:
+            cause, cycle = causes.describe_failure(self._finished), self._finished.number
+        elif move.target == GATED:
+            cause = f"{move.entry.gating_plugin} holds it back"
+        self._move(move.pod, cause, place=_merge_backoff(move.target), cycle=cycle)
+
+    def _follow_cycle(self, cycle: events.CycleFinished) -> None:
+        self._finished = cycle
+        if cycle.decision["outcome"] != "bound":
+            return
+        pod = self._pods[cycle.pod] = assign_node(self._pods[cycle.pod], cycle.decision["node"], None)
+        self._move(pod.key, describe_cause(BIND), place=self._find_place(pod), node=pod.node_name, cycle=cycle.number)
+
+    def _follow_unqueuing(self, change: events.PodUnqueued) -> None:
+        stretch = self.find_stretch(change.pod, self.seq)
+        if stretch and stretch.place == _merge_backoff(change.source):
+            self._move(change.pod, describe_cause(REMOVE), place=UNQUEUED)
+
+    def _follow_write(self, change: _Write) -> None:
+        kind = change.object_kind
+        if kind not in ("Pod", "Node") and kind not in WORKLOAD_KINDS:
+            return
+        if isinstance(change, events.ObjectPatched):
+            key = kind, change.namespace, change.name
+            if (old := self._get_object(key)) is None or _is_routine(change):
+                return
+            new = patch_object(kind, old, change.patch)
+        else:
+            key, new = key_of(kind, change.manifest), decode(kind, change.manifest)
+        if isinstance(new, Node):
+            self._put_node(new)
+        elif not isinstance(new, Pod):
+            self._note_goal(self._ownership.put(key, new))
+        elif new.key in self._pods:
+            self._update_pod(new)
+        else:
+            self._add_pod(new)
+
+    def _get_object(self, key: ObjectKey) -> KubernetesObject | None:
+        if key[0] == "Pod":
+            return self._pods.get(f"{key[1]}/{key[2]}")
+        return self._nodes.get(key[2]) if key[0] == "Node" else self._ownership.workloads.get(key)
+
+    def _follow_deletion(self, change: events.ObjectDeleted) -> None:
+        key = change.object_kind, change.namespace, change.name
+        old = self._get_object(key)
+        if isinstance(old, Pod):
+            cause, ending = self._explain_deletion(old, change.cause, change.by)
+            if self.by_pod[old.key][-1].stretches[-1].place == TERMINATING:
+                cause, ending = "it stopped" if old.node_name in self._nodes else "its node was deleted", ""
+            self._move(old.key, cause, place=GONE, ending=ending)
+            del self._pods[old.key]
+        elif isinstance(old, Node):
+            del self._nodes[old.name]
+            self._mark("node", f"{old.name} deleted")
+        elif old is not None:
+            self._ownership.retire(key)
+            self._get_family(key).replicas.set(self.seq, None)
+
+    def _put_node(self, node: Node) -> None:
+        is_new = node.name not in self._nodes
+        self._nodes[node.name] = node
+        if is_new:
+            self._mark("node", f"{node.name} added")
+        if is_down(node) == (node.name in self._down):
+            return
+        self._down ^= {node.name}
+        readiness = causes.describe_readiness(node)
+        if not is_new:
+            self._mark("node", f"{node.name} {readiness}")
+        for key in sorted(self._residents[node.name]):
+            if (pod := self._pods.get(key)) and pod.node_name == node.name:
+                self._move(key, f"`{node.name}` became {readiness}", place=self._find_place(pod))
+
+    def _add_pod(self, pod: Pod) -> None:
+        self._pods[pod.key] = pod
+        owner = get_controller(pod)
+        cause = f"created for {owner.kind} `{owner.name}`" if owner else self._attribute("created", pod)
+        life = self._begin_life(pod, self._find_place(pod), cause)
+        self.life_count += 1
+        group = self._join_group(life)
+        if is_daemon(pod):  # its status names no revision, and it creates only pods of the latest
+            group.version.set(self.seq, read_version(pod))
+        self._count(life, 1)
+        self._note_move(life)
+
+    def _update_pod(self, pod: Pod) -> None:
+        old, life = self._pods[pod.key], self.by_pod[pod.key][-1]
+        self._pods[pod.key] = pod
+        if get_controller(old) != get_controller(pod):
+            self._transfer(life, *self._ownership.locate_pod(pod))
+        last = life.stretches[-1]
+        place = self._find_place(pod, last.place if last.place in PLACES else UNQUEUED)
+        cause, ending = "the pod was updated", ""
+        if place == TERMINATING:
+            notes = pod.annotations
+            cause, ending = self._explain_deletion(pod, notes.get(DELETION_CAUSE, ""), notes.get(DELETED_BY, ""))
+        elif place == GONE:
+            ending = "failed" if has_failed(pod) else "completed"
+            cause = f"it {ending}"
+        elif pod.node_name != old.node_name:
+            cause = "it was given a node outside a cycle"
+        elif get_controller(old) == get_controller(pod) and read_version(pod) != last.version:
+            cause = "updated in place"
+        self._move(pod.key, cause, place=place, node=pod.node_name or pod.nominated_node_name, ending=ending)
+
+    def _explain_deletion(self, pod: Pod, cause: str, by: str) -> tuple[str, str]:
+        """Return the `cause` and the `ending` of a stretch."""
+        if cause == "evicted":
+            previous = self._recent[0].happening if self._recent else None
+            has_waited = isinstance(previous, events.EventRecorded) and previous.reason == TAINT_EVICTION
+            node = self._nodes.get(pod.node_name)
+            return causes.describe_eviction(pod, node, self.now_us, has_waited=has_waited), cause
+        return causes.describe_removal(cause, by) if cause else self._attribute("deleted", pod), _name_ending(cause)
+
+    def _attribute(self, verb: str, pod: Pod) -> str:
+        steps = (event.happening for event in self._recent if isinstance(event.happening, events.ScenarioStepPlayed))
+        keys = [(step.object_kind, step.namespace, step.name) for step in steps if not step.refused]
+        return f"{verb} by the scenario" if get_key("Pod", pod) in keys else verb
+
+    def _find_place(self, pod: Pod, queue: str = UNQUEUED) -> str:
+        if pod.is_finished:
+            return GONE
+        if not pod.node_name:
+            return queue
+        if pod.is_terminating:
+            return TERMINATING
+        return STRANDED if pod.node_name in self._down else BOUND
+
+    # --- records ------------------------------------------------------------------------------------------------------
+
+    def _note_goal(self, key: ObjectKey) -> None:
+        owner, subset = self._ownership.locate(key)
+        if version := self._ownership.find_version(key):
+            self._get_group(owner, subset).version.set(self.seq, version)
+        workload = self._ownership.workloads.get(key)
+        if key == owner and isinstance(workload, AnyWorkload) and get_kind(key[0]).scales:
+            self._get_family(owner).replicas.set(self.seq, workload.replicas)
+
+    def _get_family(self, owner: ObjectKey) -> Family:
+        if owner not in self._all_families:
+            self._all_families[owner] = Family(owner)
+        return self._all_families[owner]
+
+    def _get_group(self, owner: ObjectKey, subset: str) -> Group:
+        groups = self._get_family(owner).groups
+        if subset not in groups:
+            groups[subset] = Group()
+        return groups[subset]
+
+    def _begin_life(self, pod: Pod, place: str, cause: str, ending: str = "") -> Life:
+        node = pod.node_name or pod.nominated_node_name
+        stretch = Stretch(self.seq, self.now_us, place, node, read_version(pod), cause, 0, ending)
+        life = Life(pod.key, *self._ownership.locate_pod(pod), [stretch])
+        self.by_pod.setdefault(life.key, []).append(life)
+        self._residents[node].add(life.key)
+        return life
+
+    def _join_group(self, life: Life) -> Group:
+        if life.owner not in self.families:
+            family = self.families[life.owner] = self._get_family(life.owner)
+            family.order = len(self.families) - 1
+        group = self._get_group(life.owner, life.subset)
+        group.lives.append(life)
+        return group
+
+    def _wake(self, life: Life) -> None:
+        if not life.is_resting:
+            return
+        life.is_resting = False
+        self.life_count += 1
+        group, first = self._join_group(life), life.stretches[0]
+        group.resting[first.place, first.version] -= 1
+        group.census.initial[first.place, first.version] += 1
+        self.census.initial[first.place, ""] += 1
+
+    def _transfer(self, life: Life, owner: ObjectKey, subset: str) -> None:
+        """Count an adopted or released pod with its new owner from now on."""
+        if (owner, subset) == (life.owner, life.subset):
+            return
+        self._wake(life)
+        self._count(life, -1)
+        self._get_group(life.owner, life.subset).lives.remove(life)
+        life.owner, life.subset = owner, subset
+        self._join_group(life)
+        self._count(life, 1)
+
+    def _move(
+        self, key: str, cause: str, *, place: str = "", node: str | None = None, cycle: int = 0, ending: str = ""
+    ) -> None:
+        """Begin a stretch, unless the pod is already there. What is not given stays."""
+        life = self.by_pod[key][-1]
+        last = life.stretches[-1]
+        where = place or last.place, last.node if node is None else node, read_version(self._pods[key])
+        if where == (last.place, last.node, last.version):
+            return
+        self._wake(life)
+        self._count(life, -1)
+        life.stretches.append(Stretch(self.seq, self.now_us, *where, cause, cycle, last.ending or ending))
+        self._residents[where[1]].add(key)
+        self._count(life, 1)
+        self._note_move(life)
+
+    def _count(self, life: Life, amount: int) -> None:
+        stretch = life.stretches[-1]
+        self.census.add((stretch.place, ""), self.seq, amount)
+        self._get_group(life.owner, life.subset).census.add((stretch.place, stretch.version), self.seq, amount)
+
+    def _note_move(self, life: Life) -> None:
+        family, stretch = self.families[life.owner], life.stretches[-1]
+        is_trouble = stretch.place in (UNSCHEDULABLE, STRANDED) or stretch.ending in ("preempted", "evicted")
+        family.weight += _TROUBLE_WEIGHT if is_trouble else 1
+        self.last_moved.set(self.seq, life)
+        if life.owner[0] != "Pod" and stretch.place not in PLACES:  # a retry changes no workload
+            self.last_changed.set(self.seq, family)
+        self._note_moment()
+
+    def _mark(self, kind: str, label: str) -> None:
+        self.marks.append(Mark(self.seq, self.now_us, kind, label))
+        self._note_moment()
+
+    def _note_moment(self) -> None:
+        if self.now_us > self.moment_us[-1]:
+            self.moment_us.append(self.now_us)
+            self.moment_seqs.append(self.seq)
+
+
+def _merge_backoff(queue: str) -> str:
+    return BACKOFF if queue == ERROR_BACKOFF else queue
+
+
+def _name_ending(cause: str) -> str:
+    return cause if cause in _ENDINGS else "deleted"
+
+
+def _is_routine(change: events.ObjectPatched) -> bool:
+    """Return whether a patch only has a status that says nothing about a pod's place or a workload's version."""
+    if change.object_kind == "Node" or list(change.patch) != ["status"] or not change.patch["status"]:
+        return False
+    return {"phase", "nominatedNodeName", "updateRevision"}.isdisjoint(change.patch["status"])
+
+
+def _describe_step(step: events.ScenarioStepPlayed) -> str:
+    if step.edit_seq:
+        return f"Skipped: {step.name}" if step.refused else step.name
+    participle = _PAST_ACTIONS.get(step.action, f"{step.action}ed")
+    return f"{step.name} not {participle}" if step.refused else f"{step.name} {participle}"

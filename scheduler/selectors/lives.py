@@ -1,0 +1,73 @@
+"""Gives the lives of the pods in a stored run. Each process folds the log once, and then only its new events."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from threading import RLock
+
+from scheduler import store
+from scheduler.analysis.lives.fold import Lives
+from scheduler.models import Cluster
+from scheduler.models.transactions import PendingWrite, find_pending_write, is_in_effect
+from scheduler.selectors.history import RecordedRun, find_run
+from scheduler.store.cache import LRUCache
+
+_PAGE_EVENTS = 50_000
+"""Of a longer run, only two such pages are folded: that of the event in question, and the one before."""
+
+
+@dataclass
+class _Entry:
+    lock: RLock = field(default_factory=RLock)
+    lives: Lives | None = None
+    write: PendingWrite | None = None
+
+
+_entries: LRUCache[tuple[object, ...], _Entry] = LRUCache(6)
+
+
+@contextmanager
+def reading_lives(cluster: Cluster, seq: int, run: RecordedRun | None = None) -> Iterator[Lives]:
+    """Lend the lives of the run that has event `seq`, up to that run's end. Pass `run` if it is at hand.
+
+    Ask them about `run.seq`, which differs from `seq` after an undo. They hold nothing that is masked. Other threads
+    wait meanwhile, so keep nothing mutable of them, and do not enter `store.reading` within the block.
+    """
+    run = run or find_run(cluster, seq)
+    first_seq, ranges = _choose_window(run)
+    boundaries = [boundary for part in ranges for boundary in part] or [first_seq, first_seq]
+    if run.is_open:
+        boundaries.pop()
+    entry = _entries.get_or_create((cluster.pk, cluster.created, first_seq, *boundaries), _Entry)
+    with entry.lock:
+        lives, entry.lives = entry.lives, None  # an error must not leave half an event behind
+        if lives is None or not is_in_effect(entry.write):
+            identity, state = store.borrow(cluster.pk, first_seq)
+            lives = Lives(state)
+            store.restore(identity, state)
+        for event in store.events_in(cluster.pk, store.clip_ranges(ranges, lives.seq)):
+            lives.observe(event)
+        entry.lives, entry.write = lives, find_pending_write()
+        yield lives
+
+
+def _choose_window(run: RecordedRun) -> tuple[int, list[store.EventRange]]:
+    """Return the event whose state the fold starts from, and the events to fold."""
+    start_seq = min(run.start_seq, run.seq)
+    ranges = store.clip_ranges(run.ranges, start_seq)
+    behind = sum(max(min(last, run.seq) - after, 0) for after, last in ranges)
+    skipped = max(behind // _PAGE_EVENTS - 1, 0) * _PAGE_EVENTS
+    first_seq = _find_nth_seq(ranges, skipped) if skipped else start_seq
+    ranges = store.clip_ranges(ranges, first_seq)
+    last_seq = _find_nth_seq(ranges, 2 * _PAGE_EVENTS)
+    return first_seq, [store.EventRange(after, min(last, last_seq)) for after, last in ranges if after < last_seq]
+
+
+def _find_nth_seq(ranges: Sequence[store.EventRange], number: int) -> int:
+    """Return the event with this place in the ranges, or else their last."""
+    last = 0
+    for after, last in ranges:
+        if number <= last - after:
+            return after + number
+        number -= last - after
+    return last
