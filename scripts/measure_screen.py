@@ -95,7 +95,7 @@ PREVIEW = """async (weight) => {
 # Useful: cards in the queues and nodes in the cluster pane.
 USEFUL = """
   (function look() {
-    const ready = document.querySelector('.pod-card[data-key]') && document.querySelector('node-grid a');
+    const ready = document.querySelector('.pod-card') && document.querySelector('node-grid a');
     if (!ready) return requestAnimationFrame(look);
     requestAnimationFrame(() => requestAnimationFrame(() => { window.usefulAt = performance.now(); }));
   })();

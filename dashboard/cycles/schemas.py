@@ -161,6 +161,7 @@ class CycleView(TypedDict):
     finished_seq: int | None
     outcome: Outcome
     sentence: str  # HTML-free; names marked by backticks
+    headline: NotRequired[str]  # what the board says instead, unless it is ""
     phase: str  # last phase shown
     phases: list[Phase]
     profile: NotRequired[str]  # its scheduler name

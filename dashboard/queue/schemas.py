@@ -40,10 +40,19 @@ class Card(TypedDict):
 LaneName = Literal["in_flight", "active", "backoff", "unschedulable", "gated"]
 
 
+class QueuedWorkload(TypedDict):
+    """The pods of one owner in one queue. A pod without an owner stands for itself."""
+
+    key: str  # namespace/name
+    count: int
+    cards: list[Card]  # the first few
+
+
 class Lane(TypedDict):
     name: LaneName
     count: int
     cards: list[Card]  # the first `LANE_LIMIT`; the rest by `…/lanes/<name>.json?offset=`
+    workloads: NotRequired[list[QueuedWorkload]]  # of a long queue: the first few, in the order of their first pods
 
 
 class FlowPlace(TypedDict):

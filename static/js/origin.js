@@ -12,8 +12,8 @@ export function startOrigin() {
   });
 }
 
-// Import is offered where the rail of pages leads to it.
-export const mayImport = () => document.querySelector(`nav a[href="${ROOT}import/"]`) !== null;
+// Import is offered where the navigation leads to it.
+export const mayImport = () => document.querySelector(`a[data-label][href="${ROOT}import/"]`) !== null;
 
 // Where one adds an object to the cluster of this page.
 export function adding(model) {

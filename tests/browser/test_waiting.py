@@ -13,11 +13,6 @@ from tests.browser.conftest import elsewhere
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.services import wait_until
 
-OLDER = """before => {
-  const age = document.querySelector('[data-lane=unschedulable] [data-key] .pod-card-meta > :last-child');
-  return parseInt(age.textContent) >= before + 2;
-}"""
-
 
 @pytest.fixture
 def runner(site: Any) -> Iterator[None]:
@@ -65,10 +60,9 @@ def test_a_run_that_waits_says_for_what_and_counts_down(visit, refused):
     page = visit().open("/c/demo/")
     wait = page.locator("#step-next")
     expect(wait).to_contain_text("Idle until the flush of unschedulable pods at 00:05:")
-    flush = page.locator("[data-lane=unschedulable] [data-key] .pod-card-why")
-    age = page.locator("[data-lane=unschedulable] [data-key] .pod-card-meta > :last-child")
-    before, flush_before = int(age.inner_text().removesuffix("s")), flush.inner_text()
-    page.wait_for_function(OLDER, arg=before)
+    flush = page.locator("[data-lane=unschedulable] [data-key] .pod-card-why").first
+    expect(flush).to_contain_text("tried 1×, retry in ≤ ")
+    flush_before = flush.inner_text()
     expect(flush).not_to_have_text(flush_before, use_inner_text=True)
     elsewhere(services.run_pause, refused.pk)
     expect(wait).to_contain_text("Still Pending: default/big")
@@ -92,7 +86,7 @@ def test_why_a_run_stopped_is_said_once_and_not_in_the_past(visit, refused, writ
     elsewhere(services.run_start, refused.pk, 0)
     elsewhere(services.run_pause, refused.pk, "Nothing left to do.")
     expect(page.locator(note)).to_have_text("Nothing left to do.")
-    heading = page.locator("cycle-head").bounding_box()
+    heading = page.locator("#queues").bounding_box()
     told = page.locator(note).bounding_box()
     assert told["y"] + told["height"] <= heading["y"]
     page.get_by_role("button", name="Close this note").click()

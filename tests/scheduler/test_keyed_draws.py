@@ -111,7 +111,7 @@ def test_a_switch_orders_the_queue_by_name_and_leaves_the_open_cycle_alone():
     state = decode_checkpoint(encode_checkpoint(state))
     waiting = [queued.key for queued in state.queue.list_queue("active")]
     assert waiting == sorted(waiting)
-    assert explain_first_place(state).endswith("comes later by name")
+    assert explain_first_place(state) == "it is first in the queue"
     state.handle(Schedule())
     assert state.pods[key].node_name == winner
 

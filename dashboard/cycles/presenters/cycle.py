@@ -5,6 +5,7 @@ from copy import copy
 import numpy as np
 
 from dashboard.cycles.presenters.filters import build_funnel, get_winner, group_rejections
+from dashboard.cycles.presenters.headline import write_headline
 from dashboard.cycles.presenters.phases import (
     LOST,
     explain_skipped_scoring,
@@ -50,6 +51,7 @@ def _build_base_view(made: Attempt) -> CycleView:
         "finished_seq": record.finished_seq,
         "outcome": record.outcome,
         "sentence": summarize_cycle(made),
+        "headline": write_headline(made),
         "phase": PHASES[made.reached],
         "phases": list_phases(made),
         "profile": cycle.profile.scheduler_name,

@@ -1,12 +1,14 @@
 """Presents each scheduling queue as a list of pod cards, each with the move that put the pod there."""
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from itertools import chain, islice
 from typing import NamedTuple, cast
 
+from dashboard.common.colours import get_owner_key
 from dashboard.queue.presenters.backoff import describe_backoff
-from dashboard.queue.schemas import Card, Lane, LaneName
+from dashboard.queue.schemas import Card, Lane, LaneName, QueuedWorkload
 from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.reported import read_rejections
 from scheduler.engine.events import Entry
@@ -25,6 +27,7 @@ from scheduler.store import EventRow
 
 LANE_LIMIT = 100
 _MAX_ATTEMPTS = 20  # for one frame
+_MAX_UNGROUPED, _MAX_WORKLOADS, _MAX_WORKLOAD_CARDS = 4, 12, 5
 Moves = dict[str, EventRow]
 MOVED = "PodMoved"
 
@@ -45,8 +48,35 @@ def present_queues(simulation: Simulation, cluster_id: int) -> list[Lane]:
         cluster_id, MOVED, [queued.key for pods in shown.values() for queued in pods], simulation.seq
     )
     made = [_assemble_queue(simulation, name, pods, moves, 0) for name, pods in shown.items()]
+    for lane in made:
+        if lane["count"] > _MAX_UNGROUPED:
+            lane["workloads"] = _group_by_workload(simulation, lane, shown[lane["name"]])
     _add_rejection_details(made, cluster_id, simulation)
     return made
+
+
+def _group_by_workload(simulation: Simulation, lane: Lane, shown: list[QueuedPod]) -> list[QueuedWorkload]:
+    cards = {card["key"]: card for card in lane["cards"]}
+    later = (queued for queued in _list_whole_queue(simulation, lane["name"]) if queued.key not in cards)
+    by_owner = defaultdict[str, list[QueuedPod]](list)
+    for queued in chain(shown, later):
+        by_owner[get_owner_key(queued.pod)].append(queued)
+    workloads = []
+    for key, pods in islice(by_owner.items(), _MAX_WORKLOADS):
+        first = [cards.get(queued.key) or build_card(simulation, queued, None) for queued in pods[:_MAX_WORKLOAD_CARDS]]
+        workloads.append(QueuedWorkload(key=key, count=len(pods), cards=first))
+    return workloads
+
+
+def _list_whole_queue(simulation: Simulation, name: LaneName) -> list[QueuedPod]:
+    """Sorting a heap by a key is much faster than popping all of it, but may order ties differently."""
+    queue = simulation.queue
+    if name == "active":
+        return sorted(queue.active, key=lambda queued: queued.order)
+    if name == "backoff":
+        pods = chain(queue.backing_off, queue.error_backing_off)
+        return sorted(pods, key=lambda queued: queued.entry.backoff_expiry_us)
+    return queue.list_queue(PLACES[name][0])
 
 
 def present_queue(
@@ -79,7 +109,9 @@ def _add_rejection_details(made: list[Lane], cluster_id: int, simulation: Simula
     """Add rejection details to the pod cards: the decisive plugin first, its reason, and an
     event that triggers a retry.
     """
-    refused = {one["key"]: one for one in chain.from_iterable(lane["cards"] for lane in made) if one.get("plugins")}
+    cards = [card for lane in made for card in lane["cards"]]
+    cards += [card for lane in made for workload in lane.get("workloads", ()) for card in workload["cards"]]
+    refused = {card["key"]: card for card in cards if card.get("plugins")}
     rejections = get_last_rejections(cluster_id, refused, simulation.seq)
     for key in refused.keys() - rejections.keys():
         if message := simulation.last_message(key):  # its last cycle was pruned
@@ -95,7 +127,7 @@ def _add_rejection_details(made: list[Lane], cluster_id: int, simulation: Simula
             refused[key]["reason"] = words
     is_mirror = not simulation.start_us and Mirror.objects.filter(pk=cluster_id).exists()
     if is_mirror:  # the real scheduler's timers cannot be seen
-        for card in chain.from_iterable(lane["cards"] for lane in made):
+        for card in cards:
             card.pop("flush_us", None)
             card.pop("backoff", None)
     for one in chain.from_iterable(lane["cards"] for lane in made if lane["name"] == "unschedulable"):

@@ -1,11 +1,7 @@
 """Says why a pod is first in ActiveQ."""
 
-from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age
 from scheduler.engine.queue.entry import ACTIVE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
-
-_MILLI_US = 1_000
 
 
 def explain_first_place(simulation: Simulation) -> str:
@@ -17,16 +13,4 @@ def explain_first_place(simulation: Simulation) -> str:
 def _explain_order(head: QueuedPod, second: QueuedPod) -> str:
     if head.pod.priority > second.pod.priority:
         return f"it has the highest priority, {head.pod.priority:,} (`{second.key}` has {second.pod.priority:,})"
-    earlier = second.entry.timestamp_us - head.entry.timestamp_us
-    if earlier > 0:
-        return (
-            f"`{second.key}` has the same priority {head.pod.priority:,} and was queued {_format_span(earlier)} later"
-        )
-    order = "by name" if head.tie else "in the heap"
-    return f"`{second.key}` has the same priority and timestamp but comes later {order}"
-
-
-def _format_span(us: int) -> str:
-    if us < _MILLI_US:
-        return f"{us} µs"
-    return f"{us // _MILLI_US} ms" if us < SECOND_US else age(us)
+    return "it is first in the queue"

@@ -4,12 +4,12 @@ import { count, plural } from '../format.js';
 import { then } from '../past.js';
 
 // `node` is given its parts anew where they changed; whether it is open stays as it is.
-export function tellForeign(node, base, { pods_foreign: pods, foreign, profiles }) {
+function tellForeign(node, base, { pods_foreign: pods, foreign, profiles }) {
   node.hidden = !pods;
   const key = JSON.stringify([pods, foreign, profiles]);
   if (!pods || node.told === key) return;
   node.told = key;
-  const open = node.querySelector('details')?.open ?? node.matches('foreign-pods');
+  const open = node.querySelector('details')?.open ?? true;
   node.replaceChildren(
     h(
       'details',

@@ -1,7 +1,7 @@
 // Which cards changed their lane: each is told to readers once.
 import { announce } from '../dom.js';
 import { plural } from '../format.js';
-import { LANES } from './queue-lane.js';
+import { WORDS } from './queue-words.js';
 
 const NAMED = 5; // more are told as a number
 
@@ -29,7 +29,7 @@ export class Arrivals {
     if (!moved.length) return;
     announce(
       moved.length <= NAMED
-        ? moved.map(([key, lane]) => `${key} moved to ${LANES[lane][0]}`).join('. ')
+        ? moved.map(([key, lane]) => `${key} moved to ${WORDS[lane]}`).join('. ')
         : plural(moved.length, 'pod changed queue', 'pods changed queue'),
     );
   }

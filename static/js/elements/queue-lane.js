@@ -1,5 +1,5 @@
-// One lane: its head, its list of cards, and what stands below the last card.
-import { h, icon } from '../dom.js';
+// Parts of a queue's table.
+import { h } from '../dom.js';
 import { count } from '../format.js';
 
 export const LANES = {
@@ -12,40 +12,6 @@ export const LANES = {
 
 // What the last column counts: the second key of the order.
 export const QUEUED = 'time since creation or the last failed attempt';
-
-// {root, figure, list, rest}: the parts of an empty lane.
-export function laneOf(name) {
-  const [title, rule] = LANES[name];
-  const parts = {
-    figure: h('span', { class: 'queue-lane-count' }),
-    list: h('div', { class: 'queue-lane-list' }),
-    rest: h('div', { class: 'queue-lane-rest' }),
-  };
-  const head = [
-    h('h3', {}, title),
-    parts.figure,
-    h('span', { class: 'queue-lane-rule' }, name === 'gated' ? icon('lock', 'icon-s') : rule),
-  ];
-  parts.root =
-    name === 'gated'
-      ? h(
-          'details',
-          { class: 'queue-lane', 'data-lane': name },
-          h('summary', { class: 'queue-lane-head' }, icon('right', 'icon-s icon-chev'), head),
-          columns(),
-          parts.list,
-          parts.rest,
-        )
-      : h(
-          'section',
-          { class: 'queue-lane', 'aria-label': title, 'data-lane': name },
-          h('header', { class: 'queue-lane-head' }, head),
-          columns(),
-          parts.list,
-          parts.rest,
-        );
-  return parts;
-}
 
 // Below the cards: `filtered` cards are hidden, `hidden` cards were not sent yet.
 export function restOf(hidden, filtered, more) {
@@ -61,14 +27,4 @@ export function restOf(hidden, filtered, more) {
       ),
     );
   return made;
-}
-
-function columns() {
-  return h(
-    'div',
-    { class: 'pod-card pod-card-cols', 'aria-hidden': 'true' },
-    h('span'),
-    h('span', { class: 'pod-card-name' }, 'pod'),
-    h('span', { class: 'pod-card-meta' }, h('span', {}, 'priority'), h('span', {}, 'try'), h('span', { title: QUEUED }, 'queued')),
-  );
 }

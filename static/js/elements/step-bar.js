@@ -4,6 +4,7 @@ import { isMirror, send } from '../commands.js';
 import { announce, sentence, setProps, setText } from '../dom.js';
 import { morph } from '../morph.js';
 import { fetchWithRetry } from '../retry.js';
+import { getShownCycle } from '../shown-cycle.js';
 import { describePosition } from '../stepper.js';
 import { isPlaying } from '../swap.js';
 import { untilWords } from '../until.js';
@@ -23,8 +24,22 @@ function buildQuery(state) {
 /** @param {any} state */
 const identifyPosition = (state) => `${state.cluster.seq} ${state.link.since} ${buildQuery(state)}`;
 
+/** On the board, the sentence on a cycle arrives with its picture. @param {any} state */
+function getHeadline(state) {
+  const cycle = getShownCycle(state);
+  return cycle ? cycle.headline || cycle.sentence : '';
+}
+
+/** Return what a step did besides the cycle that has the headline. @param {any} state @param {string} last */
+function describeRest(state, last) {
+  const cycle = getShownCycle(state);
+  if (!cycle) return '';
+  const sentences = last.split(/(?<=\.) /);
+  const told = sentences.findIndex((text) => text.includes(`\`${cycle.pod}\``));
+  return sentences.filter((_, index) => index !== told).join(' ');
+}
+
 class StepBar extends HTMLElement {
-  static aside = true;
   /** @type {any} */
   store = null;
   base = '';
@@ -52,26 +67,44 @@ class StepBar extends HTMLElement {
       if (isHidden && offer.contains(document.activeElement)) document.getElementById('page')?.focus({ preventScroll: true });
       offer.toggleAttribute('hidden', isHidden);
     }
-    if (isRunning) this.drawRun(state);
-    else if (step && !isStale) this.draw(['Last', step.last || 'This is the start.'], [step.is_done ? 'End' : 'Next', step.next]);
+    const headline = getHeadline(state);
+    this.toggleAttribute('data-headline', Boolean(headline));
+    if (headline) this.drawLine('step-last', ['Last', headline]);
+    if (isRunning) this.drawRun(state, headline);
+    else if (step && !isStale) this.drawStep(state, headline);
+    if (state.isPageWaiting && isPlaying(state)) this.drawLine('step-next', PAGE_WAITS);
   }
 
-  /** @param {any} state */
-  drawRun(state) {
+  /** @param {any} state @param {string} headline */
+  drawStep(state, headline) {
+    const { last, next, progress, is_done: isDone } = state.step;
+    if (!headline) this.drawLine('step-last', ['Last', last || 'This is the start.']);
+    this.drawNotes(describeRest(state, last), progress);
+    this.drawLine('step-next', [isDone ? 'End' : 'Next', next]);
+  }
+
+  /** @param {any} state @param {string} headline */
+  drawRun(state, headline) {
     const goals = untilWords(state.cluster);
     const wait = waitOf(state);
     const goal = goals.length ? `Running until ${goals.join(', or until ')}.` : 'Running.';
-    this.draw(['Now', goal], wait ? ['Next', `${waitWords(wait, state.cluster.start_us)} Step skips the wait.`] : ['', '']);
+    if (!headline) this.drawLine('step-last', ['Now', goal]);
+    this.drawNotes(headline && goal, state.progress_line);
+    this.drawLine('step-next', wait ? ['Next', `${waitWords(wait, state.cluster.start_us)} Step skips the wait.`] : ['', '']);
   }
 
-  /** @param {...string[]} lines a label and a text each */
-  draw(...lines) {
-    const { state } = this.store;
-    if (state.isPageWaiting && isPlaying(state)) lines[1] = PAGE_WAITS;
-    this.querySelectorAll('p').forEach((line, index) => {
-      setText(line.firstElementChild, lines[index][0]);
-      morph(line.lastElementChild, ...sentence(lines[index][1]));
-    });
+  /** @param {...string} notes */
+  drawNotes(...notes) {
+    const text = notes.filter(Boolean).join(' ');
+    morph(this.querySelector('#step-notes'), ...(text ? sentence(text) : []));
+  }
+
+  /** @param {string} id @param {string[]} parts a label and a text */
+  drawLine(id, [label, text]) {
+    const line = /** @type {HTMLElement} */ (this.querySelector(`#${id}`));
+    line.style.setProperty('--letters', String(text.length));
+    setText(line.firstElementChild, label);
+    morph(line.lastElementChild, ...sentence(text));
   }
 
   async load() {
@@ -83,7 +116,7 @@ class StepBar extends HTMLElement {
     const step = response?.ok ? await response.json().catch(() => UNKNOWN) : UNKNOWN;
     this.isLoading = false;
     const isFollowing = state.isReplaying || (!state.past && isMirror());
-    if (state.step && state.step.next !== step.next && !isFollowing) announce(`${step.last} Next: ${step.next}`.replaceAll('`', ''));
+    if (state.step && (state.step.last !== step.last || state.step.next !== step.next) && !isFollowing) announce(`${getHeadline(state) || step.last} ${describeRest(state, step.last)} Next: ${step.next}`.replaceAll('`', ''));
     this.store.dispatch({ type: 'part', part: { step: { ...step, position: identifyPosition(state) } } });
   }
 }

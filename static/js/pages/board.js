@@ -2,12 +2,12 @@
 import { startTransport } from '../transport.js';
 import { explainer } from '../explain.js';
 import { MAP_REDUCE } from '../elements/board-view.js';
-import '../elements/queue-lanes.js';
+import '../elements/queue-column.js';
+import '../elements/cluster-overview.js';
 import '../elements/cycle-head.js';
 import '../elements/incoming-nodes.js';
 import '../elements/leaving-pods.js';
 import '../elements/first-cycle.js';
-import '../elements/cycle-says.js';
 import '../elements/phase-strip.js';
 import '../elements/score-matrix.js';
 import '../elements/map-reduce.js';
@@ -22,7 +22,7 @@ import '../elements/pod-answers.js';
 import '../elements/explain-card.js';
 
 const PANELS =
-  'queue-lanes, cycle-head, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, weight-preview, preemption-table, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
+  'queue-column, cluster-overview, cycle-head, incoming-nodes, leaving-pods, first-cycle, phase-strip, score-matrix, map-reduce, tie-draw, weight-preview, preemption-table, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const drawer = document.getElementById('explain');

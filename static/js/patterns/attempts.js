@@ -1,5 +1,4 @@
 // Specimens of one cycle: its phases, filters, scores, weights, arithmetic, message and timings.
-import '../elements/cycle-says.js';
 import '../elements/cycle-verdict.js';
 import '../elements/phase-strip.js';
 import '../elements/filter-funnel.js';
@@ -60,7 +59,6 @@ export function cycleSections(sample) {
       ],
     },
     { title: 'refusal-foot', note: 'under the matrix', specimens: every('refusal-foot', { 'with its legend': 'placed', refused: 'refused' }) },
-    { title: 'cycle-says', note: 'in the board layout', specimens: every('cycle-says', { placed: 'placed', 'tie-break': 'tied', refused: 'refused', preempts: 'preempting' }) },
     { title: 'filter-funnel', note: 'nodes left, filter by filter', specimens: every('filter-funnel', { 'some pass': 'placed', 'none passes': 'refused', lost: 'lost' }) },
     { title: 'tie-draw', note: 'under the matrix', specimens: every('tie-draw', { 'tie-break': 'tied' }, { still: true }) },
     {

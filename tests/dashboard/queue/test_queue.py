@@ -80,7 +80,7 @@ def test_the_json_says_who_is_next(browser, cluster):
     assert title == "Scheduling queue: 2 active, 1 in backoff, 1 gated"
     assert f"{title}</span>" in page
     assert re.search(
-        r"`default/web-0`, because `\S+` has the same priority 0 and was queued 1 µs",
+        r"`default/web-0`, because it is first in the queue",
         browser.get("/c/demo/flow.json").json()["next"],
     )
     for _ in range(2):

@@ -1,0 +1,122 @@
+// @ts-check
+// The board's left column: the cycle's pod above the three queues, joined by the moves between them.
+import { isMirror } from '../commands.js';
+import { h, keyed, setProps, setText } from '../dom.js';
+import { measure, travel } from '../flip.js';
+import { count } from '../format.js';
+import { morph } from '../morph.js';
+import { drawCyclePod } from '../queue/cycle-pod.js';
+import { drawPod, drawWorkload, linkToTable } from '../queue/pod-card.js';
+import { getShownCycle } from '../shown-cycle.js';
+import { Arrivals } from './lane-arrivals.js';
+import { WORDS } from './queue-words.js';
+import { walkCards } from './walk.js';
+
+/** @typedef {import('../queue/pod-card.js').Context} Context */
+/** @typedef {{key: string, parts: Element[]}} Entry */
+
+const EXITS = { active: 'Pop', backoff: 'backoff ends', unschedulable: 'the cluster changes' };
+const MAX_ANIMATED_EVENTS = 40; // about ten cycles: nobody can follow more
+
+/** @param {string} text */
+const createArrow = (text) => h('p', { class: 'queue-arrow', 'aria-hidden': 'true' }, `↑ ${text}`);
+
+/** @param {keyof EXITS} name @param {string} base */
+function createBox(name, base) {
+  const size = h('span', { class: 'queue-lane-count' });
+  const list = h('ul');
+  const heading = h('h2', {}, h('a', { href: `${base}queue/#lane-${name}` }, WORDS[name]), ' ', size);
+  return { name, size, list, exit: createArrow(EXITS[name]), root: h('div', { class: 'queue-box', 'data-lane': name }, heading, list) };
+}
+
+class QueueColumn extends HTMLElement {
+  static aside = true;
+  static measures = true;
+  /** @type {any} */
+  store = null;
+  base = '';
+  seq = 0;
+  /** @type {unknown[]} */
+  drawn = [];
+  /** @type {ReturnType<createBox>[]} */
+  boxes = [];
+  arrivals = new Arrivals();
+  pod = h('div', { class: 'cycle-pod', role: 'group', 'aria-label': 'Pod of this cycle' });
+  failure = createArrow('it fits no node');
+  notes = h('p', { class: 'queue-notes' });
+
+  /** @param {import('../store.js').Store} store @param {{base: string}} room */
+  start(store, { base }) {
+    Object.assign(this, { store, base });
+    this.boxes = [createBox('active', base), createBox('backoff', base), createBox('unschedulable', base)];
+    this.append(h('div', { class: 'queue-loop' }, this.pod, this.boxes.flatMap((box) => [box.exit, box.root]), this.failure), this.notes);
+    this.addEventListener('click', (event) => this.handleClick(event));
+    this.addEventListener('keydown', (event) => walkCards(this, event));
+  }
+
+  /** @param {any} state */
+  update(state) {
+    const { lanes, cluster, ui } = state;
+    const cycle = state.cycle?.outcome === 'open' ? state.cycle : getShownCycle(state);
+    const inputs = [lanes, cluster, cycle, ui.picked, ui.openWorkload];
+    if (inputs.every((input, index) => input === this.drawn[index])) return;
+    const moved = this.arrivals.of(lanes);
+    const places = Math.abs(cluster.seq - this.seq) > MAX_ANIMATED_EVENTS ? null : measure(this, moved);
+    [this.drawn, this.seq] = [inputs, cluster.seq];
+    const byName = Object.fromEntries(lanes.map((/** @type {any} */ lane) => [lane.name, lane]));
+    const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked };
+    this.drawCycle(cycle);
+    for (const { name, size, list } of this.boxes) {
+      setText(size, count(byName[name].count));
+      const entries = listEntries(byName[name], { ...context, lane: name }, ui.openWorkload);
+      keyed(list, entries, (/** @type {Entry} */ entry) => entry.key, () => h('li'), (/** @type {Element} */ item, /** @type {Entry} */ entry) => morph(item, ...entry.parts));
+    }
+    morph(this.notes, ...listNotes(byName.gated.count, cluster.pods_foreign, context));
+    travel(this, places);
+  }
+
+  /** @param {any} cycle */
+  drawCycle(cycle) {
+    const hasFailed = cycle?.outcome === 'unschedulable' && cycle.evaluated > 0 && !cycle.feasible;
+    morph(this.pod, ...(cycle ? drawCyclePod(cycle, this.base) : ['No pod in a cycle']));
+    setProps(this.pod, { 'data-empty': !cycle });
+    setProps(this.boxes[0].exit, { 'data-taken': Boolean(cycle) && !hasFailed });
+    setProps(this.failure, { 'data-taken': hasFailed });
+  }
+
+  /** A workload opens or closes. A pod is checked against all nodes, and a second click follows its link. @param {MouseEvent} event */
+  handleClick(event) {
+    const card = event.target instanceof Element && event.target.closest('.pod-card');
+    if (!(card instanceof HTMLElement) || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+    const { key, workload } = card.dataset;
+    if (workload) {
+      this.store.dispatch({ type: 'ui', ui: { openWorkload: card.ariaExpanded === 'true' ? '' : workload } });
+    } else if (key !== this.store.state.ui.picked) {
+      event.preventDefault();
+      this.store.dispatch({ type: 'ui', ui: { picked: key } });
+    }
+  }
+}
+
+/** @param {{count: number, cards: any[], workloads?: any[]}} lane @param {Context} context @param {string} openWorkload @returns {Entry[]} */
+function listEntries({ count: pods, cards, workloads }, context, openWorkload) {
+  const presentPod = (/** @type {any} */ card) => ({ key: card.key, parts: [drawPod(card, context)] });
+  if (!workloads) return cards.map(presentPod);
+  const entries = workloads.map((workload) => {
+    if (workload.count === 1) return presentPod(workload.cards[0]);
+    return { key: `workload ${workload.key}`, parts: drawWorkload(workload, context, workload.key === openWorkload) };
+  });
+  const unlisted = workloads.reduce((left, workload) => left - workload.count, pods);
+  return unlisted ? [...entries, { key: 'more', parts: [linkToTable(unlisted, context)] }] : entries;
+}
+
+/** @param {number} gated @param {number} foreign @param {Context} context */
+function listNotes(gated, foreign, context) {
+  const notes = [];
+  if (gated) notes.push(linkToTable(gated, { ...context, lane: 'gated' }, 'gated'));
+  if (foreign) notes.push(linkToTable(foreign, { ...context, lane: 'foreign' }, 'for other schedulers'));
+  if (isMirror()) notes.push('The queues are inferred.');
+  return notes;
+}
+
+customElements.define('queue-column', QueueColumn);

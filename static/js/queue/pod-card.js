@@ -1,0 +1,72 @@
+// @ts-check
+// What the board's queues list: a waiting pod, and the pods of one workload.
+import { h, icon, meter } from '../dom.js';
+import { SECOND, age, count, splitKey } from '../format.js';
+import { backoffOf } from '../waiting.js';
+
+/** @typedef {{base: string, lane: string, nowUs: number, picked: string}} Context */
+
+const TAIL = 6; // letters that tell generated names apart
+
+/** A name that loses its middle if it lacks room. @param {string} key */
+export function drawName(key) {
+  const [, name] = splitKey(key);
+  return h('span', { class: 'pod-card-name' }, h('span', { class: 'clip' }, name.slice(0, -TAIL)), name.slice(-TAIL));
+}
+
+/** @param {number} us */
+const formatWait = (us) => (us < 10 * SECOND ? `${Math.max(0, Math.ceil(us / (SECOND / 10))) / 10}s` : age(us));
+
+/** @param {string[]} keys */
+function listPods(keys) {
+  const names = keys.map((key) => splitKey(key)[1]);
+  return names.length > 2 ? `${names[0]} and ${names.length - 1} more` : names.join(' and ');
+}
+
+/** Return a pod's attempts and countdown, and what it waits for. @param {any} card @param {Context} context */
+function describeWait(card, { lane, nowUs }) {
+  const facts = card.attempts && !card.backoff ? [`tried ${count(card.attempts)}×`] : [];
+  if (card.backoff && card.release_us) facts.push(`leaves in ${card.may_pop_early ? '≤ ' : ''}${formatWait(card.release_us - nowUs)}`);
+  if (card.flush_us && !card.waits_for) facts.push(`retry in ≤ ${formatWait(card.flush_us - nowUs)}`);
+  if (card.nominated_node) facts.push(`nominated to ${card.nominated_node}`);
+  const reason = lane === 'unschedulable' ? card.reason : card.backoff;
+  return [facts.join(', '), card.waits_for ? `waits for ${listPods(card.waits_for)} to stop` : reason].filter(Boolean);
+}
+
+/** @param {any} card @param {Context} context @param {string[]} lines */
+function drawWait(card, { nowUs }, lines) {
+  const notes = lines.map((line) => h('span', { class: 'pod-card-why', title: line }, line));
+  return card.backoff && card.release_us ? [...notes, meter(1 - backoffOf(card, nowUs).share)] : notes;
+}
+
+/** @param {any} card @param {Context} context */
+export function drawPod(card, context) {
+  const link = {
+    class: 'pod-card',
+    href: `${context.base}pods/${card.key}/`,
+    title: `${card.key}: click to check it against all nodes; click again to open it`,
+    'data-key': card.key,
+    'aria-current': context.picked === card.key && 'true',
+  };
+  const priority = h('span', { title: 'Priority' }, h('span', { class: 'vh' }, ' priority '), count(card.priority));
+  return h('a', link, drawName(card.key), priority, drawWait(card, context, describeWait(card, context)));
+}
+
+/** @param {number} pods @param {Context} context */
+export const linkToTable = (pods, { base, lane }, words = 'more') => h('a', { class: 'queue-more', href: `${base}queue/#lane-${lane}` }, `${count(pods)} ${words}`);
+
+/** @param {{key: string, count: number, cards: any[]}} workload @param {Context} context @param {boolean} isOpen */
+export function drawWorkload({ key, count: pods, cards }, context, isOpen) {
+  const [first] = cards;
+  const [wait = `priority ${count(first.priority)}`, ...reasons] = describeWait(first, context);
+  const head = h(
+    'button',
+    { class: 'pod-card', type: 'button', title: key, 'data-workload': key, 'aria-expanded': String(isOpen) },
+    icon(isOpen ? 'down' : 'right', 'icon-s'),
+    drawName(key),
+    h('span', {}, ` ×${count(pods)}`),
+    isOpen ? [] : drawWait(first, context, [`first: ${wait}`, ...reasons]),
+  );
+  if (!isOpen) return [head];
+  return [head, h('div', { class: 'queue-members' }, cards.map((card) => drawPod(card, context)), pods > cards.length && linkToTable(pods - cards.length, context))];
+}
