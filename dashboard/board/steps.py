@@ -33,7 +33,8 @@ def get_step(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Say what the last step did and what the next one will do. `?quick=1` leaves out a costly prediction."""
     by_phase = request.GET.get("by") == "phase"
     position = _read_position(request, cluster)
-    return json_response(summarize_step(cluster, position, by_phase=by_phase, is_quick="quick" in request.GET))
+    is_quick = "quick" in request.GET
+    return json_response(summarize_step(cluster, position, by_phase=by_phase, is_quick=is_quick, with_progress=True))
 
 
 @cluster_view

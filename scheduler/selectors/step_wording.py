@@ -1,9 +1,10 @@
 """Says what the events of a step do. The present tense suits the last step and the next one alike."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from scheduler.analysis.lives.records import Stretch
 from scheduler.analysis.stepping import is_visible
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.events import (
@@ -23,8 +24,9 @@ from scheduler.engine.events import (
     get_subject_key,
     read_termination,
 )
+from scheduler.engine.explain.causes import describe_cause
 from scheduler.engine.explain.unknown import is_unsupported
-from scheduler.engine.formatting import capitalize, count, format_name, join_words, list_names
+from scheduler.engine.formatting import capitalize, count, format_name, join_words, list_names, list_some
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status, find_condition
@@ -34,13 +36,15 @@ from scheduler.engine.state.work import AUTOSCALER
 from scheduler.engine.workloads.in_place import is_in_place_patch
 from scheduler.services.edit_wording import describe_carried_edit, pluralize_kind
 
-_MAX_SENTENCES = 4
-_SCENARIO: ObjectKey = ("The scenario", "", "")
-_CARRIED_EDIT: ObjectKey = ("The edit", "", "")
-_NODE_CONTROLLER: ObjectKey = ("The node controller", "", "")
-_GARBAGE_COLLECTOR: ObjectKey = ("The garbage collector", "", "")
+NOTABLE_WAIT_US = SECOND_US // 2
+FindStretch = Callable[[str, int], Stretch | None]
+"""Like `Lives.find_stretch`."""
+_MAX_SENTENCES, _MAX_CAUSES = 4, 2
+_SCENARIO: ObjectKey = ("the scenario", "", "")
+_CARRIED_EDIT: ObjectKey = ("the edit", "", "")
+_NODE_CONTROLLER: ObjectKey = ("the node controller", "", "")
+_GARBAGE_COLLECTOR: ObjectKey = ("the garbage collector", "", "")
 _QUEUES = {**QUEUE_LABELS, ERROR_BACKOFF: "BackoffQ"}
-_MOVE_REASONS = {"BackoffComplete": ": the backoff is over", "UnschedulableTimeout": " for the periodic retry"}
 _PARTICIPLES = {"create": "created", "delete": "deleted", "scale": "scaled", "update": "updated"}
 _DELETION_DETAILS = {
     "replaced": "for the rollout",
@@ -51,32 +55,51 @@ _ObjectChange = ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted
 
 
 class _Clause(NamedTuple):
-    """`subject` does `verb`, an infinitive with any words that follow it, to `target`. `detail` comes last."""
+    """`subject` does `verb`, an infinitive with any words that follow it, to `target`. `detail` and `cause` follow."""
 
     subject: ObjectKey
     verb: str
     target: ObjectKey | None = None
     detail: str = ""
+    cause: str = ""
 
 
-def describe_events(events: Sequence[Event], *, starts_controllers: bool = False) -> str:
-    """Return a few sentences, with names in backticks."""
+def describe_events(
+    events: Sequence[Event], *, starts_controllers: bool = False, find_stretch: FindStretch | None = None
+) -> str:
+    """Return a few sentences, with names in backticks. They speak of the step's last moment, unless they say otherwise.
+
+    With `find_stretch`, a move or an eviction has the cause that the pod's life gives.
+    """
     sentences = ["Controllers are switched on."] if starts_controllers else []
-    for event in events:
-        if isinstance(event.happening, CycleFinished):
-            sentences.append(_describe_cycle(event.happening, events))
+    cycles = [event.happening for event in events if isinstance(event.happening, CycleFinished)]
+    sentences += [_describe_cycle(cycle, events) for cycle in cycles]
     sentences += describe_carried_edits(events)
+    earlier = [] if cycles else [event for event in events if events[-1].at_us - event.at_us >= NOTABLE_WAIT_US]
+    latest = events[len(earlier) :]
+    sentences += map(capitalize, _describe_changes(latest, find_stretch))
+    before = _describe_changes(earlier, find_stretch)
+    sentences = sentences or [_describe_quiet(latest if before else events)]
+    sentences += [f"Before that, {sentence}" for sentence in before]
+    if len(sentences) > _MAX_SENTENCES + 1:
+        sentences[_MAX_SENTENCES:] = [f"And {len(sentences) - _MAX_SENTENCES} other changes."]
+    return " ".join(sentences)
+
+
+def _describe_changes(events: Sequence[Event], find_stretch: FindStretch | None) -> list[str]:
     groups: defaultdict[tuple[str, ...], list[_Clause]] = defaultdict(list)
-    clauses = list(_iterate_clauses(events))
+    clauses = list(_iterate_clauses(events, find_stretch))
     created = {clause.target for clause in clauses if clause.verb == "create"}
     for clause in clauses:
         if clause.target in created and clause.verb in ("scale", "update"):
             continue
         groups[clause.subject[0], clause.verb, clause.target[0] if clause.target else "", clause.detail].append(clause)
-    sentences += map(_join_clauses, groups.values())
-    if len(sentences) > _MAX_SENTENCES + 1:
-        sentences[_MAX_SENTENCES:] = [f"And {len(sentences) - _MAX_SENTENCES} other changes."]
-    return " ".join(sentences) or _describe_quiet(events)
+    return list(map(_join_clauses, groups.values()))
+
+
+def _find_cause(event: Event, find_stretch: FindStretch | None) -> str:
+    stretch = find_stretch(format_name(_read_key(event.happening)), event.seq) if find_stretch else None
+    return stretch.cause if stretch and stretch.seq == event.seq else ""
 
 
 def describe_carried_edits(events: Iterable[Event]) -> list[str]:
@@ -113,7 +136,7 @@ def _describe_quiet(events: Sequence[Event]) -> str:
     return "Statuses are updated." if ObjectPatched in kinds else "The clock advances."
 
 
-def _iterate_clauses(events: Sequence[Event]) -> Iterator[_Clause]:
+def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) -> Iterator[_Clause]:
     actor: ObjectKey | None = None
     played: ObjectKey | None = None
     at_us = None
@@ -140,12 +163,19 @@ def _iterate_clauses(events: Sequence[Event]) -> Iterator[_Clause]:
         elif not is_visible(event):
             continue
         elif isinstance(change, PodMoved) and change.source in _QUEUES and change.target in _QUEUES:
-            reason = _MOVE_REASONS.get(change.cause, f" after the event {change.cause}")
-            yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}{reason}")
+            cause = _find_cause(event, find_stretch) or describe_cause(change.cause) or change.cause
+            yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}", cause=cause)
         elif isinstance(change, EventRecorded):
             yield _Clause(_read_key(change), f"get the warning {change.reason}")
+        elif isinstance(change, _ObjectChange) and _is_eviction(change):
+            yield _Clause(_read_key(change), "be evicted", cause=_find_cause(event, find_stretch))
         elif isinstance(change, _ObjectChange) and _read_key(change) != played:
             yield from _iterate_object_clauses(change, actor)
+
+
+def _is_eviction(change: _ObjectChange) -> bool:
+    has_stopped = isinstance(change, ObjectDeleted) and change.has_stopped
+    return not has_stopped and _name_change(change)[1] == "evicted"
 
 
 def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> Iterator[_Clause]:
@@ -155,14 +185,14 @@ def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> I
         yield _Clause(key, "stop")
     elif cause == "completed":
         yield _Clause(key, "complete")
-    elif cause == "evicted":
-        yield _Clause(key, "be evicted")
     elif cause == "preempted" or actor == _CARRIED_EDIT:  # the cycle's or the edit's sentence names it
         return
     elif cause == "owner deleted":
         yield _Clause(_GARBAGE_COLLECTOR, verb, key)
     elif actor is None or actor == key:
         yield _Clause(key, f"be {_PARTICIPLES[verb]}")
+    elif actor == _NODE_CONTROLLER and key[0] == "Node":
+        yield _Clause(actor, "change the taints of", key)
     elif isinstance(change, ObjectPatched) and is_in_place_patch(change.patch):
         yield _Clause(actor, verb, key, "in place")
     else:
@@ -220,7 +250,11 @@ def _join_clauses(clauses: Sequence[_Clause]) -> str:
     words = [_name_objects(subjects), verb, rest]
     if targets:  # a generated name says little, and a preview may not know it
         words.append(_count_objects(targets) if clauses[0].verb == "create" else _name_objects(targets))
-    return capitalize(" ".join(filter(None, [*words, clauses[0].detail]))) + "."
+    text = " ".join(filter(None, [*words, clauses[0].detail]))
+    causes = list_some((clause.cause for clause in clauses if clause.cause), _MAX_CAUSES)
+    if len(subjects) > 1:
+        causes = causes.replace("its backoff", "their backoff").replace("holds it", "holds them")
+    return f"{text}: {causes}." if causes else f"{text}."
 
 
 def _name_objects(keys: Sequence[ObjectKey]) -> str:

@@ -3,13 +3,16 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from functools import partial
+from functools import cache, partial
 from typing import NamedTuple
 
 import msgspec
 
 from scheduler import store
 from scheduler.analysis.idle import describe_end
+from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.progress import describe_outcome, describe_progress
+from scheduler.analysis.lives.records import Stretch
 from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import preview_change
 from scheduler.analysis.workloads import summarize_workloads
@@ -24,8 +27,9 @@ from scheduler.models import Cluster, KubeObject, Node, Pod
 from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
-from scheduler.selectors.history import History, Position, Step
-from scheduler.selectors.step_wording import describe_carried_edits, describe_events
+from scheduler.selectors.history import History, Position, RecordedRun, Step
+from scheduler.selectors.lives import reading_lives
+from scheduler.selectors.step_wording import NOTABLE_WAIT_US, FindStretch, describe_carried_edits, describe_events
 from scheduler.services.cycles import find_next_phase
 from scheduler.services.steps import load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
@@ -49,7 +53,7 @@ class _StepSummary:
     """Sentences with names in backticks. `last` is "" at the start.
 
     If nothing is left (`is_done`), `next` says how things stand, `has_problems` whether pods are Pending or missing,
-    and `has_timer` whether the clock could still be advanced to a retry.
+    and `has_timer` whether the clock could still be advanced to a retry. `progress` is that of a changing workload.
     """
 
     last: str
@@ -57,10 +61,11 @@ class _StepSummary:
     is_done: bool
     has_problems: bool
     has_timer: bool
+    progress: str = ""
 
 
 def summarize_step(
-    cluster: Cluster, position: Position, *, by_phase: bool = False, is_quick: bool = False
+    cluster: Cluster, position: Position, *, by_phase: bool = False, is_quick: bool = False, with_progress: bool = False
 ) -> _StepSummary:
     """With `is_quick`, the next step of a large cluster is not predicted, which can take seconds."""
     history = History(cluster, position, by_phase=by_phase)
@@ -70,20 +75,29 @@ def summarize_step(
     unpredicted = _Outlook(_MIRROR if hasattr(cluster, "mirror") else "Step to see.")
     if not may_predict and behind is None and ahead is None:
         return _StepSummary("", *unpredicted)  # without loading the state
+    find_stretch = partial(_find_stretch, cluster, history.run)
     with store.reading(cluster.pk, position.seq) as state:
         phase = position.phase or _get_phase(state)
-        last = _describe_last(cluster, state, behind[1], phase) if behind else ""
+        last = _describe_last(cluster, state, behind[1], phase, find_stretch) if behind else ""
         if behind and behind[1].end != history.here and state.open_cycle is None:
             outlook = _Outlook("Finish this step.")
         elif ahead is not None:
-            outlook = _Outlook(_describe_recorded(cluster, state, ahead, phase, by_phase))
+            outlook = _Outlook(_describe_recorded(cluster, state, ahead, phase, by_phase, find_stretch))
         elif history.is_undone:
             outlook = _Outlook("These steps were undone. Step goes to the latest state.")
         elif hasattr(cluster, "mirror") or not may_predict:
             outlook = unpredicted
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
-    return _StepSummary(last, *outlook)
+    if outlook.is_done or not with_progress or behind is None:
+        return _StepSummary(last, *outlook)
+    with reading_lives(cluster, position.seq, history.run) as lives:
+        return _StepSummary(last, *outlook, describe_progress(lives, history.run.seq))
+
+
+def _find_stretch(cluster: Cluster, run: RecordedRun, pod: str, seq: int) -> Stretch | None:
+    with reading_lives(cluster, run.seq, run) as lives:
+        return lives.find_stretch(pod, seq)
 
 
 def _is_large(cluster: Cluster) -> bool:
@@ -92,7 +106,8 @@ def _is_large(cluster: Cluster) -> bool:
 
 def describe_finished_run(cluster: Cluster) -> str:
     """Return how things stand if nothing is left to step, or else ""."""
-    with store.reading(cluster.pk) as state:
+    cluster = Cluster.objects.get(pk=cluster.pk)
+    with store.reading(cluster.pk, cluster.seq) as state:
         outlook = _predict_step(cluster, state, _get_phase(state), by_phase=False)
     return outlook.text if outlook.is_done else ""
 
@@ -109,7 +124,7 @@ def _get_phase(state: Simulation) -> str:
     return state.open_cycle.phase or "Pop"
 
 
-def _describe_last(cluster: Cluster, state: Simulation, step: Step, phase: str) -> str:
+def _describe_last(cluster: Cluster, state: Simulation, step: Step, phase: str, find_stretch: FindStretch) -> str:
     if step.edit:
         return _describe_edit(cluster, step.edit)
     if state.open_cycle is not None:
@@ -119,7 +134,8 @@ def _describe_last(cluster: Cluster, state: Simulation, step: Step, phase: str) 
         before = store.borrow(cluster.pk, step.events[0].seq - 1)[1]
         starts_controllers = not before.settings.controllers
     rewind = _describe_rewind(cluster, step.events[0].seq - 1) if step.events else ""
-    return join_sentences(describe_events(step.events, starts_controllers=starts_controllers), rewind)
+    text = describe_events(step.events, starts_controllers=starts_controllers, find_stretch=find_stretch)
+    return join_sentences(text, rewind)
 
 
 def _describe_edit(cluster: Cluster, events: store.EventRange) -> str:
@@ -148,7 +164,9 @@ def _sets_controllers(events: Sequence[Event]) -> bool:
     return any(isinstance(change, ProfileChanged) and (change.settings or {}).get("controllers") for change in changes)
 
 
-def _describe_recorded(cluster: Cluster, state: Simulation, step: Step, phase: str, by_phase: bool) -> str:
+def _describe_recorded(
+    cluster: Cluster, state: Simulation, step: Step, phase: str, by_phase: bool, find_stretch: FindStretch
+) -> str:
     if step.edit:
         return _describe_edit(cluster, step.edit)
     if state.open_cycle is not None:
@@ -158,7 +176,7 @@ def _describe_recorded(cluster: Cluster, state: Simulation, step: Step, phase: s
     first = step.events[0].happening
     if isinstance(first, CycleStarted | CycleFinished):
         return _describe_pop(state, first.pod, by_phase)
-    return _describe_wait(state, step.events)
+    return _describe_wait(state, step.events, find_stretch)
 
 
 def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: bool) -> _Outlook:
@@ -173,8 +191,9 @@ def _predict_wait(cluster: Cluster, state: Simulation) -> _Outlook:
     load_facts = partial(load_snapshot_facts, cluster.pk)
     failures = recall_failures(cluster.pk, state.seq)
     if events := preview_change(state, failures, load_facts):
-        return _Outlook(_describe_wait(state, events))
-    return _describe_ending(state, failures)
+        fold = cache(lambda: Lives(state, events))
+        return _Outlook(_describe_wait(state, events, lambda pod, seq: fold().find_stretch(pod, seq)))
+    return _describe_ending(cluster, state, failures)
 
 
 def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
@@ -198,21 +217,22 @@ def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> str:
     return f"{action}, because {explain_first_place(state)}."
 
 
-def _describe_wait(state: Simulation, events: Sequence[Event]) -> str:
+def _describe_wait(state: Simulation, events: Sequence[Event], find_stretch: FindStretch) -> str:
     starts_controllers = not state.settings.controllers and _sets_controllers(events)
-    text = describe_events(events, starts_controllers=starts_controllers)
+    text = describe_events(events, starts_controllers=starts_controllers, find_stretch=find_stretch)
     wait_us = events[-1].at_us - state.now_us
-    return f"In {_format_wait(wait_us)}: {text}" if wait_us >= SECOND_US // 2 else text
+    return f"In {_format_wait(wait_us)}: {text}" if wait_us >= NOTABLE_WAIT_US else text
 
 
 def _format_wait(wait_us: int) -> str:
     return f"{round(wait_us / SECOND_US, 1):g}s" if wait_us < 60 * SECOND_US else age(wait_us)
 
 
-def _describe_ending(state: Simulation, failures: Failures) -> _Outlook:
+def _describe_ending(cluster: Cluster, state: Simulation, failures: Failures) -> _Outlook:
     pods = [pod for pod in state.pods.values() if not pod.is_finished]
     pending = sorted(pod.key for pod in pods if not pod.node_name)
-    short = sorted(format_name(key) for key, summary in summarize_workloads(state).items() if summary.missing)
+    summaries = summarize_workloads(state)
+    short = sorted(format_name(key) for key, summary in summaries.items() if summary.missing)
     if failures.get_ending(state).is_out_of_time:
         return _Outlook(describe_end(state, failures), is_done=True, has_timer=True)
     sentences = [f"{count(len(pods) - len(pending), 'pod')} on nodes." if pods else "The cluster has no pods."]
@@ -222,8 +242,10 @@ def _describe_ending(state: Simulation, failures: Failures) -> _Outlook:
         sentences.append(f"Still Pending: {list_names(pending)}.")
     if short:
         sentences.append(f"Short of pods: {list_names(short)}.")
+    with reading_lives(cluster, state.seq) as lives:
+        outcome = describe_outcome(lives, min(state.seq, lives.seq), summaries)
     return _Outlook(
-        join_sentences("Nothing is left to step.", *sentences, describe_end(state, failures)),
+        join_sentences("Nothing is left to step.", outcome, *sentences, describe_end(state, failures)),
         True,
         bool(pending or short or state.node_timers.drains.blocked),
         state.next_timer_us is not None,

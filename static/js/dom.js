@@ -22,7 +22,9 @@ export function setProp(node, name, value) {
   if (name === 'onclick') node.onclick = value; // a property, which morph.js can hand over
   else if (name.startsWith('on')) node.addEventListener(name.slice(2), value);
   else if (value === null || value === undefined || value === false) node.removeAttribute(name);
-  else {
+  else if (name === 'style') {
+    if (node.getAttribute(name) !== value) node.style.cssText = value; // the content security policy refuses the attribute
+  } else {
     const text = value === true ? '' : String(value);
     if (node.getAttribute(name) !== text) node.setAttribute(name, text);
   }

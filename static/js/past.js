@@ -41,7 +41,7 @@ export function showPosition(at, upto) {
 
 /** @param {Event} event */
 function keepPosition({ target }) {
-  const link = target instanceof Element && target.closest('a[href]:not([data-now], .tl-tip a)');
+  const link = target instanceof Element && target.closest('a[href]:not([data-now])');
   if (!(link instanceof HTMLAnchorElement) || link.origin !== location.origin) return;
   const address = then(link.href);
   if (address === link.href) return;

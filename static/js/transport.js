@@ -19,7 +19,7 @@ import './elements/connection-chip.js';
 import './elements/run-controls.js';
 import './elements/run-note.js';
 import './elements/step-bar.js';
-import './elements/event-timeline.js';
+import './lanes/run-lanes.js';
 
 let begun;
 // What the frame or the page's own script has started: {store, live, base}.
@@ -27,7 +27,7 @@ export const running = new Promise((resolve) => {
   begun = resolve;
 });
 
-const FRAME = 'cluster-clock, connection-chip, run-controls, run-note, step-bar, event-timeline';
+const FRAME = 'cluster-clock, connection-chip, run-controls, run-note, step-bar, run-lanes';
 
 // `server`: a BoardState or a part with `cluster`; without it the figures that the frame's HTML carries.
 // `inPlace`: whether the page follows its store into the past and back. `isScripted`: whether it does so without page-refresh.js.
@@ -42,7 +42,7 @@ export function startTransport(
   const stepper = new Stepper(store, live, inPlace);
   const room = { base, live, stepper, explain: explain?.(store, base) };
   const all = [];
-  // Panels may hold others (the phone's transport stands in the timeline), so look again until none is new.
+  // Panels may hold others, so look again until none is new.
   for (
     let found;
     (found = [...document.querySelectorAll(panels ? `${FRAME}, ${panels}` : FRAME)].filter(

@@ -3,6 +3,7 @@
 from typing import Any
 
 from django.db.models import QuerySet
+from django.db.models.functions import Substr
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 
 from dashboard.common.downloads import Form, download_table, file_stem, iterate_rows
@@ -24,7 +25,7 @@ _COUNTED_AHEAD = 1_000  # cycles after the page; a log can hold millions
 
 @past_view
 def cycle_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """List the cycles, filtered by `?outcome=` and `?pod=ns/name`. Undone cycles are marked and are not counted."""
+    """List the cycles, filtered by `?outcome=` and `?pod=`. Undone cycles are marked and are not counted."""
     counts = build_lineage_filter(cluster.pk, cluster.seq)
     rows, chosen = filter_cycles(request, cluster)
     number = parse_whole_number(request.GET.get("page", "")) or 1
@@ -65,8 +66,15 @@ def filter_cycles(request: HttpRequest, cluster: Cluster) -> tuple[QuerySet[Even
     else:
         rows = rows.filter(kind="CycleStarted")
     if chosen["pod"]:
-        rows = rows.filter(object_key=f"Pod/{chosen['pod']}")
+        rows = _filter_pod(rows, cluster, chosen["pod"].strip())
     return rows, chosen
+
+
+def _filter_pod(rows: QuerySet[Event], cluster: Cluster, text: str) -> QuerySet[Event]:
+    """A pod's whole `namespace/name` means that pod alone. Any other text matches a part of it."""
+    if Event.objects.filter(cluster=cluster, object_key=f"Pod/{text}").exists():
+        return rows.filter(object_key=f"Pod/{text}")
+    return rows.alias(pod=Substr("object_key", len("Pod/") + 1)).filter(pod__icontains=text)
 
 
 def build_cycle_row(record: CycleRecord, cluster: Cluster) -> dict[str, Any]:

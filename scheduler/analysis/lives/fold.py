@@ -124,6 +124,9 @@ class Lives:
             self._get_group(life.owner, life.subset).resting[place, life.stretches[0].version] += 1
             if place in PLACES:
                 self._wake(life)
+        for family in self._all_families.values():
+            if family.owner[0] != "Pod":
+                family.is_rolling.set(self.seq, family.count_old_pods(self.seq) > 0)
 
     def _follow_move(self, move: events.PodMoved) -> None:
         changes = [causes.LoggedChange(event.kind, events.get_subject_key(event.happening)) for event in self._recent]
@@ -211,9 +214,9 @@ class Lives:
         cause = f"created for {owner.kind} `{owner.name}`" if owner else self._attribute("created", pod)
         life = self._begin_life(pod, self._find_place(pod), cause)
         self.life_count += 1
-        group = self._join_group(life)
+        self._join_group(life)
         if is_daemon(pod):  # its status names no revision, and it creates only pods of the latest
-            group.version.set(self.seq, read_version(pod))
+            self._set_version(life.owner, life.subset, read_version(pod))
         self._count(life, 1)
         self._note_move(life)
 
@@ -265,10 +268,31 @@ class Lives:
     def _note_goal(self, key: ObjectKey) -> None:
         owner, subset = self._ownership.locate(key)
         if version := self._ownership.find_version(key):
-            self._get_group(owner, subset).version.set(self.seq, version)
+            self._set_version(owner, subset, version)
         workload = self._ownership.workloads.get(key)
         if key == owner and isinstance(workload, AnyWorkload) and get_kind(key[0]).scales:
-            self._get_family(owner).replicas.set(self.seq, workload.replicas)
+            self._set_replicas(self._get_family(owner), workload.replicas)
+
+    def _set_version(self, owner: ObjectKey, subset: str, version: str) -> None:
+        family, group = self._get_family(owner), self._get_group(owner, subset)
+        if version == group.version.get(self.seq):
+            return
+        is_replaced = bool(group.version.get(self.seq))
+        group.version.set(self.seq, version)
+        if self.seq > self.first_seq and (is_replaced or family.count_old_pods(self.seq)):
+            family.is_rolling.set(self.seq, True)
+            self.last_changed.set(self.seq, family)
+
+    def _set_replicas(self, family: Family, replicas: int | None) -> None:
+        if self.seq > self.first_seq and replicas != family.replicas.get(self.seq):
+            self._close_rollout(family)
+            self.last_changed.set(self.seq, family)
+        family.replicas.set(self.seq, replicas)
+
+    def _close_rollout(self, family: Family) -> None:
+        """Note a change of another kind. It takes the place of a rollout that has no old pod left."""
+        if family.is_rolling.get(self.seq) and not family.count_old_pods(self.seq):
+            family.is_rolling.set(self.seq, False)
 
     def _get_family(self, owner: ObjectKey) -> Family:
         if owner not in self._all_families:
@@ -343,6 +367,9 @@ class Lives:
         family, stretch = self.families[life.owner], life.stretches[-1]
         is_trouble = stretch.place in (UNSCHEDULABLE, STRANDED) or stretch.ending in ("preempted", "evicted")
         family.weight += _TROUBLE_WEIGHT if is_trouble else 1
+        is_displaced = stretch.place == STRANDED or bool(stretch.ending)
+        if is_displaced and not family.groups[life.subset].is_old(stretch.version, self.seq):
+            self._close_rollout(family)
         self.last_moved.set(self.seq, life)
         if life.owner[0] != "Pod" and stretch.place not in PLACES:  # a retry changes no workload
             self.last_changed.set(self.seq, family)

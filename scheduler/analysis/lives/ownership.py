@@ -46,7 +46,9 @@ class Ownership:
 
     def locate_pod(self, pod: Pod) -> tuple[ObjectKey, str]:
         owner = _read_controller(pod)
-        return (get_key("Pod", pod), "") if owner is None or is_static(pod) else self.locate(owner)
+        if owner is None or owner[0] == "Pod" or is_static(pod):
+            return get_key("Pod", pod), ""
+        return self.locate(owner)
 
     def locate(self, key: ObjectKey) -> tuple[ObjectKey, str]:
         """Return a workload's top-level owner, and its subset or ""."""

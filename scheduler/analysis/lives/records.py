@@ -78,6 +78,12 @@ class Census:
         seqs.append(seq)
         sums.append(sums[-1] + amount)
 
+    def count(self, seq: int) -> Counter[tuple[str, str]]:
+        counts = self.initial.copy()
+        for key, (seqs, sums) in self._changes.items():
+            counts[key] += sums[bisect_right(seqs, seq) - 1]
+        return counts
+
     def sample(self, wanted: NDArray[np.int64]) -> dict[tuple[str, str], NDArray[np.int64]]:
         """Return the counts at each of these events."""
         counts = {key: np.full(len(wanted), number) for key, number in self.initial.items()}
@@ -122,8 +128,7 @@ class Group:
     def count_pods(self, seq: int) -> Counter[tuple[str, bool]]:
         """Count all pods at an event by their place, and by whether they are of an old version."""
         counts = Counter[tuple[str, bool]]()
-        moving = [(key, int(numbers[0])) for key, numbers in self.census.sample(np.array([seq])).items()]
-        for (place, version), number in (*moving, *self.resting.items()):
+        for (place, version), number in (*self.census.count(seq).items(), *self.resting.items()):
             counts[place, self.is_old(version, seq)] += number
         return +counts
 
@@ -135,6 +140,8 @@ class Family:
     owner: ObjectKey
     groups: dict[str, Group] = field(default_factory=dict)
     replicas: Series[int | None] = field(default_factory=lambda: Series(None))
+    is_rolling: Series[bool] = field(default_factory=lambda: Series(False))
+    """Whether its latest change is a rollout, which may be over."""
     order: int = 0
     """How many other families something happened to first."""
     weight: int = 0
@@ -142,6 +149,10 @@ class Family:
 
     def count_pods(self, seq: int) -> Counter[tuple[str, bool]]:
         return sum((group.count_pods(seq) for group in self.groups.values()), Counter())
+
+    def count_old_pods(self, seq: int) -> int:
+        counts = self.count_pods(seq).items()
+        return sum(number for (place, is_old), number in counts if is_old and place not in (GONE, TERMINATING))
 
 
 class Mark(NamedTuple):

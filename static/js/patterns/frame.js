@@ -1,16 +1,14 @@
-// Specimens of the frame: transport, connection, clock, the timeline.
+// Specimens of the frame: transport, connection, clock.
 import '../elements/run-controls.js';
 import '../elements/run-note.js';
 import '../elements/connection-chip.js';
 import '../elements/cluster-clock.js';
-import '../elements/event-timeline.js';
 
 export function frameSections({ board }) {
   const writable = { ...board.cluster, can_write: true };
   const running = { ...writable, wanted: 'running', speed: 2, rate: 2 };
   const controls = (text, cluster, more = {}) => ({ text, tag: 'run-controls', still: true, state: { cluster, ...more } });
   const link = (text, state) => ({ text, tag: 'connection-chip', state: { link: { state, since: Date.now() - 4000 } } });
-  const past = { ...board.cluster, seq: board.marks.at(Math.floor(board.marks.length / 2)).seq };
   return [
     {
       title: 'run-controls',
@@ -36,15 +34,5 @@ export function frameSections({ board }) {
       specimens: ['connecting', 'live', 'reconnecting', 'behind', 'past'].map((state) => link(state, state)),
     },
     { title: 'cluster-clock', note: 'virtual time', columns: 'narrow', specimens: [{ text: 'event and time', tag: 'cluster-clock' }] },
-    {
-      title: 'event-timeline',
-      note: 'events in log order; use the arrow keys or drag',
-      wide: true,
-      still: true,
-      specimens: [
-        { text: 'Latest', tag: 'event-timeline', still: true },
-        { text: 'in the past', tag: 'event-timeline', still: true, state: { cluster: past, past: true } },
-      ],
-    },
   ];
 }

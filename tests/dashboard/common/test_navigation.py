@@ -19,7 +19,7 @@ def test_every_page_of_a_cluster_has_the_same_bar(browser, cluster, path, has_ti
     page = browser.get(f"/c/{cluster.name}/{path}").content.decode()
     for part in ("<cluster-clock", "<run-controls", "<step-bar", "data-copy-link", 'id="edit-list"'):
         assert part in page
-    assert ("<event-timeline" in page) == has_timeline
+    assert ("<run-lanes" in page) == has_timeline
 
 
 def test_the_pages_are_in_two_groups_and_keep_the_event_that_is_shown(browser, cluster):

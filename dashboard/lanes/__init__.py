@@ -1,0 +1,1 @@
+"""The lanes: a whole run in one picture."""

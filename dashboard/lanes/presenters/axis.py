@@ -1,0 +1,105 @@
+"""The time axis of the lanes. It is linear, except that waits which would dwarf the rest are shortened."""
+
+from collections.abc import Iterator, Sequence
+from itertools import count
+
+import numpy as np
+from numpy.typing import ArrayLike, NDArray
+
+from dashboard.common.formatting import WALL_CLOCK_US, format_clock
+from dashboard.lanes.schemas import Stop, Tick
+from scheduler.analysis.lives.fold import Lives
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.formatting import age
+
+_MAX_STOPS, _MAX_CUTS, _TICKS = 120, 16, 8
+_MILLISECOND_US, _MINUTE_US = 1_000, 60 * SECOND_US
+_LONG_WAIT = 20  # times the usual one
+_CUT_WIDTH, _CUT_SHARE = 4, 0.06  # a shortened wait is as wide as 4 usual ones, or as this share of the short ones
+_END = 0.95  # the last moment lasts no time, and gets the rest
+_ROUND_SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 1800)
+
+
+def format_duration(duration_us: int) -> str:
+    return f"{round(duration_us / SECOND_US, 3):g}s" if duration_us < _MINUTE_US else age(duration_us)
+
+
+class Axis:
+    """Spans these moments, which ascend. `stop_us` has all of them, or of many a selection that is evenly spread."""
+
+    def __init__(self, moment_us: ArrayLike, start_us: int) -> None:
+        self._times, self._start_us = np.array(moment_us, dtype=np.int64), start_us
+        waits = np.diff(self._times)
+        widths = _shorten_waits(waits)
+        self._cuts, self._width_us = np.flatnonzero(widths < waits).tolist(), max(int(widths.sum()), 1)
+        self._xs = np.append(0, widths.cumsum()) * (_END / self._width_us)
+        self.stop_us: NDArray[np.int64] = self._times
+        if len(self._times) > _MAX_STOPS:
+            indexes = self._xs.searchsorted(np.linspace(0, self._xs[-1], _MAX_STOPS), "right") - 1
+            self.stop_us = self._times[np.unique(indexes)]
+
+    @classmethod
+    def span_runs(cls, *runs: Lives) -> "Axis":
+        times = np.sort(np.concatenate([np.append(run.moment_us, run.now_us) for run in runs]), kind="stable")
+        return cls(times[np.append(True, np.diff(times) > 0)], runs[0].start_us)
+
+    def place_all(self, times_us: ArrayLike) -> list[float]:
+        return list(np.interp(np.asarray(times_us), self._times, self._xs).round(4).tolist())
+
+    def place(self, at_us: int) -> float:
+        return self.place_all([at_us])[0]
+
+    def find_last_seqs(self, lives: Lives) -> NDArray[np.int64]:
+        """Return for each stop an event by which all that happens at its time has happened."""
+        following = np.asarray(lives.moment_us).searchsorted(self.stop_us, "right")
+        return np.append(lives.moment_seqs, lives.seq + 1)[following] - 1
+
+    def list_stops(self, lives: Lives) -> list[Stop]:
+        seqs = np.append(lives.moment_seqs, lives.seq)[np.asarray(lives.moment_us).searchsorted(self.stop_us)]
+        return list(
+            map(Stop, self.place_all(self.stop_us), seqs.tolist(), map(self.format_time, self.stop_us.tolist()))
+        )
+
+    def list_ticks(self) -> list[Tick]:
+        """Return the ticks, the most needed first."""
+        ticks = []
+        for index in self._cuts:
+            wait_us = int(self._times[index + 1] - self._times[index])
+            label = format_duration(round(wait_us, -5) if wait_us > SECOND_US else wait_us)
+            ticks.append(Tick(round(float(self._xs[index : index + 2].mean()), 4), label, is_cut=True))
+        times = list(dict.fromkeys(self._iterate_tick_times()))
+        return ticks + list(map(Tick, self.place_all(times), map(self.format_time, times)))
+
+    def _iterate_tick_times(self) -> Iterator[int]:
+        step_us = _choose_step(self._width_us / _TICKS)
+        firsts: Sequence[int] = self._times[[0, *(index + 1 for index in self._cuts)]].tolist()
+        for first, last in zip(firsts, self._times[[*self._cuts, -1]].tolist(), strict=True):
+            earliest = first - (first - self._start_us) % _MILLISECOND_US
+            yield from range(earliest + (self._start_us - earliest) % step_us, last + 1, step_us) or [first]
+
+    def format_time(self, at_us: int) -> str:
+        """Format a time as the top bar's clock does, without needless digits."""
+        elapsed_us = at_us - self._start_us
+        if elapsed_us < _MINUTE_US:
+            return f"{elapsed_us // _MILLISECOND_US / 1000:g}s"
+        text = format_clock(at_us, self._start_us).rstrip("0").rstrip(".")
+        return text if elapsed_us > WALL_CLOCK_US else text.removeprefix("00:")
+
+
+def _shorten_waits(waits: NDArray[np.int64]) -> NDArray[np.int64]:
+    ordered = np.sort(waits[waits >= _MILLISECOND_US])
+    if not len(ordered):
+        return waits
+    usual = int(ordered[(len(ordered) - 1) // 4])
+    longest_kept = max(_LONG_WAIT * usual, int(ordered[:-_MAX_CUTS].max(initial=0)))
+    kept = ordered[ordered <= longest_kept]
+    width = max(_CUT_WIDTH * usual, int(_CUT_SHARE * kept.sum()), int(kept[-1]))
+    return np.where(waits > max(longest_kept, 2 * width), width, waits)
+
+
+def _choose_step(least_us: float) -> int:
+    for seconds in _ROUND_SECONDS:
+        if seconds * SECOND_US >= least_us:
+            return round(seconds * SECOND_US)
+    hours = (60 * _MINUTE_US << power for power in count())
+    return next(step_us for step_us in hours if step_us >= least_us)

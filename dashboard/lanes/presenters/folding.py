@@ -1,0 +1,108 @@
+"""Chooses the lanes of a run: the workloads to which most has happened, and one lane for all others."""
+
+from collections.abc import Container, Iterator, Mapping, Sequence
+from heapq import nlargest
+from itertools import islice
+from operator import attrgetter
+
+from django.urls import reverse
+
+from dashboard.common.links import get_object_url
+from dashboard.lanes.presenters.drawing import Painter
+from dashboard.lanes.schemas import Lane
+from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.records import Family, Group, Life
+from scheduler.engine.formatting import count, format_name
+from scheduler.engine.objects import api_kind
+from scheduler.models import Cluster
+
+_MAX_LANES, _MAX_OPENED = 5, 50
+_REST = "rest"
+
+
+def _select_groups(family: Family) -> dict[str, Group]:
+    return {subset: group for subset, group in sorted(family.groups.items()) if group.lives or +group.resting}
+
+
+class LaneChooser:
+    """`opened` has the `fold` of each lane that the user has opened."""
+
+    def __init__(self, cluster: Cluster, lives: Lives, painter: Painter, seq: int, opened: Container[str]) -> None:
+        self._cluster, self._lives, self._painter, self._seq, self._opened = cluster, lives, painter, seq, opened
+        self._current = lives.last_moved.get(seq)
+
+    def iterate_lanes(self) -> Iterator[Lane]:
+        lives = self._lives
+        ranked = self._rank_families(_MAX_LANES + _MAX_OPENED * (_REST in self._opened))
+        shown = ranked if len(lives.families) <= _MAX_LANES else ranked[: _MAX_LANES - 1]
+        needed = sum(len(_select_groups(family)) for family in shown) + (len(shown) < len(ranked))
+        yield from self._iterate_families(shown, 0, has_room=needed <= _MAX_LANES)
+        groups = [group for family in shown for group in family.groups.values()]
+        if not (others := lives.life_count - sum(len(group.lives) for group in groups)):
+            return
+        yield self._fold(self._painter.draw_rest(count(others, "other pod"), lives.census, groups), _REST)
+        if _REST in self._opened:
+            yield from self._iterate_families(ranked[len(shown) :], 1)
+            listed = sum(len(group.lives) for family in ranked for group in family.groups.values())
+            yield from self._link_more(lives.life_count - listed, "", 1)
+
+    def _rank_families(self, limit: int) -> list[Family]:
+        """Those that have just moved or changed come first."""
+        lives = self._lives
+        latest = [self._current and lives.families[self._current.owner], lives.last_changed.get(self._seq)]
+        heaviest = nlargest(limit, lives.families.values(), key=attrgetter("weight"))
+        return list(
+            dict.fromkeys(family for family in (*latest, *heaviest) if family and family.owner in lives.families)
+        )
+
+    def _iterate_families(self, families: Sequence[Family], depth: int, *, has_room: bool = False) -> Iterator[Lane]:
+        """With `has_room`, each subset has a lane without being asked for."""
+        for family in sorted(families, key=attrgetter("order")):
+            groups = _select_groups(family)
+            if has_room or len(groups) < 2:
+                yield from self._iterate_groups(family, groups, depth)
+                continue
+            lane = self._fold(self._draw_workload(family, groups, depth), "/".join(family.owner))
+            yield lane
+            if lane.is_open:
+                yield from self._iterate_groups(family, groups, depth + 1)
+
+    def _iterate_groups(self, family: Family, groups: Mapping[str, Group], depth: int) -> Iterator[Lane]:
+        kind, namespace, name = family.owner
+        for subset, group in islice(groups.items(), _MAX_OPENED):
+            if kind == "Pod" or (len(group.lives) == 1 and not subset):
+                yield self._draw_pod(group.lives[-_MAX_OPENED:], depth)
+                continue
+            lane = self._draw_workload(family, {subset: group}, depth)
+            lane.tag = subset or lane.tag
+            yield self._fold(lane, "/".join((*family.owner, subset))) if group.lives else lane
+            if lane.is_open:
+                yield from (self._draw_pod([life], depth + 1) for life in group.lives[-_MAX_OPENED:])
+                yield from self._link_more(len(group.lives) - _MAX_OPENED, f"{namespace}/{name}-", depth + 1)
+        unlisted = islice(groups.values(), _MAX_OPENED, None)
+        yield from self._link_more(sum(len(group.lives) for group in unlisted), f"{namespace}/{name}-", depth)
+
+    def _draw_workload(self, family: Family, groups: Mapping[str, Group], depth: int) -> Lane:
+        lane, current = self._painter.draw_groups(family.owner[2], groups.values()), self._current
+        lane.title, lane.depth = f"{api_kind(family.owner[0])} {format_name(family.owner)}", depth
+        if (replicas := family.replicas.get(self._seq)) is not None:
+            lane.tag = f"×{replicas:,}"
+        lane.is_current = current is not None and current.owner == family.owner and current.subset in groups
+        return lane
+
+    def _draw_pod(self, namesakes: Sequence[Life], depth: int) -> Lane:
+        lane = self._painter.draw_pod(*namesakes)
+        lane.depth, lane.is_current = depth, self._current in namesakes
+        namespace, _, name = lane.title.partition("/")
+        if namesakes[0].find_stretch(self._seq):
+            lane.href = get_object_url(self._cluster, ("Pod", namespace, name))
+        return lane
+
+    def _fold(self, lane: Lane, fold: str) -> Lane:
+        lane.fold, lane.is_open = fold, fold in self._opened
+        return lane
+
+    def _link_more(self, number: int, prefix: str, depth: int) -> Iterator[Lane]:
+        if number > 0:
+            href = reverse("cycles", args=(self._cluster.name,), query={"pod": prefix})
+            yield Lane(count(number, "more pod"), "List their cycles", note="not drawn", href=href, depth=depth)

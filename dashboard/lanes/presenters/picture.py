@@ -1,0 +1,78 @@
+"""Puts lanes, marks and the axis together."""
+
+from collections import defaultdict
+from collections.abc import Container, Sequence
+
+from dashboard.lanes.presenters.axis import Axis
+from dashboard.lanes.presenters.drawing import Painter
+from dashboard.lanes.presenters.folding import LaneChooser
+from dashboard.lanes.schemas import Flag, Lane, Picture
+from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.records import Mark
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.selectors.history import RecordedRun
+from scheduler.services.edit_wording import describe_edit
+from scheduler.services.history import is_in_lineage
+
+_MAX_MARKS = 40  # of edits, and of other marks
+_KINDS = ("edit", "scenario", "gap", "node")  # by which a moment is named
+
+
+def present_run(cluster: Cluster, run: RecordedRun, lives: Lives, opened: Container[str] | None) -> Picture:
+    """Draw a stored run. If `opened` is None, all its pods share one strip."""
+    axis = Axis.span_runs(lives)
+    painter = Painter(lives, axis, run.seq)
+    if opened is None:
+        lanes = [painter.draw_strip(lives.census)]
+    else:
+        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes())
+    return frame_lanes(lanes, lives, axis, run.seq, _list_edits(cluster, run, lives))
+
+
+def present_pod_lane(lives: Lives, key: str, seq: int) -> Picture | None:
+    """Draw the pods that have had this `namespace/name` up to an event. Return None if nothing has happened to any."""
+    namesakes = lives.list_lives(key, seq)
+    times_us = {stretch.at_us for life in namesakes for stretch in life.list_stretches(seq)}
+    if all(life.is_resting for life in namesakes):
+        return None
+    axis = Axis(sorted({*times_us, lives.clock.get(seq)}), lives.start_us)
+    lane = Painter(lives, axis, seq).draw_pod(*namesakes, until_seq=seq)
+    return Picture([lane], axis.list_stops(lives), axis.list_ticks(), [], axis.place(lives.clock.get(seq)))
+
+
+def frame_lanes(lanes: list[Lane], lives: Lives, axis: Axis, seq: int, edits: Sequence[Mark] = ()) -> Picture:
+    """Add the axis and the marks of a run to its lanes, and put the line at event `seq`."""
+    flags = _build_flags([*edits, *_select_marks(lives.marks)], axis)
+    now = axis.place(lives.clock.get(seq))
+    return Picture(lanes, axis.list_stops(lives), axis.list_ticks(), flags, now, seq < lives.seq)
+
+
+def _list_edits(cluster: Cluster, run: RecordedRun, lives: Lives) -> list[Mark]:
+    rows = Edit.objects.filter(cluster=cluster.pk, first_seq__range=(lives.first_seq + 1, lives.seq))
+    kept = [row for row in rows.defer("commands", "forecast") if is_in_lineage(run.ranges, row.first_seq)]
+    return [
+        Mark(row.first_seq, lives.clock.get(row.first_seq), "edit", describe_edit(cluster, row).title)
+        for row in kept[-_MAX_MARKS:]
+    ]
+
+
+def _select_marks(marks: list[Mark]) -> list[Mark]:
+    """Of many marks, keep the repeated edits and the gaps, and some of the others."""
+    if len(marks) <= _MAX_MARKS:
+        return marks
+    rare = [mark for mark in marks if mark.kind in ("edit", "gap")]
+    return sorted({*rare[-_MAX_MARKS:], *marks[:: len(marks) // _MAX_MARKS + 1], marks[-1]})
+
+
+def _build_flags(marks: list[Mark], axis: Axis) -> list[Flag]:
+    by_place = defaultdict[float, list[Mark]](list)
+    for x, mark in zip(axis.place_all([mark.at_us for mark in marks]), marks, strict=True):
+        by_place[round(x, 3)].append(mark)
+    flags = []
+    for x, together in sorted(by_place.items()):
+        kind = min((mark.kind for mark in together), key=_KINDS.index)
+        named = [mark for mark in together if mark.kind == kind]
+        label = "; ".join(mark.label for mark in named[:2]) + ("; …" if named[2:] else "")
+        flags.append(Flag(x, named[-1].seq, kind, label))
+    return flags

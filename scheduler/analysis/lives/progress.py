@@ -1,0 +1,86 @@
+"""Says how far a changing workload has come, and how its change ended."""
+
+from collections import Counter
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.records import STRANDED, TERMINATING, Family
+from scheduler.analysis.workloads import WorkloadSummary
+from scheduler.engine.formatting import count, format_name
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.state.moves import BOUND, GONE
+
+
+class _Standing(NamedTuple):
+    """A workload's pods. `placed` ones are on working nodes, and `updated` counts those of them that are not `old`."""
+
+    wanted: int
+    placed: int
+    updated: int
+    old: int
+    pending: int
+    stranded: int
+    terminating: int
+    is_rollout: bool
+
+
+def describe_progress(lives: Lives, seq: int) -> str:
+    """Return a sentence on the workload that changed last, or "" if it has all its pods in place."""
+    if (family := lives.last_changed.get(seq)) is None:
+        return ""
+    standing, name = _measure(family, seq), format_name(family.owner)
+    placed = standing.updated if standing.is_rollout else standing.placed
+    details = _list_details(standing)
+    if placed == standing.wanted and not details:
+        return ""
+    noun = "new pod" if standing.is_rollout else "pod"
+    share = f"{placed:,} of {count(standing.wanted, noun)} placed"
+    if placed > standing.wanted or not standing.wanted:
+        share = f"{count(placed, noun)} placed, {standing.wanted:,} wanted"
+    return f"{'Rollout of ' * standing.is_rollout}`{name}`: {', '.join([share, *details])}."
+
+
+def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, WorkloadSummary]) -> str:
+    """Return how the workload that changed last stands at the end of a run, or "" if none has changed."""
+    family = lives.last_changed.get(seq)
+    if family is None or (summary := summaries.get(family.owner)) is None or not summary.desired:
+        return ""
+    standing, name = _measure(family, seq), format_name(family.owner)
+    ready = ", ".join([f"{summary.ready:,} of {count(summary.desired, 'pod')} Ready", *_list_details(standing)])
+    if not standing.is_rollout:
+        return f"`{name}` has {ready}."
+    if not standing.old and min(standing.updated, summary.ready) >= summary.desired:
+        return f"The rollout of `{name}` finished: {ready}."
+    placed = f"{standing.updated:,} of {count(summary.desired, 'new pod')} placed"
+    if standing.updated >= summary.desired:
+        placed += f", {summary.ready:,} Ready"
+    return f"The rollout of `{name}` stopped: {', '.join([placed, *_list_details(standing)])}."
+
+
+def _measure(family: Family, seq: int) -> _Standing:
+    counts, by_place = family.count_pods(seq), Counter[str]()
+    for (place, _), number in counts.items():
+        by_place[place] += number
+    active = by_place.total() - by_place[GONE] - by_place[TERMINATING]
+    replicas = family.replicas.get(seq)
+    return _Standing(
+        wanted=active if replicas is None else replicas,
+        placed=by_place[BOUND],
+        updated=counts[BOUND, False],
+        old=family.count_old_pods(seq),
+        pending=active - by_place[BOUND] - by_place[STRANDED],
+        stranded=by_place[STRANDED],
+        terminating=by_place[TERMINATING],
+        is_rollout=family.is_rolling.get(seq),
+    )
+
+
+def _list_details(standing: _Standing) -> list[str]:
+    details = {
+        "Pending": standing.pending,
+        "old left": standing.old if standing.is_rollout else 0,
+        "on a lost node": standing.stranded,
+        "Terminating": standing.terminating,
+    }
+    return [f"{number:,} {words}" for words, number in details.items() if number]

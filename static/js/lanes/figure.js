@@ -1,0 +1,125 @@
+// @ts-check
+// The geometry of the lanes, in pixels, and their Plotly figure: one filled trace for each shade.
+
+/** @typedef {import('./types.js').Picture} Picture */
+/** @typedef {import('./types.js').Lane} Lane */
+/** @typedef {{name: string, fill: string, line?: string}} Shade */
+/** @typedef {[shade: string, points: number[][]]} Shape */
+
+const ROW = 24;
+const ROOM = 5; // rows that are in view
+const MARGIN = 3;
+const LEAST = 2; // px of a bar's width and a band's height
+const LETTER = 6.5;
+const ACTIVE = { name: 'ActiveQ or in a cycle', fill: '--ok-mark' };
+const PLACED = { name: 'on a node', fill: '--bar-2', line: '--control' };
+
+/** @type {Record<string, Shade>} later ones are drawn on top */
+const SHADES = {
+  bound: PLACED,
+  old: PLACED,
+  new: { name: 'new version', fill: '--part-3', line: '--own-3' },
+  stranded: { name: 'node is down', fill: '--part-6', line: '--own-6' },
+  terminating: { name: 'Terminating', fill: '--no-tint', line: '--no-mark' },
+  unqueued: { name: 'in no queue', fill: '--surface', line: '--control' },
+  gated: { name: 'gated', fill: '--part-4', line: '--own-4' },
+  nominated: { name: 'nominated', fill: '--part-2', line: '--no-mark' },
+  unschedulable: { name: 'Unschedulable', fill: '--no-mark' },
+  backoff: { name: 'BackoffQ', fill: '--warn-line', line: '--warn' },
+  in_flight: ACTIVE,
+  active: ACTIVE,
+};
+
+/** Return the shades that a picture uses. @param {Picture} picture */
+export function listShades({ lanes }) {
+  const used = new Set(lanes.flatMap(({ bars = [], bands = [] }) => [...bars, ...bands].map(({ shade }) => SHADES[shade])));
+  return [...new Set(Object.values(SHADES))].filter((shade) => used.has(shade));
+}
+
+/** Return the height of each lane. Named stacks share the spare room. @param {Lane[]} lanes */
+export function measureLanes(lanes) {
+  const isStack = (/** @type {Lane} */ lane) => Boolean(lane.bands && lane.title);
+  const spare = Math.max(0, ROOM - lanes.length) / lanes.filter(isStack).length;
+  return lanes.map((lane) => (isStack(lane) ? Math.floor(ROW * (1 + spare)) : ROW));
+}
+
+/** Return the ticks whose labels have room. @param {Picture['ticks']} ticks @param {number} width */
+export function selectTicks(ticks, width) {
+  /** @type {Picture['ticks']} */
+  const kept = [];
+  const measure = (/** @type {Picture['ticks'][0]} */ tick) => (LETTER * (tick.label.length + (tick.is_cut ? 4 : 1))) / 2;
+  for (const tick of ticks) if (kept.every((other) => Math.abs(other.x - tick.x) * width >= measure(tick) + measure(other))) kept.push(tick);
+  return kept;
+}
+
+/** Return whether enough of a bar's label fits. @param {import('./types.js').Bar} bar @param {number} width */
+export const hasRoom = ({ x0, x1, label }, width) => Boolean(label) && (x1 - x0) * width >= LETTER * (Math.min(label.length, 12) + 1);
+
+/** Return the index of the stop that is nearest to `x`. @param {Picture['stops']} stops @param {number} x */
+export const findNearest = (stops, x) => stops.reduce((best, [at], index) => (Math.abs(at - x) < Math.abs(stops[best][0] - x) ? index : best), 0);
+
+/** @param {Lane} lane @param {number} top @param {number} bottom @param {number} width @returns {Shape[]} */
+function outlineBars({ bars = [] }, top, bottom, width) {
+  return bars.map(({ x0, x1, shade }) => {
+    const left = x0 * width;
+    const right = Math.max(x1 * width - 1, left + LEAST);
+    return [shade, [[left, top], [right, top], [right, bottom], [left, bottom]]];
+  });
+}
+
+/** @param {Lane} lane @param {number} top @param {number} bottom @param {number[]} edges @returns {Shape[]} */
+function outlineBands({ bands = [], is_strip: isStrip }, top, bottom, edges) {
+  const columns = edges.slice(1).map((_, index) => bands.map(({ counts }) => counts[index]));
+  const sum = (/** @type {number[]} */ numbers) => numbers.reduce((total, number) => total + number, 0);
+  const room = bottom - top;
+  const scale = isStrip ? room : room / Math.max(1, ...columns.map(sum));
+  const levels = columns.map((counts) => {
+    const heights = counts.map((count) => count && Math.max(LEAST, count * scale));
+    const squeeze = Math.min(1, room / sum(heights));
+    return [0, ...heights].map((_, level) => bottom - squeeze * sum(heights.slice(0, level)));
+  });
+  const trace = (/** @type {number[]} */ indexes, /** @type {number} */ level) =>
+    indexes.flatMap((index) => [[edges[index], levels[index][level]], [edges[index + 1], levels[index][level]]]);
+  return bands.flatMap(({ shade, counts }, level) =>
+    splitAtZeros(counts).map((indexes) => /** @type {Shape} */ ([shade, [...trace(indexes, level + 1), ...trace(indexes, level).reverse()]]))
+  );
+}
+
+/** @param {number[]} counts */
+function splitAtZeros(counts) {
+  /** @type {number[][]} */
+  const parts = [];
+  counts.forEach((count, index) => {
+    if (count && !counts[index - 1]) parts.push([]);
+    if (count) parts[parts.length - 1].push(index);
+  });
+  return parts;
+}
+
+/** @param {Picture} picture @param {number} width @param {(name: string) => string} resolve gives a token's colour */
+export function buildFigure(picture, width, resolve) {
+  const edges = [...picture.stops.map(([x]) => x * width), width - 1];
+  let height = 0;
+  const shapes = measureLanes(picture.lanes).flatMap((laneHeight, index) => {
+    const [lane, top, bottom] = [picture.lanes[index], height + MARGIN, height + laneHeight - MARGIN];
+    height += laneHeight;
+    return [...outlineBars(lane, top, bottom, width), ...outlineBands(lane, top, bottom, edges)];
+  });
+  const data = listShades(picture).map((shade) => {
+    const points = shapes.filter(([name]) => SHADES[name] === shade).flatMap(([, outline]) => [...outline, outline[0], [null, null]]);
+    const line = { width: shade.line ? 0.6 : 0, color: resolve(shade.line ?? shade.fill) };
+    const [x, y] = [0, 1].map((axis) => points.map((point) => point[axis]));
+    return { type: 'scatter', mode: 'lines', name: shade.name, fill: 'toself', fillcolor: resolve(shade.fill), line, x, y };
+  });
+  const layout = {
+    width,
+    height: Math.max(height, ROW),
+    margin: { l: 0, r: 0, t: 0, b: 0 },
+    showlegend: false,
+    paper_bgcolor: 'rgba(0,0,0,0)',
+    plot_bgcolor: 'rgba(0,0,0,0)',
+    xaxis: { visible: false, type: 'linear', range: [0, width] },
+    yaxis: { visible: false, type: 'linear', range: [Math.max(height, ROW), 0] },
+  };
+  return { data, layout };
+}

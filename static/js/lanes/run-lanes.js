@@ -1,0 +1,168 @@
+// @ts-check
+// The lanes of the whole run, below the page. They follow the store, and selecting a moment goes there. See lanes/_run.html.
+import { isMirror } from '../commands.js';
+import { setProps, setText } from '../dom.js';
+import { morph } from '../morph.js';
+import { fetchWithRetry } from '../retry.js';
+import { isPlaying } from '../swap.js';
+import { drawLegend } from './pod-lanes.js';
+import { followPointer } from './pointer.js';
+
+/** @typedef {import('./types.js').Picture} Picture */
+/** @typedef {{picture: Picture, cycle: number, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
+
+const PICTURE_MS = 120; // the step's own picture and its sentence go first
+const RUN_MS = 500;
+const REST_FACTOR = 10; // during a run, lanes take at most a tenth of the time
+const RETRY_MS = 5000;
+const CHOICE = 'podium-lanes';
+const FAILED = 'Not current: the server did not answer.';
+const smallScreen = matchMedia('(max-height: 799px), (max-width: 600px)');
+
+/** @param {Run} run */
+function describeRun({ picture, cycle, is_whole: isWhole, is_undone: isUndone }) {
+  return [
+    isMirror() && 'As observed; queues are inferred.',
+    isUndone && 'This run was undone.',
+    cycle > 0 && `Cycle ${cycle}.`,
+    !isWhole && 'Part of a long run: select either end for more.',
+    picture.lanes.length ? 'Select a moment to go there.' : 'Nothing has happened to a pod yet.',
+    picture.ticks.some((tick) => tick.is_cut) && '// shortens a wait.',
+  ].filter(Boolean).join(' ');
+}
+
+class RunLanes extends HTMLElement {
+  static aside = true;
+  /** @type {any} */
+  store = null;
+  /** @type {any} */
+  stepper = null;
+  /** @type {Run | null} */
+  run = null;
+  /** @type {Picture | null} */
+  shown = null;
+  /** @type {Set<string>} */
+  opened = new Set();
+  base = '';
+  loaded = '';
+  isLoading = false;
+  hasFailed = false;
+  restMs = RUN_MS;
+  choice = sessionStorage.getItem(CHOICE);
+
+  get lanes() {
+    return /** @type {import('./pod-lanes.js').PodLanes} */ (this.querySelector('pod-lanes'));
+  }
+
+  get isStrip() {
+    return this.choice ? this.choice === 'strip' : smallScreen.matches;
+  }
+
+  /** A forecast's `{picture, caption}` takes the place of the run, unless that is one strip. */
+  get forecast() {
+    return this.isStrip ? null : this.store.state.forecast_lanes;
+  }
+
+  /** @param {import('../store.js').Store} store @param {{base: string, stepper: unknown}} room */
+  start(store, { base, stepper }) {
+    Object.assign(this, { store, base, stepper });
+    followPointer(this.lanes, (seq, isEnd) => this.forecast || this.stepper.goTo(isEnd ? this.run?.end_seq ?? null : seq));
+    this.lanes.addEventListener('keydown', (event) => this.handleKey(event));
+    this.addEventListener('click', ({ target }) => this.toggle(/** @type {Element} */ (target).closest('button')));
+    smallScreen.addEventListener('change', () => this.update());
+  }
+
+  update() {
+    const isStale = this.loaded !== this.identifyRequest();
+    setProps(this, { 'aria-busy': String(isStale), 'data-strip': this.isStrip, 'data-forecast': Boolean(this.forecast) });
+    setProps(this.querySelector('.run-toggle'), { 'aria-expanded': String(!this.isStrip) });
+    if (isStale && !this.isLoading) this.load();
+    this.draw();
+  }
+
+  draw() {
+    const { run, forecast } = this;
+    const picture = forecast?.picture ?? run?.picture;
+    this.toggleAttribute('data-failed', this.hasFailed);
+    setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : forecast?.caption ?? (run ? describeRun(run) : ''));
+    if (!picture || picture === this.shown) return;
+    this.shown = picture;
+    morph(this.querySelector('.run-head .lanes-legend'), ...drawLegend(picture));
+    return this.lanes.show(picture);
+  }
+
+  buildQuery() {
+    const { past, cluster } = this.store.state;
+    const query = new URLSearchParams(this.isStrip ? { strip: '1' } : [...this.opened].map((fold) => ['open', fold]));
+    if (past) query.set('at', cluster.seq);
+    return query;
+  }
+
+  identifyRequest() {
+    return `${this.store.state.cluster.seq} ${this.buildQuery()}`;
+  }
+
+  async load() {
+    this.isLoading = true;
+    await this.waitForTurn();
+    const [request, began] = [this.identifyRequest(), performance.now()];
+    const response = await fetchWithRetry(`${this.base}run.json?${this.buildQuery()}`).catch(() => null);
+    const run = response?.ok ? await response.json().catch(() => null) : null;
+    this.hasFailed = !run;
+    this.run = run ?? this.run;
+    await this.draw();
+    if (run) this.loaded = request;
+    this.restMs = Math.min(RETRY_MS, Math.max(RUN_MS, REST_FACTOR * (performance.now() - began)));
+    this.isLoading = false;
+    const progress = run?.progress ?? '';
+    if (progress !== (this.store.state.progress_line ?? '')) this.store.dispatch({ type: 'part', part: { progress_line: progress } });
+    this.update();
+  }
+
+  /** Wait longer while the cluster changes by itself, but only as long as it does. */
+  async waitForTurn() {
+    const began = performance.now();
+    const findDelay = () => {
+      const { state } = this.store;
+      if (this.hasFailed) return RETRY_MS;
+      return this.run && (isPlaying(state) || (isMirror() && !state.past)) ? this.restMs : 0;
+    };
+    do await new Promise((resolve) => setTimeout(resolve, PICTURE_MS));
+    while (performance.now() - began < findDelay());
+  }
+
+  /** @param {HTMLElement | null} button */
+  toggle(button) {
+    const fold = button?.dataset.fold;
+    if (fold && !this.opened.delete(fold)) this.opened.add(fold);
+    if (button?.matches('.run-toggle')) {
+      this.choice = this.isStrip ? 'lanes' : 'strip';
+      sessionStorage.setItem(CHOICE, this.choice);
+    }
+    this.restMs = 0;
+    this.update();
+  }
+
+  /** No key here extends the run. @param {KeyboardEvent} event */
+  handleKey(event) {
+    const { stepper, run } = this;
+    if (!run || event.altKey || event.ctrlKey || event.metaKey) return;
+    const { flags, now } = run.picture;
+    const goToFlag = (/** @type {{seq: number} | undefined} */ flag) => flag && stepper.goTo(flag.seq);
+    /** @type {Record<string, () => unknown>} */
+    const actions = {
+      ArrowLeft: () => stepper.back(),
+      ArrowRight: () => stepper.enqueue(() => stepper.move({ to: 'forward' })),
+      PageUp: () => goToFlag(flags.findLast(({ x }) => x < now - 0.001)),
+      PageDown: () => goToFlag(flags.find(({ seq }) => seq > this.store.state.cluster.seq)),
+      Home: () => stepper.restart(),
+      End: () => stepper.goTo(null),
+    };
+    if (!(event.key in actions)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    if (!event.repeat || !stepper.waiting) actions[event.key]();
+  }
+}
+
+customElements.define('run-lanes', RunLanes);
