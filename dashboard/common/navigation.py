@@ -1,4 +1,4 @@
-"""The groups of links in the navigation, and the pages that have the timeline."""
+"""The groups of links in the navigation, and the pages that have the lanes."""
 
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -42,7 +42,6 @@ _GROUPS = {
     "Simulate": (
         Page("board", "Board", "board"),
         Page("queue", "Queue", "wait"),
-        Page("cycles", "Cycles", "cycle"),
         Page("uniteddeployments", "UnitedDeployments", "ud", "UDs"),
         Page("profiles", "Profiles", "profile"),
     ),
@@ -60,7 +59,7 @@ _SETTINGS = (
     Page("export", "Export", "export"),
 )
 STEPPING_PAGES = frozenset({"board", "queue", "cycles", "uniteddeployments"})
-"""The pages that are about the steps themselves, and have the timeline."""
+"""The pages that are about the steps themselves, and have the lanes."""
 
 
 def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, may_import: bool) -> Navigation:

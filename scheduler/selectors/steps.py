@@ -238,14 +238,14 @@ def _describe_ending(cluster: Cluster, state: Simulation, failures: Failures) ->
     sentences = [f"{count(len(pods) - len(pending), 'pod')} on nodes." if pods else "The cluster has no pods."]
     if not any(state.objects("Node")):
         sentences = ["The cluster has no nodes."]
+    with reading_lives(cluster, state.seq) as lives:
+        sentences.append(describe_outcome(lives, min(state.seq, lives.seq), summaries))
     if pending:
         sentences.append(f"Still Pending: {list_names(pending)}.")
     if short:
         sentences.append(f"Short of pods: {list_names(short)}.")
-    with reading_lives(cluster, state.seq) as lives:
-        outcome = describe_outcome(lives, min(state.seq, lives.seq), summaries)
     return _Outlook(
-        join_sentences("Nothing is left to step.", outcome, *sentences, describe_end(state, failures)),
+        join_sentences("Nothing is left to step.", *sentences, describe_end(state, failures)),
         True,
         bool(pending or short or state.node_timers.drains.blocked),
         state.next_timer_us is not None,
