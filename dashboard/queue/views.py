@@ -59,14 +59,12 @@ def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     with store.reading(cluster.pk, seen.seq) as simulation:
         queues = _build_queues(simulation, cluster)
     frame = cluster_state(cluster, seen, can_write=may_write(request.user) and at is None)
-    batches = queues["diagram"]["batches"]
     return show(
         request,
         "queue/queue.html",
         "queue",
         cluster,
         state={"cluster": frame, "lanes": seen.lanes, **queues},
-        heading=batches[-1]["sentence"] if batches else "",
         lanes=LANES,
         views=VIEWS,
         view=_read_chart_view(request),

@@ -3,8 +3,9 @@
 import math
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import zip_longest
 
 from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.engine.formatting import count, join_sentences
@@ -99,11 +100,15 @@ class MapLayout:
         return [(zone, self.zone_prefix + zone, list(zip(pools, cells, strict=True))) for zone, cells in self.zones]
 
 
-def arrange_maps(*sides: Sequence[NodeTile], folds_pools: bool = False) -> list[MapLayout]:
+def arrange_maps(
+    *sides: Sequence[NodeTile], folds_pools: bool = False, pods: Mapping[str, Counter[str]] | None = None
+) -> list[MapLayout]:
     """Return a map for each list of tiles, such as before and after a change, with each node in the same place.
 
     A cell that is too full shows the nodes that are marked on some side, and counts the rest. Beyond `MAX_TILES`
     nodes, it has one line. With `folds_pools`, the pools without a marked node are only counted, in one column.
+    `pods` counts each node's pods by a noun, such as "old pod". A full cell then shows every mix of them, and counts
+    those on the other nodes.
     """
     nodes: dict[str, NodeTile] = {}
     for tile in (tile for side in sides for tile in side):
@@ -127,15 +132,18 @@ def arrange_maps(*sides: Sequence[NodeTile], folds_pools: bool = False) -> list[
 
     def build_cell(side: dict[str, NodeTile], zone: str, pool: str) -> Cell:
         own = members[zone, pool]
-        shown = [] if pool == _OTHER_POOLS else _choose_tiles(own, widths[pool] * most_lines)
+        shown = [] if pool == _OTHER_POOLS else _choose_tiles(own, widths[pool] * most_lines, pods)
         names = {tile.name for tile in shown}
-        hidden = Counter[TileState]()
+        hidden, hidden_pods = Counter[TileState](), Counter[str]()
         for tile in (side[tile.name] for tile in own if tile.name in side and tile.name not in names):
             hidden[tile.state] += tile.nodes
+            hidden_pods.update((pods or {}).get(tile.name, ()))
+        folded = [(state, _describe_folded(state, number, bool(shown))) for state, number in hidden.most_common()]
+        folded += [("", count(number, noun)) for noun, number in sorted(hidden_pods.items())]
         return Cell(
             widths[pool],
             [PlacedTile(side[tile.name], labels[tile.name], in_line) for tile in shown if tile.name in side],
-            [(state, _describe_folded(state, number, bool(shown))) for state, number in hidden.most_common()],
+            folded,
         )
 
     return [
@@ -193,10 +201,17 @@ def _limit_lines(lines: list[int]) -> int:
     return next(limits, 1)
 
 
-def _choose_tiles(tiles: list[NodeTile], room: int) -> list[NodeTile]:
+def _choose_tiles(tiles: list[NodeTile], room: int, pods: Mapping[str, Counter[str]] | None) -> list[NodeTile]:
     if _count_nodes(tiles) == len(tiles) <= room:
         return tiles
-    return [tile for tile in sorted(tiles, key=_rank) if _is_marked(tile) and tile.nodes == 1][: room - 1]
+    marked = [tile for tile in sorted(tiles, key=_rank) if _is_marked(tile) and tile.nodes == 1]
+    if pods is None:
+        return marked[: room - 1]
+    kinds = defaultdict[tuple[str, ...], list[NodeTile]](list)
+    for tile in marked:
+        kinds[tile.state, *sorted(pods.get(tile.name, ())), *(group.state for group in tile.groups or ())].append(tile)
+    in_turn = [tile for turn in zip_longest(*kinds.values()) for tile in turn if tile]
+    return sorted(in_turn[: room - 1], key=_order_tile)
 
 
 def _limit_groups(names: Iterable[str], most: int) -> dict[str, str]:

@@ -185,7 +185,19 @@ def _group_workloads(result: Result) -> Iterator[Group]:
         elif fate == "already short":
             cause = "Simulated pods always start. Real replacements may fail as the old pods do."
         members = [Member(names[row.key], _write_note(row, fate)) for row in alike]
-        yield Group(f"{number} {words}", tone, cause, members, words if noun == NOUNS[0] else f"{words} ({noun}s)")
+        label = f"{number} {words}"
+        if fate == "rescheduled" and all(row.evicted_pods for row in alike):
+            label = _describe_shortage(alike, noun, is_one_loss=not result.domains)
+        yield Group(label, tone, cause, members, words if noun == NOUNS[0] else f"{words} ({noun}s)")
+
+
+def _describe_shortage(rows: list[WorkloadResult], noun: str, *, is_one_loss: bool) -> str:
+    """Of several losses, each row has its own worst, so their pods cannot be added up."""
+    seconds = max(row.recovery_seconds or 0 for row in rows)
+    pods = count(sum(row.evicted_pods for row in rows), "pod") if is_one_loss else "pods"
+    return (
+        f"{count(len(rows), noun)} {'lacks' if len(rows) == 1 else 'lack'} {pods} for up to {format_duration(seconds)}"
+    )
 
 
 def _classify_workload(row: WorkloadResult, replaces_pods: bool) -> str:

@@ -209,6 +209,7 @@ def _time_recoveries(assessment: Assessment, result: Result, loss: NodeLoss, sta
         if nodes and nodes.issubset(assessment.lost) and row.status != "unknown":
             row.down_seconds = detected + max(min(evictions), min(bound))
         if row.status == "recovers":
+            row.evicted_pods = len(evictions)
             row.recovery_seconds = detected + max(*evictions, *bound)
             row.cause = f"{count(len(evictions), 'pod')} replaced within {age(row.recovery_seconds * SECOND_US)}."
         if row.down_seconds:

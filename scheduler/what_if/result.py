@@ -65,6 +65,7 @@ class WorkloadResult(Subject):
     node holds up its replacement. `fewest_ready`: the owner's fewest ready pods during a release.
     `more_replicas_ignore_volumes`: each would need new volumes, whose supply and attach limits were not counted.
     `updated_in_place` counts the pods that OpenKruise updates without replacing them, or is 0 if the rollout fails.
+    `evicted_pods` counts those that an outage takes from a workload which recovers.
     """
 
     before: int
@@ -86,6 +87,7 @@ class WorkloadResult(Subject):
     fewest_ready: int | None = None
     more_replicas_ignore_volumes: bool = False
     updated_in_place: int = 0
+    evicted_pods: int = 0
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
@@ -499,6 +501,7 @@ def _merge_rows(rows: list[WorkloadResult]) -> WorkloadResult:
         before=sum(row.before for row in rows),
         after=after,
         desired=sum(row.desired for row in rows),
+        evicted_pods=sum(row.evicted_pods for row in rows),
         updated_in_place=sum(row.updated_in_place for row in rows),
         status="degraded" if worst.status == "down" and after else worst.status,
         recovery_seconds=max(seconds) if seconds and worst.status == "recovers" else None,

@@ -46,6 +46,7 @@ export function startFlow(refresh) {
     event.preventDefault();
     setParameter('subset', subset);
     await refresh();
+    document.getElementById('u-generated-fold')?.setAttribute('open', '');
     if (event.detail === 0) document.getElementById('u-diff')?.focus(); // selected with Enter
     else document.getElementById('h-generated')?.scrollIntoView({ block: 'nearest' });
   });

@@ -74,7 +74,7 @@ def test_a_pod_is_followed_through_all_three_queues(visit, site, version, flush,
     expect(page.get_by_role("group", name=title)).to_contain_text("default/big")
     expect(page.locator("[data-arrow=flush]")).to_contain_text(flush)
     act(services.objects_apply, [a_node("large", cpu="16")])
-    expect(page.locator("h1")).to_have_text("default/big moves to BackoffQ: a node was added (large).")
+    expect(page.locator("h1")).to_contain_text("1 in backoff")
     expect(page.locator(".qd-event")).to_have_text("A node was addedlarge")
     act(services.clock_advance, START_US + 500_000)
     expect(page.get_by_role("timer")).to_have_text("in 1.5s")
@@ -97,7 +97,7 @@ def test_a_pod_is_followed_through_all_three_queues(visit, site, version, flush,
     )
     act(services.undo)
     assert places[-1] == "active"
-    expect(page.locator("h1")).to_have_text("default/big returns to ActiveQ: its backoff expired.")
+    expect(page.locator("#step-last")).to_contain_text("to ActiveQ")
 
 
 def test_the_diagram_catches_up_after_a_reconnect_and_steps_back_without_motion(visit, site):

@@ -1,10 +1,12 @@
 """The node map that answers and reports share."""
 
+from collections import Counter
+
 import pytest
 from django.template.loader import render_to_string
 from msgspec.structs import replace
 
-from scheduler.analysis.node_tiles import NodeTile, list_tiles
+from scheduler.analysis.node_tiles import NodeTile, PodGroup, list_tiles
 from scheduler.reports.node_map import MAX_POOLS, WIDTH, arrange_maps
 from tests.what_if.asking import load
 from tests.what_if.manifests import node, pod
@@ -78,3 +80,11 @@ def test_a_map_without_nodes_is_empty_and_names_stay_text():
     page = render_to_string("common/_cluster_map.html", {"map": layout, "cluster": None})
     assert not any(text in page for text in ("<z>", "<p>", "<d>"))
     assert ("dot-stuck" in page, "dot-moved" in page) == (True, False)
+
+
+def test_a_full_cell_shows_old_and_updated_pods_and_counts_the_rest():
+    tiles = [NodeTile(f"n-{number}", "a", "p", groups=[PodGroup("present", 2)]) for number in range(120)]
+    pods = {tile.name: Counter({"old pod" if number < 90 else "updated pod": 2}) for number, tile in enumerate(tiles)}
+    [(_, [cell])] = arrange_maps(tiles, pods=pods)[0].zones
+    assert sum((pods[placed.tile.name] for placed in cell.tiles), Counter()) == {"old pod": 12, "updated pod": 10}
+    assert [text for _, text in cell.folded] == ["109 other", "168 old pods", "50 updated pods"]

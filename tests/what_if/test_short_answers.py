@@ -78,6 +78,12 @@ def test_an_outage_shows_time_down_and_breaks_the_budget_that_the_survival_check
     assert "recover" not in format_table(result, verbose=True)
 
 
+def test_an_outage_counts_the_pods_that_are_missing_meanwhile():
+    objects = [*zoned_nodes(), *running(deployment("web", 3), "a1", "a1", "b1")]
+    result = ask(objects, "outage", selector=f"{ZONE}=a")
+    assert list_groups(result) == [("1 workload lacks 2 pods for up to 6m", ["default/web"])]
+
+
 def test_a_result_of_an_earlier_release_shows_its_time_down():
     row = {"kind": "Deployment", "namespace": "shop", "name": "web", "before": 1, "after": 1, "desired": 1}
     cause = "1 pod replaced within 6m10s. No replica runs until the first is."

@@ -11,6 +11,8 @@ from dashboard.uniteddeployments.presenters.labels import shorten_names, subset_
 from scheduler.analysis.rollout import RolloutPreview
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.formatting import count
+from scheduler.engine.objects import Node
+from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
 from scheduler.engine.workloads.owned import OwnedPod
@@ -46,6 +48,7 @@ class PodPlacement:
     zone: str
     node: str
     state: str = ""
+    node_state: str = ""  # why the node may take no pods
 
 
 def _list_placements(simulation: Simulation, subsets: Sequence[Iterable[str]]) -> list[PodPlacement]:
@@ -55,8 +58,22 @@ def _list_placements(simulation: Simulation, subsets: Sequence[Iterable[str]]) -
         for node in nodes:
             info = simulation.cluster.infos.get(node) if node else None
             zone = zone_of(info.node) if info is not None and info.node is not None else ""
-            found.append(PodPlacement(index, (zone or NO_ZONE) if node else PENDING, node or PENDING))
+            if node:
+                node_state = _describe_node(info.node if info is not None else None)
+                found.append(PodPlacement(index, zone or NO_ZONE, node, node_state=node_state))
+            else:
+                found.append(PodPlacement(index, PENDING, PENDING))
     return found
+
+
+def _describe_node(node: Node | None) -> str:
+    if node is None:
+        return ""  # a dry run may have added it
+    if is_down(node):
+        return "not ready"
+    if node.spec.unschedulable:
+        return "cordoned"
+    return "tainted" if any(taint.effect != "PreferNoSchedule" for taint in node.taints) else ""
 
 
 def place_pods(
@@ -174,7 +191,7 @@ def _group_by_node(pods: Sequence[PodPlacement]) -> list[dict[str, Any]]:
 
 
 def _estimate_width(group: Mapping[str, Any]) -> int:
-    letters = len(group["text"]) + sum(len(str(dot.get("count", ""))) for dot in group["dots"])
+    letters = len(group["text"] + group["flag"]) + sum(len(str(dot.get("count", ""))) for dot in group["dots"])
     return _PADDING + _LETTER * letters + _DOT * len(group["dots"])
 
 
@@ -183,12 +200,16 @@ def _build_groups(pods: Sequence[PodPlacement], named: Sequence[str], others: in
     groups: dict[str, Counter[str]] = {node: Counter() for node in (*named, OTHERS, PENDING)}
     for pod in pods:
         groups[pod.node if pod.node in groups else OTHERS][pod.state] += 1
+    flags = {pod.node: pod.node_state for pod in pods if pod.node_state}
+    folded = Counter(state for node, state in flags.items() if node not in named)
+    flags[OTHERS] = ", ".join(f"{number:,} {state}" for state, number in sorted(folded.items()))
     labels = dict(zip(named, shorten_names(named), strict=True))
     labels |= {OTHERS: count(others, "other node" if named else "node"), PENDING: PENDING}
     return [
         {
             "name": node if node in named else "",
             "text": labels[node],
+            "flag": flags.get(node, ""),
             "is_pending": node == PENDING,
             "dots": _list_dots(states),
             "description": _describe_pods(states),
@@ -215,8 +236,9 @@ def _list_rows(names: Sequence[str], pods: Sequence[PodPlacement]) -> list[dict[
     groups: dict[tuple[int, str, str], Counter[str]] = {}
     for pod in pods:
         groups.setdefault((pod.subset, pod.zone, pod.node), Counter())[pod.state] += 1
+    flags = {pod.node: pod.node_state for pod in pods}
     return [
         {"subset": names[subset], "colour": subset_colour(subset), "zone": zone, "node": node}
-        | {"count": states.total(), "description": _describe_pods(states)}
+        | {"count": states.total(), "description": _describe_pods(states), "flag": flags[node]}
         for (subset, zone, node), states in sorted(groups.items())
     ]

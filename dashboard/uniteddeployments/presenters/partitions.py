@@ -25,6 +25,17 @@ def find_held_back(done: ReconcileResult) -> dict[str, list[OwnedPod]]:
     return found
 
 
+def count_held_back(done: ReconcileResult) -> dict[str, int]:
+    """Count the old pods that each subset's partition keeps, also while its other pods are still being updated."""
+    counts = {}
+    for update in done.updates:
+        subset = done.existing[update.subset]
+        if update.reason == "still updating" and not update.failed and subset.kind is not WorkloadKind.DEPLOYMENT:
+            old = sum(pod.is_active and pod.revision != subset.revision for pod in subset.pods)
+            counts[update.subset] = min(old, update.partition)
+    return counts
+
+
 def format_held_back(pods: int) -> str:
     """Format a pod count as `3 pods are held back by partitions`."""
     return f"{count(pods, 'pod')} {'is' if pods == 1 else 'are'} held back by partitions"

@@ -92,7 +92,8 @@ def summarize_plan(done: ReconcileResult, rehearsed: RolloutPreview) -> str:
     pods = [f"{count(made, 'new pod')}"] if made else []
     pods += [f"{count(gone, 'pod')} would be deleted"] if gone else []
     pods += [f"{waiting} would be Pending"] if waiting else []
-    held_back = partitioned.format_held_back(sum(map(len, held.values()))) if held else ""
+    kept = sum(partitioned.count_held_back(done).values())
+    held_back = partitioned.format_held_back(kept) if kept else ""
     if done.error and not acts:
         return "fails before making changes"
     failed = sum(one.failed for acted in (done.creates, done.deletes, done.updates) for one in acted)

@@ -6,7 +6,7 @@ from typing import Any
 from dashboard.uniteddeployments.forms import DesiredSpec
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
 from dashboard.uniteddeployments.presenters.labels import format_counts, subset_colour
-from dashboard.uniteddeployments.presenters.partitions import find_held_back
+from dashboard.uniteddeployments.presenters.partitions import count_held_back
 from dashboard.uniteddeployments.presenters.status import shorten_revision
 from scheduler.analysis.rollout import RolloutPreview
 from scheduler.engine.explain.wording import Line, format_steps
@@ -48,7 +48,7 @@ def build_rows(
     subsets = {one.name: one for one in ud.subsets}
     known = {one.name: find_condition(one.conditions, SCHEDULABLE) for one in status.subset_statuses}
     departing = departing or {}
-    old_pods, listed, fails = find_held_back(done), list_names(ud, done, departing), _find_failed_calls(done)
+    held_back, listed, fails = count_held_back(done), list_names(ud, done, departing), _find_failed_calls(done)
     steps = planned_steps([name for name in listed if name in opened], ud, done)
     planned_name = done.revisions.updated.name if done.revisions is not None else ""
     is_bounded = ud.adaptive or any(one.min_replicas is not None or one.max_replicas is not None for one in ud.subsets)
@@ -65,7 +65,7 @@ def build_rows(
             **count_pods(held, status.updated_revision or planned_name, departing.get(name, ())),
             **_build_revision_cells(held, planned_name),
             "condition": known.get(name),
-            "held_back": len(old_pods.get(name, ())),
+            "held_back": held_back.get(name, 0),
             "reason": why.get(name, ""),
             "fails": fails.get(name, ""),
         }

@@ -91,7 +91,7 @@ def write_note(
     """
     if not is_still:
         return {"words": summary}
-    held = sum(map(len, partitioned.find_held_back(done).values()))
+    held = sum(partitioned.count_held_back(done).values())
     tail = "".join(f"; {words}" for words in (held and partitioned.format_held_back(held), lacking) if words)
     if turn is None:
         return {"words": f"the next reconcile makes no changes{tail}"}

@@ -1,11 +1,12 @@
 """The map of where a workload's pods run, which marks the simulated ones, and the changes that would move them."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection
 from dataclasses import replace
 
 from scheduler.analysis.causes import Remedy
 from scheduler.analysis.kubectl_context import add_context
+from scheduler.analysis.lives.ownership import Ownership, read_version
 from scheduler.analysis.node_tiles import PodGroup, list_tiles
 from scheduler.analysis.placement.workloads import WorkloadPlacement
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
@@ -29,14 +30,31 @@ def map_placement(
     sample = None if workload.is_node_bound else build_sample_pod(state, workload.key)
     affinity = RequiredNodeAffinity.of(sample) if sample else None
     excluded = {node.name for node in list_nodes(state) if affinity and not affinity.matches(node.name, node.labels)}
-    tiles = list_tiles(state)
+    tiles, versions = list_tiles(state), _count_versions(workload)
     for tile in tiles:
         groups = PodGroup("present", pods[tile.name, False]), PodGroup("new", pods[tile.name, True])
         tile.groups = [group for group in groups if group.pods]
         tile.is_dimmed = tile.name in excluded and not tile.groups
         if edit := log.find_latest(("Node", "", tile.name)):
             tile.note = f"{tile.note} (edit {edit.number})" if tile.note else f"edit {edit.number}"
-    return arrange_maps(tiles)[0]
+        if not tile.note and "pod" not in versions[tile.name]:
+            tile.note = ", ".join(noun.removesuffix(" pod") for noun in sorted(versions[tile.name]))
+    return arrange_maps(tiles, pods=versions)[0]
+
+
+def _count_versions(workload: WorkloadSummary) -> defaultdict[str, Counter[str]]:
+    """Count each node's pods as "old pod" and "updated pod" during a rollout, and otherwise as "pod"."""
+    ownership = Ownership()
+    for key, member in workload.members.items():
+        ownership.put(key, member)
+    current = set(filter(None, map(ownership.find_version, workload.members)))
+    is_known = bool(current) and all(map(read_version, workload.pods))
+    old = {pod.key for pod in workload.pods if is_known and read_version(pod) not in current}
+    other_noun = "updated pod" if old else "pod"
+    counts = defaultdict[str, Counter[str]](Counter)
+    for pod in workload.pods:
+        counts[pod.node_name]["old pod" if pod.key in old else other_noun] += 1
+    return counts
 
 
 def present_fixes(state: Simulation, placement: WorkloadPlacement, context: str) -> list[tuple[Remedy, str]]:

@@ -1,6 +1,6 @@
 // @ts-check
-// The queue page: the diagram or the tables, a heading that tells the last move, and the selected pod's history.
-import { announce, h, sentence, setText } from '../dom.js';
+// The queue page: the diagram or the tables, and the selected pod's history.
+import { h, setText } from '../dom.js';
 import { plural } from '../format.js';
 import { tell } from '../keys.js';
 import { startLaneChart } from '../lane-chart.js';
@@ -23,7 +23,7 @@ const { store, base = '' } = startTransport(server, {
   panels: 'queue-diagram, pod-moves, lane-table, move-table, foreign-pods',
   isScripted: true,
 });
-const [stage, history, heading] = ['.qd-stage', 'pod-moves', '#q-heading'].map(find);
+const [stage, history] = ['.qd-stage', 'pod-moves'].map(find);
 const buttons = [...document.querySelectorAll('[data-queue-view]')];
 let described = store.state;
 
@@ -59,8 +59,6 @@ function describeQueues() {
   find('#q-foreign').hidden = !cluster.pods_foreign;
   setText(find('#q-foreign'), `Other schedulers: ${plural(cluster.pods_foreign, 'pod')}`);
   if (diagram === described.diagram) return;
-  heading.replaceChildren(...sentence(diagram.latest.at(-1)?.sentence ?? 'The scheduling queue'));
-  if (diagram.batches.length && cluster.wanted !== 'running' && !document.documentElement.dataset.mirror) announce(heading.textContent);
   setText(find('#q-title'), title);
   if (String(facts) !== String(described.facts)) {
     find('#q-rules').replaceChildren(...facts.flatMap((/** @type {string[]} */ [name, rule]) => [h('dt', {}, name), h('dd', {}, rule)]));

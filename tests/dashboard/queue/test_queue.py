@@ -78,7 +78,7 @@ def test_the_json_says_who_is_next(browser, cluster):
     page = browser.get("/c/demo/queue/").content.decode()
     title = browser.get("/c/demo/flow.json").json()["title"]
     assert title == "Scheduling queue: 2 active, 1 in backoff, 1 gated"
-    assert f"{title}</span>" in page
+    assert f"{title}</h1>" in page
     assert re.search(
         r"`default/web-0`, because it is first in the queue",
         browser.get("/c/demo/flow.json").json()["next"],

@@ -4,7 +4,9 @@ import pytest
 
 from dashboard.uniteddeployments.presenters import preview as rehearsal
 from dashboard.uniteddeployments.presenters.flow import PodPlacement, build_flow
+from scheduler import services
 from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
+from tests.scheduler.builders import a_node
 from tests.scheduler.test_controllers_tables import run
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -59,3 +61,22 @@ def test_the_page_says_why_a_subset_is_short_unless_it_shows_a_plan(browser):
     run(made(cpu="500").pk, 12)
     assert b"In subset <code>a</code>, it needs 500 cpu" in browser.get(ADDRESS).content
     assert "findings" not in browser.get(ADDRESS, {"replicas": "0"}).context
+
+
+def test_a_lost_node_is_marked_also_among_folded_ones(browser):
+    cluster = made()
+    run(cluster.pk, 12)
+    lost = a_node(browser.get(ADDRESS).context["flow"]["rows"][0]["node"])
+    lost["status"]["conditions"] = [{"type": "Ready", "status": "Unknown"}]
+    services.objects_apply(cluster.pk, [lost])
+    assert 'ud-flag">not ready<' in browser.get(ADDRESS).text
+    pods = [PodPlacement(0, "z", f"n{number}", node_state="not ready" * (number > 6)) for number in range(9)]
+    assert build_flow(["a"], pods)["subsets"][0]["nodes"][-1]["flag"] == "2 not ready"
+
+
+def test_only_the_navigation_skips_to_a_lone_united_deployment(browser):
+    cluster = made()
+    listing = f"/c/{cluster.name}/uniteddeployments/"
+    assert f'href="{listing}?lone=1"' in browser.get(listing).text
+    assert browser.get(listing, {"lone": 1}).url == ADDRESS
+    assert browser.get(listing, {"lone": 1, "at": 1}).status_code == 200

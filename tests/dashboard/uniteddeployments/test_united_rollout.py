@@ -163,3 +163,11 @@ def test_a_step_names_only_the_subset_that_becomes_unschedulable(browser):
     sentences = " ".join(step(browser, cluster) for _ in range(4))
     assert (sentences.count("marked"), sentences.endswith("Subset `a` is marked unschedulable.")) == (1, True)
     assert read_lanes(browser) == {"a": ["reserved"], "b": []}
+
+
+def test_pods_are_held_back_also_in_a_subset_that_is_still_updating(browser, admin_client):
+    cluster = made(replicas=8)
+    run(cluster.pk, 12)
+    admin_client.post(ADDRESS, {"image": "app:2", "partition.a": "4", "partition.b": "1"}, SERVER_NAME="localhost")
+    run(cluster.pk, 1)
+    assert "5 pods are held back" in browser.get(ADDRESS).context["sentence"]
