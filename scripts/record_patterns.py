@@ -82,31 +82,18 @@ def sample() -> dict[str, Any]:
     board["cycle"] = timed(board["cycle"])
     cycles, numbers = cycles_of(cluster)
     details = details_of(cluster, numbers["placed"], cycles)
-    details["map_reduce"] = _fix_task_times(details["map_reduce"])
-    views = {"map_reduce_tied": _record_view(cluster, numbers["tied"]), "map_reduce_classic": _record_classic()}
-    return {"board": board, **queue_of(cluster), "cycles": cycles, **details, **views}
+    return {"board": board, **queue_of(cluster), "cycles": cycles, **details, "classic_rows": _record_classic()}
 
 
-def _record_classic() -> dict[str, Any]:
+def _record_classic() -> Any:
+    from dashboard.board.presenters.state import board_state
     from scheduler import services
     from scheduler.services.imports import DEMOS
 
     cluster = DEMOS["classic"]()
     services.cycle_step(cluster.pk)
     cluster.refresh_from_db()
-    return _record_view(cluster, 1)
-
-
-def _record_view(cluster: Any, number: int) -> dict[str, Any]:
-    from dashboard.cycles.presenters.map_reduce import build_map_reduce
-    from dashboard.cycles.views.detail import open_attempt_or_404
-
-    with open_attempt_or_404(cluster, number) as attempt:
-        return _fix_task_times(build_map_reduce(attempt, every_column=True))
-
-
-def _fix_task_times(view: Any) -> dict[str, Any]:
-    return {**view, "tasks": [task | {"start_ms": 0.0, "ms": MAP_MS} for task in view["tasks"]]}
+    return timed(dict(board_state(cluster)["cycle"] or {}))["node_rows"]
 
 
 def cycles_of(cluster: Any) -> tuple[dict[str, Any], dict[str, int]]:
@@ -136,6 +123,8 @@ def timed(view: dict[str, Any]) -> dict[str, Any]:
         tasks.append(task | {"worker": worker, "start_ms": round(at_ms, 2), "ms": ms})
         at_ms += ms * (1 if worker == "core" else 0.6)
     view["tasks"] = tasks
+    if scores := view["node_rows"].get("scores"):
+        scores["tasks"] = [task for task in tasks if task["kind"] != "phase"]
     return view
 
 
@@ -155,7 +144,6 @@ def queue_of(cluster: Any) -> dict[str, Any]:
 def details_of(cluster: Any, number: int, cycles: dict[str, Any]) -> dict[str, Any]:
     from dashboard.cycles.presenters.explain import explain_cell
     from dashboard.cycles.presenters.loading import open_attempt
-    from dashboard.cycles.presenters.map_reduce import build_map_reduce
     from dashboard.cycles.presenters.topology import build_topology
     from scheduler.selectors.cycles import cycle_record
 
@@ -163,7 +151,7 @@ def details_of(cluster: Any, number: int, cycles: dict[str, Any]) -> dict[str, A
     assert record is not None
     with open_attempt(cluster, record) as made:
         cell = explain_cell(made, cycles["placed"]["winner"], "NodeResourcesFit")
-        return {"cell": cell, "topology": build_topology(made), "map_reduce": build_map_reduce(made, every_column=True)}
+        return {"cell": cell, "topology": build_topology(made)}
 
 
 def manifests() -> list[dict[str, Any]]:

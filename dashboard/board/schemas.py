@@ -2,7 +2,7 @@
 
 from typing import Any, Literal, NotRequired, TypedDict
 
-from dashboard.cycles.schemas import CycleView, Phase, PluginState, Task
+from dashboard.cycles.schemas import CycleView, Phase, PluginState, RowsView, Task
 from dashboard.nodes.schemas import ClusterView, Tile
 from dashboard.queue.schemas import Lane
 
@@ -136,6 +136,7 @@ class BoardState(TypedDict):
     cluster: ClusterState
     lanes: list[Lane]
     cycle: CycleView | None  # the open cycle, else the last one
+    step_rows: NotRequired[RowsView | None]  # None if the last step belongs to the cycle, which has its own
     map: ClusterView
     marks: list[Mark]  # the newest `MARK_LIMIT`
 
@@ -178,6 +179,7 @@ class StateUpdate(TypedDict):
     cluster: ClusterState  # `can_write` is always False here; the page keeps its own value
     lanes: NotRequired[list[Lane]]  # the lanes that changed, each whole
     cycle: NotRequired[CycleView | None]
+    step_rows: NotRequired[RowsView | None]
     map: NotRequired[MapUpdate]
     marks: NotRequired[list[Mark]]  # new ones, oldest first; keep the newest MARK_LIMIT (400)
 

@@ -3,10 +3,12 @@
 from django.urls import path
 
 from dashboard.board import commands, steps, views
+from dashboard.rows.views import get_rows
 
 cluster_patterns = [
     path("", views.board, name="board"),
     path("state.json", views.state_json, name="state"),
+    path("node-rows.json", get_rows, name="node-rows"),
     path("step.json", steps.get_step, name="step"),
     path("position.json", steps.find_position, name="position"),
     path("marks.json", views.marks_json, name="marks"),

@@ -2,6 +2,7 @@
 
 from typing import Any, Literal, NotRequired, TypedDict
 
+from dashboard.rows.schemas import BarPod, Change, NodeRow, RowGroup, RowsPreemption
 from scheduler.selectors.cycles import Eviction, Outcome
 
 PhaseState = Literal["idle", "run", "done", "skip", "fail"]
@@ -19,6 +20,7 @@ class RejectionSummary(TypedDict):
 
 class Failure(TypedDict):
     plugin: str
+    predicate: NotRequired[str]  # its name in 1.16 and 1.17
     code: str
     reasons: list[str]
     missing: list[str]  # distances where numbers are compared: "needs 300m more cpu"
@@ -81,6 +83,7 @@ class Phase(TypedDict):
 class PluginColumn(TypedDict):
     name: str
     short: str  # "TaintTol"
+    title: NotRequired[str]  # "taint toleration"
     weight: int
     lower_is_better: bool  # of the raw layer
     whole_list: bool  # scores all feasible nodes at once
@@ -186,6 +189,7 @@ class CycleView(TypedDict):
     needs: list[PodNeed]
     preemption: NotRequired[PreemptionView]
     evictions: NotRequired[list[Eviction]]  # by this attempt and the pod's earlier ones, newest first
+    node_rows: NotRequired["RowsView"]
 
 
 class StepLine(TypedDict):
@@ -203,6 +207,7 @@ class StepLine(TypedDict):
 
 class ExplainedFilter(TypedDict):
     plugin: str
+    predicate: NotRequired[str]  # its name in 1.16 and 1.17
     code: str  # Success, Skip (PreFilter left it out), or why it refuses
     reasons: list[str]
     steps: list[StepLine]  # the last one's result are the reasons; [] for a filter that does not explain itself
@@ -315,6 +320,35 @@ class MapReduceView(TypedDict):
     tie: Tie | None
     tie_break: TieBreak | None
     today: Comparison | None
+
+
+class _RowsAttempt(TypedDict):
+    number: int  # of the cycle; 0 for a preview of the filters
+    phase: str
+    pod: BarPod
+    passed: int | None  # None without Filter's verdicts
+    winner: str
+    note: str  # why a node was chosen without scores, or ""
+    error: str
+
+
+class RowsView(TypedDict):
+    """The board's rows. A cycle has `attempt`, another step has `changes`, and the start has neither."""
+
+    title: str
+    is_grouped: bool  # too many nodes for a row each
+    prefix: str  # of all listed names, if they are long
+    suffix: str
+    resources: list[str]  # of the thick and the thin bar
+    nodes: list[NodeRow]
+    groups: list[RowGroup]
+    version: NotRequired[str]
+    is_classic: NotRequired[bool]
+    attempt: NotRequired[_RowsAttempt]
+    scores: NotRequired[MapReduceView]  # of the listed nodes
+    preemption: NotRequired[RowsPreemption]
+    changed_nodes: NotRequired[int]
+    changes: NotRequired[list[Change]]
 
 
 class SpreadDomain(TypedDict):

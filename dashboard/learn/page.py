@@ -144,7 +144,11 @@ def _build_stages(made: Attempt) -> Stages:
 
 
 def _format_rejections(one: dict[str, Any]) -> list[str]:
-    return [f"{failure['plugin']}: {reason}" for failure in one["failures"] for reason in failure["reasons"]]
+    return [
+        f"{failure.get('predicate', failure['plugin'])}: {reason}"
+        for failure in one["failures"]
+        for reason in failure["reasons"]
+    ]
 
 
 def _build_score_cell(made: Attempt, name: str, place: int) -> Cell:

@@ -16,6 +16,7 @@ urlpatterns = [
     path("learn/<slug:slug>.yaml", editor.case_file, name="case-file"),
     path("learn/<slug:slug>/journey.json", lessons.journey_json, name="lesson-journey"),
     path("learn/<slug:slug>/map-reduce.json", lessons.map_reduce_json, name="lesson-map-reduce"),
+    path("learn/<slug:slug>/node-rows.json", lessons.get_rows, name="lesson-rows"),
     path("learn/<slug:slug>/explain.json", lessons.explain_json, name="lesson-explain"),
     path("learn/<slug:slug>/edit/", editor.case_edit, name="case-edit"),
     path("learn/<slug:slug>/delete/", editor.case_remove, name="case-delete"),

@@ -21,6 +21,7 @@ from scheduler.services.access import may_create, may_use_admin, may_write
 from scheduler.services.restrictions import Reader, may_use_name
 
 register = template.Library()
+register.filter("can_use_admin", may_use_admin)
 ACCOUNTS = ("user", "group")
 UNLOGGED = ("cluster", "restriction", *ACCOUNTS)
 _MODELS: dict[str, Any] = {"Node": Node, "Pod": Pod, "UnitedDeployment": UnitedDeployment}

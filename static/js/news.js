@@ -24,6 +24,7 @@ export function news(state, message) {
   }
   const behind = isBehindProgress(state, part.cycle);
   if (part.cycle !== undefined && follows(state, part.cycle) && !behind) next.cycle = part.cycle;
+  if (part.step_rows !== undefined) next.step_rows = part.step_rows;
   if (part.map && state.map) next.map = changedMap(state.map, part.map);
   if (part.marks && state.marks) next.marks = joinedMarks(state.marks, part.marks);
   if (state.progress && part.cycle && part.cycle.number >= state.progress.cycle && !behind) next.progress = null;

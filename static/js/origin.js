@@ -1,5 +1,5 @@
 // Links into the admin carry the page along that one comes back to: as it is now, with what script changed of its address.
-import { ROOT, getClusterName } from './site.js';
+import { ROOT } from './site.js';
 
 export function startOrigin() {
   document.addEventListener('click', ({ target }) => {
@@ -10,13 +10,4 @@ export function startOrigin() {
     address.searchParams.set('next', location.pathname + location.search + location.hash);
     link.href = address.pathname + address.search;
   });
-}
-
-// Import is offered where the navigation leads to it.
-export const mayImport = () => document.querySelector(`a[data-label][href="${ROOT}import/"]`) !== null;
-
-// Where one adds an object to the cluster of this page.
-export function adding(model) {
-  const cluster = getClusterName(document.documentElement.dataset.base ?? '');
-  return `${ROOT}admin/scheduler/${model}/add/?${new URLSearchParams({ cluster, next: location.pathname + location.search })}`;
 }

@@ -14,13 +14,15 @@ export function progress(state, message) {
   const rows = cycle.rows.bins.some((size) => size > 1) ? cycle.rows : filledRows(cycle.rows, message.cells, places);
   const { phase, tasks } = message;
   const phases = joinedPhases(cycle.phases, message.phases);
-  return { ...state, progress: message, cycle: { ...cycle, phase, phases, algorithms, rows, tasks } };
+  return { ...state, progress: message, step_rows: null, cycle: { ...cycle, phase, phases, algorithms, rows, tasks } };
 }
 
 // A whole step sends no news until it ends, so its progress brings the rows to fill.
 function cycleToFill(held, { view }) {
   const known = held?.number === view?.number && (held?.outcome !== 'open' || held.rows.names.length);
-  return view && !known ? view : held;
+  if (!view) return held;
+  if (!known) return view;
+  return held.outcome === 'open' && !held.node_rows?.scores ? { ...held, node_rows: view.node_rows } : held; // after Filter, they have no columns yet
 }
 
 function joinedPhases(held, fresh) {

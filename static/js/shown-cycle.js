@@ -1,9 +1,23 @@
 // @ts-check
 // Which cycle the board is about.
+import { isMirror } from './commands.js';
 
-/** Return the cycle of the last step, or null if that was another kind of step or the page is not the board. @param {any} state */
-export function getShownCycle({ cycle, map, progress, step_rows: otherStep }) {
+const WATCHABLE_PACE = 4; // steps a second
+
+/**
+ * Return the cycle of the last step, or null if that was another kind of step or the page is not the board.
+ * A mirror and a fast run stay on their last cycle, which the next event would replace before it could be read.
+ * `ui.flippedAt` asks for the other of the two.
+ * @param {any} state
+ */
+export function getShownCycle(state) {
+  const { cycle, map, cluster, past, ui, step_rows: otherStep } = state;
   if (!cycle || !map) return null;
-  const isBeingScored = cycle.outcome === 'open' && progress?.cycle === cycle.number;
-  return isBeingScored || !otherStep ? cycle : null;
+  if (!otherStep) return cycle;
+  const isFast = cluster.wanted === 'running' && (cluster.steps_per_second || Infinity) > WATCHABLE_PACE;
+  const staysOnCycle = !past && (isMirror() || isFast);
+  return staysOnCycle === (ui.flippedAt === getFlipKey(state)) ? null : cycle;
 }
+
+/** A flip lasts until the next step, and on a live mirror until it is taken back. @param {any} state */
+export const getFlipKey = ({ cluster, past }) => (isMirror() && !past ? 'live' : cluster.seq);

@@ -25,14 +25,8 @@ export function initial(server, ui = {}) {
     progress: null,
     stale: false, // a gap was seen: state.json must be fetched
     ui: {
-      layer: 'normalized',
-      view: 'heatmap',
-      sort: 'total',
       filter: '',
       find: '',
-      map: 'auto',
-      cell: null,
-      refusal: null,
       picked: '', // a waiting pod that every node answers
       ...ui,
     },
@@ -62,10 +56,6 @@ export function reduce(state, action) {
       };
     case 'part': // of a page's own: figures that it fetches by itself
       return { ...state, ...action.part };
-    case 'answers':
-      return { ...state, answers: action.answers };
-    case 'explained':
-      return { ...state, explained: action.explained };
     case 'ui':
       return { ...state, ui: { ...state.ui, ...action.ui } };
     default:

@@ -20,7 +20,7 @@ export function describePreview({ cycle, weights, leaders, totals, order }) {
   const sentences = [leaders.length > 1 ? `${names} would tie at ${best}.` : `${names} would ${isSame ? 'still ' : ''}win with ${best}.`];
   if (cycle.winner && !isSame) sentences.push(`The cycle chose \`${cycle.winner}\`.`);
   const disabled = listScored(cycle).filter(({ name }) => weights[name] === 0);
-  if (disabled.length) sentences.push(`0 disables scoring by ${LIST.format(disabled.map(({ short }) => short))}.`);
+  if (disabled.length) sentences.push(`0 disables scoring by ${LIST.format(disabled.map(({ title }) => title))}.`);
   const added = listAdded(cycle, weights);
   if (added.length) sentences.push(`Not counted: ${LIST.format(added)}, enabled after this cycle.`);
   return sentences.join(' ');
@@ -36,9 +36,9 @@ export function describeInvalid({ cycle, weights, invalid }) {
 export function describeProfileChange(cycle, saved) {
   if (!saved) return `This cycle's plugins no longer score for \`${cycle.profile}\`.`;
   const changed = listScored(cycle).filter(({ name, weight }) => saved[name] !== weight);
-  const columns = [...changed, ...listAdded(cycle, saved).map((name) => ({ name, short: name }))];
+  const columns = [...changed, ...listAdded(cycle, saved).map((name) => ({ name, title: name }))];
   if (!columns.length) return '';
-  const texts = columns.map(({ name, short }) => `${short} ${saved[name] ? `×${saved[name]}` : 'disabled'}`);
+  const texts = columns.map(({ name, title }) => `${title} ${saved[name] ? `×${saved[name]}` : 'disabled'}`);
   return `Since this cycle began, \`${cycle.profile}\` was changed to ${LIST.format(texts)}.`;
 }
 
@@ -51,5 +51,5 @@ export function suggestWeight(cycle) {
   if (normalized.every((scores) => new Set(scores).size <= 1)) return 'No weight breaks this tie: all nodes have the same scores.';
   const column = findOvertakingWeight(cycle);
   if (!column) return `No weight puts another node ahead: none beats \`${cycle.winner}\` in any column.`;
-  return column.weight > MAX_WEIGHT ? invitation : `Edit a weight above: with ${column.short} ×${column.weight}, another node would win.`;
+  return column.weight > MAX_WEIGHT ? invitation : `With ${column.title} ×${column.weight}, another node would win.`;
 }

@@ -1,13 +1,13 @@
 // @ts-check
 // A cycle's totals under the weights that a user has typed. Pure. A weight of 0 stands for a disabled plugin.
-import { ranks } from './scores.js';
 
 /**
  * @typedef {Record<string, number>} Weights by plugin name
- * @typedef {{name: string, short: string, weight: number, state: string}} Column
+ * @typedef {{name: string, title: string, weight: number, state: string}} Column
  * @typedef {(number[] | null)[]} Layer
  * @typedef {{names: string[], zones: string[], bins: number[], raw: Layer, normalized: Layer, totals: number[] | null}} Rows
- * @typedef {{number: number, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows}} Cycle
+ * @typedef {{number: number, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows,
+ *   node_rows?: {is_grouped: boolean}}} Cycle
  * @typedef {{key: string, texts: Record<string, string>}} Draft what was typed for the cycle with this key
  * @typedef {{cycle: Cycle | null, past?: boolean, draft?: Draft | null, allScores?: {key: string, rows: Rows | null},
  *   cluster: {seq: number, wanted: string, weights?: Record<string, Weights>, latest_weights?: Record<string, Weights> | null}}} State
@@ -16,7 +16,9 @@ import { ranks } from './scores.js';
  */
 
 export const MAX_WEIGHT = 2 ** 31 - 1;
-export const SAMPLED_ROWS = 16; // as in dashboard/cycles/presenters/map_reduce.py: with more nodes, a view may lack some
+
+/** Whether a preview must fetch the scores: a large cluster has rows for only some nodes. @param {Cycle} cycle */
+export const needsAllScores = ({ node_rows: rows }) => Boolean(rows?.is_grouped);
 
 /** The cycle on the page, if it has totals to recompute. @param {State} state */
 export function getScoredCycle({ cycle }) {
@@ -66,7 +68,7 @@ export function getPreview(state) {
   if (!draft) return null;
   const { cycle, weights } = draft;
   const fetched = state.allScores?.key === getCycleKey(cycle) ? state.allScores.rows : null;
-  const rows = cycle.feasible > SAMPLED_ROWS ? fetched : cycle.rows;
+  const rows = needsAllScores(cycle) ? fetched : cycle.rows;
   if (!rows) return null;
   const cached = previews.get(rows);
   if (cached?.cycle === cycle && JSON.stringify(cached.weights) === JSON.stringify(weights)) return cached;
@@ -79,13 +81,19 @@ export function getPreview(state) {
 function computePreview(cycle, rows, weights) {
   const totals = rows.names.map(() => 0);
   cycle.algorithms.forEach(({ name }, at) => rows.normalized[at]?.forEach((score, row) => (totals[row] += score * weights[name])));
-  const rank = ranks(totals);
+  const rank = computeRanks(totals);
   const order = totals.map((_, row) => row).sort((a, b) => totals[b] - totals[a]);
   return { cycle, weights, rows, totals, rank, order, leaders: rows.names.filter((_, row) => rank[row] === 1) };
 }
 
+/** Ranks from 1, which equal totals share. @param {number[]} totals */
+function computeRanks(totals) {
+  const ranks = new Map(totals.toSorted((a, b) => a - b).map((total, at) => [total, totals.length - at]));
+  return totals.map((total) => ranks.get(total) ?? 0);
+}
+
 /**
- * A cycle or its map and reduce view, with the preview's weights and totals and without a winner.
+ * A cycle or the scores of its rows, with the preview's weights and totals and without a winner.
  * @template {{algorithms: {name: string}[]}} View
  * @param {View} view @param {Preview} preview @param {number[]} [picked] the indexes of the rows to include
  */
@@ -94,7 +102,7 @@ export function applyPreview(view, { cycle, weights, rows, totals, rank, order, 
   const pick = (values) => picked.map((row) => values[row]);
   const places = view.algorithms.map((column) => cycle.algorithms.findIndex(({ name }) => name === column.name));
   const pickLayer = (/** @type {Layer} */ layer) => places.map((at) => layer[at] && pick(layer[at]));
-  const algorithms = view.algorithms.map((column, at) => ({ ...column, weight: weights[column.name], differs: new Set(rows.normalized[places[at]]).size > 1 }));
+  const algorithms = view.algorithms.map((column) => ({ ...column, weight: weights[column.name] }));
   const layers = { raw: pickLayer(rows.raw), normalized: pickLayer(rows.normalized), weighted: [] };
   const labels = { names: pick(rows.names), zones: pick(rows.zones), bins: pick(rows.bins) };
   return { ...view, algorithms, rows: { ...labels, ...layers, totals: pick(totals), rank: pick(rank) }, leaders, winner: '', tie: null, tie_break: null };

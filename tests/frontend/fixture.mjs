@@ -10,7 +10,7 @@ export const cycle = () => read('cycle.json');
 export function openCycle() {
   const algorithm = (name, weight, state) => ({
     name,
-    short: name,
+    title: name,
     weight,
     lower_is_better: false,
     state,

@@ -34,7 +34,7 @@ test('there is no preview of unchanged weights, of another cycle, or of only som
   const state = buildState({ Fit: '2' });
   assert.equal(getPreview(buildState({ Fit: '1' })), null);
   assert.equal(getPreview({ ...state, cycle: { ...state.cycle, number: 10 } }), null);
-  assert.equal(getPreview({ ...state, cycle: { ...state.cycle, feasible: 600 } }), null);
+  assert.equal(getPreview({ ...state, cycle: { ...state.cycle, node_rows: { is_grouped: true } } }), null);
 });
 
 test('an edit starts from the current profile, and can return it to the weights of the cycle', () => {

@@ -68,6 +68,7 @@ def diff_state(cluster: Cluster, from_seq: int, seq: int) -> StateUpdate:
         news["lanes"] = changed
     if old is None or old.cycle is not new.cycle:
         news["cycle"] = new.cycle
+    news["step_rows"] = new.step_rows
     if change := diff_map(old.map if old else None, new.map):
         news["map"] = change
     return news

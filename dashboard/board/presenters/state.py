@@ -8,12 +8,13 @@ from dashboard.board.presenters.leaving import list_terminating_pods, list_toler
 from dashboard.board.schemas import BoardState, ClusterState, IncomingNodes, LeavingPods, OtherSchedulerPods, Until
 from dashboard.clusters.presenters.timeline import list_marks
 from dashboard.cycles.presenters.loading import load_latest_cycle
-from dashboard.cycles.schemas import CycleView
+from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.nodes.presenters.tiles import Marks
 from dashboard.nodes.schemas import ClusterView
 from dashboard.profiles.weights import get_weights, load_latest_weights
 from dashboard.queue.presenters.cards import present_queues
 from dashboard.queue.schemas import Lane
+from dashboard.rows.step import load_step_rows
 from scheduler import execution, store
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import until
@@ -51,6 +52,7 @@ class BoardSnapshot(NamedTuple):
     terminating: LeavingPods = LeavingPods(count=0, pods=[])
     tolerating: LeavingPods = LeavingPods(count=0, pods=[])
     weights: dict[str, dict[str, int]] | None = None
+    step_rows: RowsView | None = None
 
 
 _cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE)
@@ -69,10 +71,11 @@ def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: 
         if not phase and (found := get_cached_snapshot(cluster, seq)):
             return found
         cycle = load_latest_cycle(cluster, seq, phase)  # first: replaying forward is cheap, going back is not
+        step_rows = None if phase and cycle else load_step_rows(cluster, seq, cycle.view if cycle else None)
         with store.reading(cluster.pk, seq) as simulation:
             found = _assemble_snapshot(
                 simulation, cluster.pk, cycle.view if cycle else None, cycle.marks if cycle else Marks()
-            )
+            )._replace(step_rows=step_rows)
         if phase:
             return found
         return (_past if is_past else _cache).put((cluster.pk, cluster.created, seq), found)
@@ -114,6 +117,7 @@ def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = Fa
         "cluster": cluster_state(cluster, seen, can_write=can_write and at is None),
         "lanes": seen.lanes,
         "cycle": seen.cycle,
+        "step_rows": seen.step_rows,
         "map": seen.map,
         "marks": list_marks(cluster.pk, cluster.seq),
     }

@@ -6,6 +6,7 @@ from typing import Any, Literal
 import msgspec
 
 from dashboard.common.plugins import describe_plugin, scores_whole_lists
+from dashboard.cycles.presenters.filters import name_filter
 from dashboard.cycles.schemas import ExplainedCell, ExplainedFilter, ExplainedNode, FailedCell, StepLine
 from scheduler.engine.explain.filters import FilterCell, explain_filters
 from scheduler.engine.explain.steps import explain_normalize
@@ -83,7 +84,11 @@ def explain_node(made: Attempt, node: str) -> ExplainedNode:
 
 
 def _explain_node_filters(made: Attempt, row: int) -> list[ExplainedFilter]:
-    return [_present_filter(cell) for cell in explain_filters(made.cycle, row)]
+    filters = [_present_filter(cell) for cell in explain_filters(made.cycle, row)]
+    if made.cycle.profile.behavior.is_classic:
+        for explained in filters:
+            explained["predicate"] = name_filter(made, explained["plugin"])
+    return filters
 
 
 def _get_verdict(made: Attempt, row: int) -> Literal["feasible", "refused", "not_reached"]:

@@ -7,6 +7,25 @@ from scheduler.engine.framework.reasons import decode_reason
 from scheduler.engine.runtime.diagnosis import merge_rejections
 from scheduler.selectors.attempts import Attempt
 
+_PREDICATES = {
+    "NodeUnschedulable": "CheckNodeUnschedulable",
+    "NodeResourcesFit": "PodFitsResources",
+    "NodeName": "HostName",
+    "NodePorts": "PodFitsHostPorts",
+    "NodeAffinity": "MatchNodeSelector",
+    "VolumeRestrictions": "NoDiskConflict",
+    "TaintToleration": "PodToleratesNodeTaints",
+    "NodeVolumeLimits": "Max*VolumeCount",  # one for each of EBS, GCE PD, Azure Disk and CSI
+    "VolumeBinding": "CheckVolumeBinding",
+    "VolumeZone": "NoVolumeZoneConflict",
+    "InterPodAffinity": "MatchInterPodAffinity",
+}
+
+
+def name_filter(attempt: Attempt, plugin: str) -> str:
+    """Return a filter's name in the cycle's version. 1.16 and 1.17 have predicates."""
+    return _PREDICATES.get(plugin, plugin) if attempt.cycle.profile.behavior.is_classic else plugin
+
 
 def build_funnel(made: Attempt) -> list[FunnelStep]:
     """Return how many evaluated nodes remain after each filter, in order. A node drops out at its first rejection."""

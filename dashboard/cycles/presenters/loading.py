@@ -8,7 +8,9 @@ from typing import Any, NamedTuple
 from dashboard.cycles.presenters.cycle import build_cycle_view
 from dashboard.cycles.presenters.filters import build_tile_marks
 from dashboard.cycles.schemas import CycleView
+from dashboard.nodes.presenters.rows import get_owner_styles
 from dashboard.nodes.presenters.tiles import Marks
+from dashboard.rows.cycle import build_cycle_rows
 from scheduler import execution, store
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
@@ -45,6 +47,7 @@ def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
         return found
     with open_attempt(cluster, record) as made:
         view, marks = build_cycle_view(made), build_tile_marks(made)
+        view["node_rows"] = build_cycle_rows(made, get_owner_styles(cluster.pk, made.cycle.snapshot.infos))
     if evictions := list_evictions(cluster.pk, record):
         view["evictions"] = evictions
     return _cache.put(key, PresentedCycle(view, marks))

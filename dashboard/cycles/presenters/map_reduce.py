@@ -21,15 +21,23 @@ _LISTED_TIES = 4
 
 
 def build_map_reduce(
-    made: Attempt, limit: int = SAMPLED_ROWS, unrecorded: str = NOT_RECORDED, *, every_column: bool = False
+    made: Attempt,
+    limit: int = SAMPLED_ROWS,
+    unrecorded: str = NOT_RECORDED,
+    *,
+    every_column: bool = False,
+    places: list[int] | None = None,
 ) -> MapReduceView | None:
     """Return the view with about `limit` rows, or None if the cycle has no complete scores to show.
 
     `unrecorded` says why the cycle has no tasks, in case it has none. Without `every_column`, plugins that give every
-    node the same score have no column, and each column has a worked example.
+    node the same score have no column, and each column has a worked example. `places` chooses the rows among the
+    feasible nodes, besides the best two, and accepts a cycle in which some scores failed.
     """
     scores = build_score_matrix(made)  # first, because a plugin may fail while it scores
-    if not made.shows("PreScore") or not made.scored or made.cycle.error or made.errors:
+    if not made.shows("PreScore") or not made.scored or made.lost:
+        return None
+    if places is None and (made.cycle.error or made.errors):
         return None
     columns = _list_columns(made)
     scored = [at for at, column in enumerate(columns) if column["state"] != "skip"]
@@ -37,11 +45,12 @@ def build_map_reduce(
     tasks = [task for task in list_tasks(made) if task["kind"] != "phase"]
     maps = [task for task in tasks if task["kind"] == "map"]
     ranges = _list_ranges(maps, len(scores.names))
-    picked = _sample_rows(scores, shown, ranges, limit)
+    best = row_order(scores)[:2].tolist()
+    picked = _sample_rows(scores, shown, ranges, limit) if places is None else sorted({*places, *best})
     for span in ranges:
         span["shown"] = sum(span["first"] <= row < span["last"] for row in picked)
     rows = pick_rows(scores.select_columns(shown), picked)
-    example = scores.names[row_order(scores)[0]]
+    example = scores.names[best[0]]
     explained = shown if made.shows("Map") and not every_column else []
     behavior = made.cycle.profile.behavior
     return {

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
+from dashboard.cycles.presenters.filters import name_filter
 from dashboard.cycles.schemas import Failure, RefusedNode, RefusedNodes
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
@@ -22,12 +23,15 @@ def find_failures(made: Attempt, row: int) -> list[Status]:
 
 def format_failures(made: Attempt, row: int, status: Status) -> Failure:
     """Convert a filter's rejection of a node to its JSON form, including the amounts that the node lacks."""
-    return {
+    failure: Failure = {
         "plugin": status.plugin,
         "code": status.code.label,
         "reasons": list(status.reasons),
         "missing": describe_shortfalls(made.cycle, row, status.plugin),
     }
+    if made.cycle.profile.behavior.is_classic:
+        failure["predicate"] = name_filter(made, status.plugin)
+    return failure
 
 
 def _is_same_failure(one: Status, other: Status) -> bool:

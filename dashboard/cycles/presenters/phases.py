@@ -2,7 +2,7 @@
 
 from dashboard.cycles.schemas import Phase, PhaseState, PluginColumn, PluginState, Task
 from scheduler.engine.cycle.phases import PHASES, SCORING_PHASES, UNSCHEDULABLE_PHASES
-from scheduler.engine.explain.plugin_names import abbreviate_plugin
+from scheduler.engine.explain.plugin_names import abbreviate_plugin, describe_plugin
 from scheduler.engine.formatting import count
 from scheduler.selectors.attempts import Attempt
 
@@ -103,6 +103,7 @@ def list_plugin_columns(made: Attempt) -> list[PluginColumn]:
             {
                 "name": name,
                 "short": abbreviate_plugin(name),
+                "title": describe_plugin(name),
                 "weight": made.weight(name),
                 "lower_is_better": plugin is not None and plugin.lower_is_better,
                 "whole_list": plugin is None or plugin.whole_list,

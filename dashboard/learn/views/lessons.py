@@ -14,10 +14,12 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
+from dashboard.common.colours import OwnerStyles
 from dashboard.common.views import PageNotFound, json_response, show
-from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell
+from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.map_reduce import build_map_reduce, build_today
 from dashboard.cycles.presenters.today import recompute_today
+from dashboard.cycles.schemas import RowsView
 from dashboard.learn.bounds import SIZE_LIMITS
 from dashboard.learn.journey import load_journey
 from dashboard.learn.lesson import THEMES, Lesson, load_library
@@ -25,6 +27,9 @@ from dashboard.learn.lookup import CaseError, Found, find_lesson, find_neighbour
 from dashboard.learn.page import explain_score, load_outcome
 from dashboard.learn.picture import build_initial_state
 from dashboard.learn.reconcile import load_reconcile
+from dashboard.rows.cycle import build_cycle_rows
+from dashboard.rows.nodes import RowQuery
+from dashboard.rows.views import read_row_query
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
@@ -103,12 +108,26 @@ def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
     if lesson.head.picture == "queues" and (frames := load_journey(lesson)):
         return {"journey": frames[: None if is_revealed else 1], "last": None}
     if lesson.head.picture == "map-reduce" and (last := load_outcome(lesson).decisive):
-        made = last.made if is_revealed else replace(last.made, reached=PHASES.index("Map"))
-        if view := build_map_reduce(made, _MAX_ROWS, _IN_PROCESS, every_column=True):
+        view = _build_rows(last.made, RowQuery(), is_revealed=is_revealed)
+        if "scores" in view:
             return {"map_reduce": view, "last": None}
     if lesson.head.picture == "reconcile" and is_revealed:
         return {"reconcile": load_reconcile(lesson)}
     return {}
+
+
+def _build_rows(attempt: Attempt, query: RowQuery, *, is_revealed: bool) -> RowsView:
+    shown = attempt if is_revealed else replace(attempt, reached=PHASES.index("Map"))
+    return build_cycle_rows(shown, OwnerStyles(attempt.cycle.snapshot.infos), query, _IN_PROCESS)
+
+
+@require_safe
+def get_rows(request: HttpRequest, slug: str) -> HttpResponse:
+    """Return a lesson's rows as JSON: `?upto=Map` before the answer, `?version=today` for the default version."""
+    attempt = _get_attempt_or_404(request, slug)
+    if request.GET.get("version") == "today":
+        attempt = recompute_today(attempt)
+    return json_response(_build_rows(attempt, read_row_query(request), is_revealed=request.GET.get("upto") != "Map"))
 
 
 @require_safe
@@ -128,11 +147,13 @@ def map_reduce_json(request: HttpRequest, slug: str) -> HttpResponse:
 
 @require_safe
 def explain_json(request: HttpRequest, slug: str) -> HttpResponse:
-    """Explain the score that `?algorithm=` gave to `?node=` in a lesson. `?version=` is as in `map_reduce_json`."""
+    """Explain the score that `?algorithm=` gave to `?node=`, or else its filters. `?version=` is as in `get_rows`."""
     attempt = _get_attempt_or_404(request, slug)
     if request.GET.get("version") == "today":
         attempt = recompute_today(attempt)
     try:
+        if "algorithm" not in request.GET:
+            return json_response(explain_node(attempt, request.GET.get("node", "")))
         return json_response(explain_cell(attempt, request.GET.get("node", ""), request.GET.get("algorithm", "")))
     except NoSuchCell as error:
         raise Http404(str(error)) from None

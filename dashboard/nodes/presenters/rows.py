@@ -61,6 +61,11 @@ def node_rows(cluster_id: int, infos: list[NodeInfo]) -> NodeRows:
     return _cache.put(cluster_id, _build_rows(names, objects, old, styles))
 
 
+def get_owner_styles(cluster_id: int, infos: list[NodeInfo]) -> OwnerStyles:
+    """Return the styles that all pages give to the cluster's pod owners."""
+    return (_cache.get(cluster_id) or node_rows(cluster_id, infos)).looks
+
+
 def _build_rows(names: list[str], objects: list[Node | None], old: NodeRows | None, styles: OwnerStyles) -> NodeRows:
     known = dict(zip(old.names, old.facts, strict=True)) if old else {}
     facts = [_build_facts(node, known.get(name)) for name, node in zip(names, objects, strict=True)]

@@ -1,66 +1,31 @@
-// A cycle's scores as a picture to keep: whose and of which layer, ranks, nodes and zones, totals, what the cells mean.
-import { getMaxScore } from '../score-scale.js';
-import { ranks, totalsOf } from '../scores.js';
+// @ts-check
+// A cycle's scores as a picture to keep, best node first.
 import { count, plural } from '../format.js';
 import { downloadImage, lookOfFile } from './plot.js';
-import { heatmap } from './heatmap.js';
 
-const [WIDTH, ROW, HEAD, FOOT, NAMES, TOTALS] = [1100, 24, 132, 48, 250, 64]; // px
-const SAYS = {
-  normalized: 'normalized scores (reduce)',
-  weighted: 'normalized scores times weights',
-};
-const MEANS = 'Dark is low, yellow is high; pale: equal on all nodes. Skipped plugins are left out.';
+/**
+ * @typedef {{number: number, pod: string, winner: string, feasible: number, node_count: number, max_score: number,
+ *   algorithms: {short: string, weight: number}[], rows: {names: string[], bins: number[], normalized: (number[] | null)[], totals: number[]}}} Cycle
+ */
 
-export function savePicture(cluster, cycle, { layer, order }, form) {
+const [WIDTH, ROW, HEAD, MARGIN] = [1100, 24, 120, 16]; // px
+
+/** @param {string} cluster @param {Cycle} cycle @param {string} format png or svg */
+export function savePicture(cluster, cycle, format) {
+  const { number, pod, winner, rows, max_score: most } = cycle;
   const colours = lookOfFile();
-  const { data, layout } = heatmap(cycle, { layer, order, open: null, hatched: true, rowHeight: ROW, width: WIDTH - NAMES - TOTALS }, colours);
-  const [ink, dim] = [colours.token('--ink'), colours.token('--ink-2')];
-  const { totals } = totalsOf(cycle);
-  const axis = { visible: true, showgrid: false, zeroline: false, ticks: '', tickfont: { color: ink } };
-  // No <b> or <span>: what Plotly makes of them the content security policy refuses.
-  const at = { x: 0, xref: 'container', xanchor: 'left', y: 1, yref: 'container', yanchor: 'top', pad: { l: 16, t: 16 } };
-  const subtitle = { text: `${cluster}, ${seen(cycle)}; ${SAYS[layer]}${layer === 'normalized' ? `, 0 to ${getMaxScore(cycle)}` : ''}`, font: { size: 12, color: dim } };
-  layout.title = { text: cycle.winner ? `${cycle.pod} → ${cycle.winner}` : cycle.pod, font: { size: 16, color: ink, weight: 'bold' }, subtitle, ...at };
-  layout.margin = { l: NAMES, r: TOTALS, t: HEAD, b: FOOT };
-  layout.yaxis = { ...layout.yaxis, ...axis, tickvals: order.map((_, at) => at), ticktext: names(cycle, order, totals) };
-  layout.xaxis = { ...layout.xaxis, ...axis, side: 'top' };
-  Object.assign(layout.xaxis, heads(cycle));
-  layout.annotations = [
-    ...(totals ? sums(cycle, order, totals, ink) : []),
-    { ...PAPER, x: 0, xshift: 16 - NAMES, y: 0, yshift: -FOOT / 2, text: MEANS, font: { color: dim, size: 12 } },
-  ];
-  const size = { width: WIDTH, height: order.length * ROW + HEAD + FOOT, colours };
-  return downloadImage({ data, layout }, `${cluster}-cycle-${cycle.number}-${layer}.${form}`, size);
+  const columns = cycle.algorithms.map((column, at) => ({ ...column, scores: rows.normalized[at] })).filter(({ scores }) => scores);
+  const z = rows.names.map((_, row) => columns.map(({ scores }) => scores?.[row]));
+  const names = rows.names.map((name, row) => `${name === winner ? '★ ' : ''}${rows.bins[row] > 1 ? 'mean of ranks ' : ''}${name}  total ${count(rows.totals[row])} `);
+  const buildAxis = (/** @type {string[]} */ ticktext) => ({ ticktext, tickvals: ticktext.map((_, at) => at), ticks: '', showgrid: false, zeroline: false, automargin: true });
+  const subtitle = `${cluster}, cycle ${number}: ${plural(cycle.feasible, 'feasible node')} of ${count(cycle.node_count)}; scores after Reduce, 0 to ${most}`;
+  const layout = {
+    title: { text: winner ? `${pod} → ${winner}` : pod, subtitle: { text: subtitle }, x: 0, xanchor: 'left', y: 1, yanchor: 'top', pad: { l: MARGIN, t: MARGIN } },
+    font: { family: colours.mono, size: 12, color: colours.token('--ink') },
+    margin: { r: MARGIN, t: HEAD, b: MARGIN },
+    xaxis: { ...buildAxis(columns.map(({ short, weight }) => `${short}<br>×${weight}`)), side: 'top' },
+    yaxis: { ...buildAxis(names), autorange: 'reversed' },
+  };
+  const data = [{ type: 'heatmap', z, zmin: 0, zmax: most, colorscale: colours.heat, xgap: 2, ygap: 2, showscale: false, texttemplate: '%{z}', textfont: { size: 12 } }];
+  return downloadImage({ data, layout }, `${cluster}-cycle-${number}.${format}`, { width: WIDTH, height: z.length * ROW + HEAD + MARGIN, colours });
 }
-
-const PAPER = { xref: 'paper', yref: 'paper', xanchor: 'left', yanchor: 'middle', showarrow: false };
-
-const seen = ({ number, feasible, node_count: all }) => `cycle ${number}: ${plural(feasible, 'feasible node')} of ${count(all)}`;
-
-const heads = (cycle) => ({
-  tickvals: cycle.algorithms.map((_, at) => at),
-  ticktext: cycle.algorithms.map((one) => `${one.short}<br>×${one.weight}`),
-});
-
-function names({ rows, winner }, order, totals) {
-  const place = rows.rank ?? (totals ? ranks(totals) : []);
-  return order.map((row) => {
-    if (rows.bins[row] > 1) return `ranks ${rows.names[row]} `;
-    const text = [place[row], rows.names[row], rows.zones[row]].filter((one) => one !== undefined && one !== '').join('  ');
-    return rows.names[row] === winner ? `★ ${text} ` : `${text} `;
-  });
-}
-
-const sums = ({ rows, winner }, order, totals, ink) => [
-  { ...PAPER, x: 1, xshift: 12, y: 1, yshift: 14, text: 'total', font: { color: ink } },
-  ...order.map((row, y) => ({
-    ...PAPER,
-    yref: 'y',
-    x: 1,
-    xshift: 12,
-    y,
-    text: String(totals[row]),
-    font: { color: ink, weight: rows.names[row] === winner ? 'bold' : 'normal' },
-  })),
-];

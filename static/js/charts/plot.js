@@ -1,7 +1,4 @@
-// The only file that touches Plotly: loads it when first needed, and draws. Colours come from tokens.css.
-import { setProps } from '../dom.js';
-import { isText, write } from './figures.js';
-import { paint, wipe } from './sketch.js';
+// Loads Plotly when first needed, and draws. Colours come from tokens.css.
 
 // The bundled map library adds a style element unless one of this id is there; ours keeps the page's CSP whole.
 const MAP_STYLE = '9f215cf04c5486422605d13261cb87401f4e7763b6296af81e98efbc0130da53';
@@ -61,47 +58,10 @@ document.addEventListener('themechange', () => {
   looks = null;
 });
 
-// A figure that will not stay: Plotly is spared it.
-export function sketch(host, figure) {
-  Object.assign(host, { wantedFigure: null, sketched: true });
-  paint(host, figure);
-}
-
-// `figure`: {data, layout}. Draws are queued, the newest figure wins. The pointer is the caller's business.
-export async function draw(host, figure) {
-  Object.assign(host, { wantedFigure: figure, sketched: false });
-  if (!globalThis.Plotly) paint(host, figure);
-  if (host.drawing) return host.drawing;
-  host.drawing = (async () => {
-    // Once it is loaded nothing is awaited before the first react: it asks how large the page is, which is cheap only
-    // before this frame's other changes.
-    const Plotly = globalThis.Plotly ?? (await shown().then(loadPlotly));
-    while (host.wantedFigure) {
-      const { data, layout } = host.wantedFigure;
-      host.wantedFigure = null;
-      await Plotly.react(host, data.filter((trace) => !isText(trace)), layout, { staticPlot: true });
-      // Nothing is drawn anew for paper: there the picture is stretched to stand under its heads.
-      const stretch = { viewBox: `0 0 ${layout.width} ${layout.height}`, preserveAspectRatio: 'none' };
-      for (const sheet of host.querySelectorAll('.main-svg')) setProps(sheet, stretch);
-      write(host, { data, layout });
-      if (!host.sketched) wipe(host);
-    }
-  })().finally(() => {
-    host.drawing = null;
-  });
-  return host.drawing;
-}
-
 // A figure that Plotly draws by itself, its texts included.
 export async function drawWhole(host, { data, layout }) {
   const Plotly = await loadPlotly();
   await Plotly.react(host, data, layout, { staticPlot: true });
-}
-
-// After the browser has loaded the page and shown what is there.
-async function shown() {
-  if (document.readyState !== 'complete') await new Promise((done) => addEventListener('load', done, { once: true }));
-  await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
 }
 
 // A figure as a file, in the colours of `colours` (a look); a PNG at twice the size. `name`: ends on .png or .svg.

@@ -26,7 +26,7 @@ function hasUnsavedInput() {
 const mayDiscard = () => !isSaving && (!hasUnsavedInput() || confirm('Discard the changes in this form?'));
 
 function coverPage() {
-  const isCovering = !drawer.hidden && fullScreen.matches && !drawer.hasAttribute('data-picking');
+  const isCovering = !drawer.hidden && fullScreen.matches;
   drawer.ariaModal = String(isCovering);
   for (const part of document.querySelectorAll('.frame, .skip-link')) part.toggleAttribute('inert', isCovering);
 }
@@ -43,19 +43,17 @@ function resetDrawer(isOpen) {
 }
 
 /**
- * @param {string} address of an admin form, or "" to ask for a node of the board
+ * @param {string} address of an admin form
  * @param {HTMLElement} control gets the focus back
  */
 export async function openDrawer(address, control) {
   if (!mayDiscard()) return drawer.focus();
   const menu = control.closest('details.menu');
   menu?.removeAttribute('open');
-  opener = menu?.querySelector('summary') ?? control;
-  drawer.toggleAttribute('data-picking', !address);
+  opener = control.closest('.rows-menu') ? document.querySelector('.rows-body [tabindex="0"]') : menu?.querySelector('summary') ?? control;
   resetDrawer(true);
-  title.textContent = address ? 'Loading the form…' : 'Select a node on the board';
+  title.textContent = 'Loading the form…';
   drawer.focus();
-  if (!address) return askForNode();
   const [url, ownTurn] = [new URL(address, location.href), turn];
   url.searchParams.set('_drawer', '1');
   const { at } = document.documentElement.dataset;
@@ -70,14 +68,10 @@ export async function openDrawer(address, control) {
   }
 }
 
-function askForNode() {
-  /** @type {HTMLElement | null} */ (document.querySelector('node-grid [data-view=tiles]'))?.click();
-  announce(title.textContent);
-  requestAnimationFrame(() => requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector('.node-tile[tabindex="0"]'))?.focus()));
-}
-
 /** Return a selector that finds the opener after the page was drawn again. */
 function describeOpener() {
+  const node = opener?.closest('.rows-line')?.getAttribute('data-node');
+  if (node) return `.rows-line[data-node="${CSS.escape(node)}"] > .rows-node`;
   const path = opener?.getAttribute('href')?.split('?')[0];
   return path ? `main a[href^="${CSS.escape(path)}"]` : '#board-edit > summary';
 }

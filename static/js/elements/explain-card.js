@@ -1,20 +1,15 @@
 // A score, opened: raw, normalized, times its weight, each with the sum that led there; then what let the node pass.
 import { h, icon, redraw, sentence } from '../dom.js';
-import { getMaxScore } from '../score-scale.js';
-import { getDisplayedCycle } from '../weights.js';
 import { totalCard } from './total-card.js';
 import { filterSteps } from './filter-steps.js';
 import { ledger } from './step-ledger.js';
 
 const HINT = 'Select a score or total to see its calculation.';
+const UNEXAMINED = 'The cycle did not examine this node. The filters would have said:';
 
 const figure = (number) => String(number).replace('-', '−');
 
 class ExplainCard extends HTMLElement {
-  start(store, { explain }) {
-    this.open = (node, algorithm) => explain?.(getDisplayedCycle(store.state), node, algorithm);
-  }
-
   update({ explained }) {
     const key = explained ?? null;
     if (key === this.drawn) return;
@@ -26,11 +21,11 @@ class ExplainCard extends HTMLElement {
     const head = h(
       'div',
       { class: 'explain-card-head' },
-      h('h3', {}, key.algorithm),
+      h('h3', {}, key.algorithm ?? 'Filter'),
       h('span', { class: 'mono dim' }, key.node),
-      up,
+      key.hasTotal && up,
     );
-    if (key.absent) return this.replaceChildren(head, h('p', { class: 'soft' }, `${key.absent[0].toUpperCase()}${key.absent.slice(1)}.`));
+    if (key.verdict) return this.replaceChildren(head, key.verdict === 'not_reached' ? h('p', { class: 'soft' }, UNEXAMINED) : '', filterSteps(key.filters));
     if (key.error) return this.replaceChildren(head, h('p', { class: 'no', role: 'alert' }, key.error));
     if (!key.steps) return this.replaceChildren(head, ...[80, 60].map((width) => h('div', { class: `skeleton skeleton-${width}` })));
     return this.replaceChildren(head, layers(key), key.about ? h('p', { class: 'soft' }, sentence(key.about)) : '', ...parts(key));
@@ -63,7 +58,7 @@ function parts(key) {
 }
 
 // An algorithm without reduce has one line, which says so.
-const reduced = (cell) => (cell.reduce.length > 1 ? `normalized to 0–${getMaxScore(cell)}` : '');
+const reduced = (cell) => (cell.reduce.length > 1 ? `normalized to 0–${cell.max_score}` : '');
 
 const part = (name, how, result, steps) =>
   h(

@@ -15,7 +15,6 @@ class FilterFunnel extends HTMLElement {
     const cycle = state.cycle;
     if (cycle === this.drawn) return;
     this.drawn = cycle;
-    if (this.dataset.when === 'refused') this.hidden = !(cycle?.evaluated || cycle?.lost) || (cycle.rows.names.length > 0 && cycle.phase !== 'Filter');
     if (!cycle || this.hidden) return;
     if (cycle.lost) {
       this.replaceChildren(gone(cycle.lost));

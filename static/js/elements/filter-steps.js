@@ -9,7 +9,7 @@ export function filterSteps(filters) {
   const asked = filters.filter((one) => one.code !== SKIP);
   const refusing = asked.filter((one) => one.reasons.length);
   const passed = asked.filter((one) => !one.reasons.length);
-  const skipped = filters.filter((one) => one.code === SKIP).map((one) => one.plugin);
+  const skipped = filters.filter((one) => one.code === SKIP).map((one) => one.predicate ?? one.plugin);
   return h(
     'div',
     { class: 'filter-steps' },
@@ -28,14 +28,14 @@ const many = (word, passed) =>
   );
 
 // `open`: whether its steps stand there at once.
-function filter({ plugin, reasons, steps, nominated }, open) {
+function filter({ plugin, predicate = plugin, reasons, steps, nominated }, open) {
   const counted = nominated.length ? `including nominated pods: ${nominated.join(', ')}` : '';
-  const head = [sign(!reasons.length), h('b', {}, plugin), h('span', { class: 'soft' }, reasons.join('; ')), counted];
+  const head = [sign(!reasons.length), h('b', {}, predicate), h('span', { class: 'soft' }, reasons.join('; ')), counted];
   if (!steps.length) return h('div', { class: 'filter-step' }, h('div', { class: 'filter-step-head' }, head));
   return h(
     'details',
     { class: 'filter-step', open },
     h('summary', { class: 'filter-step-head' }, chevron(), head),
-    ledger(`Steps of ${plugin}`, steps),
+    ledger(`Steps of ${predicate}`, steps),
   );
 }

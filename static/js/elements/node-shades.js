@@ -1,4 +1,4 @@
-// Nodes as squares, one path a shade, so that thousands cost no more than a few: shared by the board's map and the nodes'.
+// Nodes as squares, one path a shade, so that thousands cost no more than a few.
 import { s } from '../dom.js';
 
 const SHADES = 11;
@@ -9,10 +9,10 @@ const shadeOf = (share) => Math.min(SHADES - 1, Math.max(0, Math.round(share * (
 export const shadeClass = (shade) => `f${String(shade).padStart(2, '0')}`;
 export const placeOf = (at, across, pitch) => [(at % across) * pitch, Math.floor(at / across) * pitch];
 
-// Cells: {share (null: offers none), look: '' | 'off' | 'down', marked, chosen, full}. Gives the paths, back to front.
+// Cells: {share (null: offers none), look: '' | 'off' | 'down'}. Gives the paths, back to front.
 export function shades(cells, across, pitch) {
   const side = pitch - 1;
-  const lines = { off: [], down: [], cross: [], none: [], over: [], full: [], marked: [], chosen: [] };
+  const lines = { off: [], down: [], cross: [], none: [], over: [] };
   const filled = Array.from({ length: SHADES }, () => []);
   cells.forEach((cell, at) => {
     const [x, y] = placeOf(at, across, pitch);
@@ -25,9 +25,6 @@ export function shades(cells, across, pitch) {
     } else if (cell.share === null) lines.none.push(square(x + 0.5, y + 0.5, side - 1));
     else filled[shadeOf(cell.share)].push(square(x, y, side));
     if (cell.share > 1 && !cell.look) lines.over.push(square(x + 1, y + 1, side - 2));
-    if (cell.full && cell.look !== 'down') lines.full.push(square(x + 2.5, y + 2.5, side - 5));
-    if (cell.marked) lines.marked.push(square(x + 3, y + 3, side - 6));
-    if (cell.chosen) lines.chosen.push(square(x - 1, y - 1, side + 2));
   });
   const path = (name, parts) => parts.length && s('path', { class: name, d: parts.join('') });
   const outlines = (name, parts) =>
@@ -38,10 +35,6 @@ export function shades(cells, across, pitch) {
     ...outlines('f-off', lines.off),
     path('f-down', lines.down),
     path('f-x', lines.cross),
-    ...outlines('f-full', lines.full),
     path('f-over', lines.over),
-    path('f-tie', lines.marked),
-    path('f-halo', lines.chosen),
-    path('f-chosen', lines.chosen),
   ].filter(Boolean);
 }

@@ -1,4 +1,4 @@
-// A node: its number, its pods as squares coloured by owner, two bars, and what the cycle says of it.
+// A node: its number, its pods as squares coloured by owner, and two bars.
 import { h, icon, meter, setMeter, setProps, setText } from '../dom.js';
 import { percent, plural, shortResource } from '../format.js';
 import { PITCH, podSquares } from './pod-squares.js';
@@ -6,7 +6,7 @@ import { PITCH, podSquares } from './pod-squares.js';
 const [NAME_PX, WORD_PX] = [6.7, 5.4]; // of a letter of the name, and of the word before squares
 const [SIGN_PX, GAP_PX] = [12, 10];
 const NEARLY_FULL = 0.85; // as in dashboard/nodes/presenters/summary.py
-const SIGNS = { lead: 'star', tie: 'star', preempt: 'bolt', out: 'cross', cordon: 'cordon', down: 'warn' };
+const SIGNS = { cordon: 'cordon', down: 'warn' };
 
 export const isNearlyFull = (tile) => Math.max(tile.cpu, tile.memory, tile.extra ?? 0) >= NEARLY_FULL;
 const meterClass = (share) => (share > 1 ? 'm-no' : share >= NEARLY_FULL ? 'm-warn' : '');
@@ -26,23 +26,16 @@ export function nodeTile(tile, base) {
   return node;
 }
 
-export const createLandingLabel = ({ state, names }) =>
-  h('span', { class: 'node-landing', 'data-state': state }, state === 'lead' ? `+ ${names[0]}` : names.length > 1 ? `${names.length} evicted: ${names.join(', ')}` : `${names[0]} evicted`);
-
-// `naming`: see tile-names.js. `landing`: see landing.js, if it is on this node.
-export function patchTile(node, tile, { whole, letters }, landing = null) {
-  if (node.drawnTile === tile && node.drawnLanding === landing?.title) return;
-  if (node.drawnLanding !== landing?.title) {
-    node.sign.nextSibling?.remove();
-    if (landing) node.append(createLandingLabel(landing));
-  }
-  [node.drawnTile, node.drawnLanding] = [tile, landing?.title];
-  const state = landing?.state ?? stateOf(tile);
-  setProps(node, { 'data-state': state, 'data-full': isNearlyFull(tile), title: landing ? `${title(tile)}; ${landing.title}` : title(tile) });
+// `naming`: see tile-names.js.
+export function patchTile(node, tile, { whole, letters }) {
+  if (node.drawnTile === tile) return;
+  node.drawnTile = tile;
+  const state = stateOf(tile);
+  setProps(node, { 'data-state': state, 'data-full': isNearlyFull(tile), title: title(tile) });
   const [name, middle] = node.children;
   setText(name.firstChild, whole ? tile.name : tile.short);
   node.sign.replaceChildren(SIGNS[state] ? icon(SIGNS[state]) : '');
-  const why = whyOf(tile, state);
+  const why = whyOf(tile);
   const across = roomFor(why?.textContent, letters);
   const picture = across ? podSquares(tile.pods, across) : '';
   if (picture) setProps(picture, { 'data-beside': Boolean(why) });
@@ -53,18 +46,15 @@ export function patchTile(node, tile, { whole, letters }, landing = null) {
 }
 
 function stateOf(tile) {
-  if (tile.lead) return 'lead';
-  if (tile.tie) return 'tie';
   if (tile.state === 'cordoned') return 'cordon';
   if (tile.state === 'not_ready') return 'down';
-  if (tile.verdict) return 'out';
   return tile.cpu > 1 || tile.memory > 1 ? 'over' : null;
 }
 
-function whyOf(tile, state) {
+function whyOf(tile) {
   const stopping = tile.terminating && `${tile.terminating} stopping`;
   const condition = { cordoned: 'cordoned', not_ready: 'not ready' }[tile.state];
-  const text = [state === 'out' ? tile.verdict : condition, stopping].filter(Boolean).join(', ');
+  const text = [condition, stopping].filter(Boolean).join(', ');
   return text ? h('span', { class: 'node-tile-why' }, text) : null;
 }
 
@@ -82,8 +72,6 @@ function title(tile) {
   if (tile.terminating) words.push(`${tile.terminating} Terminating`);
   if (isNearlyFull(tile)) words.push(`at least ${percent(NEARLY_FULL)} requested`);
   if (tile.state !== 'ready') words.push(tile.state.replace('_', ' '));
-  if (tile.verdict === '') words.push('feasible');
-  if (tile.verdict) words.push(`rejected: ${tile.full ?? tile.verdict}`);
   if (tile.taints.length) words.push(`taints ${tile.taints.join(', ')}`);
   return words.join(', ');
 }

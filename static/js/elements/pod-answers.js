@@ -33,7 +33,6 @@ class PodAnswers extends HTMLElement {
     if (!picked) return;
     if (!fresh && gone(lanes, picked)) return this.drop();
     if (fresh) {
-      this.store.dispatch({ type: 'answers', answers: null });
       setText(this.link, picked);
       this.link.href = this.why.href = `${this.base}pods/${picked}/`;
       setText(this.words, 'is being checked against all nodes');
@@ -65,13 +64,11 @@ class PodAnswers extends HTMLElement {
     if (answers.pod !== this.picked) return;
     this.words.replaceChildren(...rich(answerWords(answers)));
     if (fresh) announce(`${answers.pod} ${this.words.textContent}`);
-    this.store.dispatch({ type: 'answers', answers });
   }
 
   drop() {
     if (!this.store.state.ui.picked) return;
     this.asking = null;
-    this.store.dispatch({ type: 'answers', answers: null });
     this.store.dispatch({ type: 'ui', ui: { picked: '' } });
   }
 }

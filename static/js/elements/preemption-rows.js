@@ -15,9 +15,6 @@ const SUM = 2;
 const START = 4;
 const SHIFT = 2 ** 31;
 
-// A rule that ruled out none of the listed nodes. The board has no room for its column.
-const isIdle = ({ candidates }, at) => !candidates.some((node) => node.out_by === at);
-
 export function candidateHead(tried) {
   const { deciding } = tried;
   return h(
@@ -28,7 +25,7 @@ export function candidateHead(tried) {
     HEADS.map((text, at) =>
       h(
         'th',
-        { class: 'n', scope: 'col', title: NOTES[at], 'data-idle': isIdle(tried, at), 'data-state': at === deciding ? 'decides' : null },
+        { class: 'n', scope: 'col', title: NOTES[at], 'data-state': at === deciding ? 'decides' : null },
         text,
         at === deciding ? h('span', { class: 'chip chip-acc' }, 'decided') : '',
       ),
@@ -75,7 +72,7 @@ function compared(one, tried, at, text) {
   const unused = one.out_by >= 0 && at > one.out_by;
   return h(
     'td',
-    { class: out ? 'n ruled-out' : unused ? 'n dim' : 'n', 'data-label': HEADS[at], 'data-idle': isIdle(tried, at), 'data-state': at === deciding ? 'decides' : null, title: out ? `Eliminated by: ${rules[at]}` : null },
+    { class: out ? 'n ruled-out' : unused ? 'n dim' : 'n', 'data-label': HEADS[at], 'data-state': at === deciding ? 'decides' : null, title: out ? `Eliminated by: ${rules[at]}` : null },
     out ? icon('cross') : '',
     text,
   );
@@ -85,17 +82,16 @@ const leaving = (victim, base, nowUs, seq) =>
   h(
     'li',
     {},
-    h('span', { class: 'mono' }, victim.pod),
-    h('a', { href: `${base}pods/${victim.pod}/?at=${seq}`, 'aria-label': `${victim.pod} as it was before this cycle` }, 'as it was'),
+    h('a', { class: 'mono', href: `${base}pods/${victim.pod}/?at=${seq}` }, victim.pod),
     h('span', { class: 'dim' }, `priority ${victim.priority}, ${started(victim.started_us, nowUs)}`),
     victim.breaks_budget ? h('span', { class: 'chip chip-no' }, icon('warn'), 'violates PDB') : '',
   );
 
 const started = (startedUs, nowUs) => (startedUs === null ? 'no start time' : `running for ${age(nowUs - startedUs)}`);
 
-// The sum is written with the shift of each victim apart: that is what makes it so large.
+// Each victim adds 2³¹ to the sum, so their number counts first.
 function measure(at, value, victims, nowUs) {
   if (at === START) return value === null ? 'counts as now' : `${age(nowUs - value)} ago`;
-  if (at === SUM) return `${count(value - victims * SHIFT)} + ${victims}×2³¹`;
+  if (at === SUM) return `${plural(victims, 'victim')} (${count(value - victims * SHIFT)})`;
   return count(value);
 }

@@ -1,7 +1,6 @@
 // Preemption: which nodes could be had, who would have to leave them, and the rule that chose.
 import { h, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
-import { findEviction } from '../landing.js';
 import { candidateHead, candidateRows } from './preemption-rows.js';
 
 class PreemptionTable extends HTMLElement {
@@ -9,20 +8,17 @@ class PreemptionTable extends HTMLElement {
     this.base = base;
   }
 
-  // On the board it appears only if pods were evicted, and the cycle's sentence stands in for its own.
   update({ cycle }) {
-    const isOnBoard = this.dataset.when === 'evicted';
     if (cycle === this.drawn) return;
     this.drawn = cycle;
-    const tried = isOnBoard && !findEviction(cycle) ? null : cycle?.preemption;
-    (isOnBoard ? this : this.closest('section')).hidden = !tried;
+    const tried = cycle?.preemption;
+    this.closest('section').hidden = !tried;
     if (!tried) return this.replaceChildren();
     const rows = candidateRows(tried, this.base, cycle);
     this.replaceChildren(
-      h('p', { class: 'preemption-says' }, isOnBoard ? `No node passed the filters. Preemption found ${plural(tried.candidate_count, 'candidate')}:` : this.says(tried)),
+      h('p', { class: 'preemption-says' }, this.says(tried)),
       rows.length ? wrapped('Candidates', candidateHead(tried), rows, ' candidates') : '',
       tried.rejected.length ? this.rejected(tried) : '',
-      isOnBoard && tried.potential < cycle.node_count ? h('p', { class: 'preemption-says dim' }, `On ${plural(cycle.node_count - tried.potential, 'other node')}, no eviction can help.`) : '',
     );
   }
 

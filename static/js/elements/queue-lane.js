@@ -2,14 +2,6 @@
 import { h } from '../dom.js';
 import { count } from '../format.js';
 
-export const LANES = {
-  in_flight: ['In flight', ''],
-  active: ['ActiveQ', 'priority ↓, then time'],
-  backoff: ['BackoffQ', 'expiry ↑'],
-  unschedulable: ['Unschedulable', 'retried on events'],
-  gated: ['Gated', ''],
-};
-
 // What the last column counts: the second key of the order.
 export const QUEUED = 'time since creation or the last failed attempt';
 

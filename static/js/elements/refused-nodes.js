@@ -37,8 +37,8 @@ class RefusedNodes extends HTMLElement {
     this.drawn = key;
     this.number = cycle.number;
     this.closest('section').hidden = !cycle.refusals.length;
-    const buildChip = ({ plugin, reason, summary, count: nodes }) =>
-      h('a', { class: 'chip chip-refuse', href: refusedBy(this.base, cycle, reason), title: `${plugin}: ${reason}` }, icon('cross'), h('span', {}, `${count(nodes)} ${summary}`));
+    const buildChip = ({ reason, summary, count: nodes }) =>
+      h('a', { class: 'chip chip-refuse', href: refusedBy(this.base, cycle, reason), title: reason }, icon('cross'), h('span', {}, `${count(nodes)} ${summary}`));
     this.reasons.replaceChildren(...cycle.refusals.map(buildChip));
     if (this.begun) this.load(0);
   }
@@ -104,7 +104,7 @@ class RefusedNodes extends HTMLElement {
       { 'data-node': node },
       h('td', { class: 'name stick' }, open, h('a', { href: `${this.base}nodes/${encodeURIComponent(node)}/` }, node)),
       h('td', { class: 'dim nowrap' }, zone),
-      each((one) => h('span', { class: 'dim' }, one.plugin)),
+      each((one) => h('span', { class: 'dim' }, one.predicate ?? one.plugin)),
       each((one) => one.reasons.join(', ')),
       each(missing, (one) => missing(one) || null),
     );

@@ -8,8 +8,7 @@ class SchedulerMessage extends HTMLElement {
     const { cycle } = state;
     if (cycle === this.drawn) return;
     this.drawn = cycle;
-    if (this.dataset.when === 'refused') this.hidden = !cycle?.message || cycle.outcome === 'bound';
-    if (!cycle || this.hidden) return;
+    if (!cycle) return;
     if (!cycle.message) {
       this.replaceChildren(h('p', { class: 'soft' }, cycle.whole ? `No message yet after ${cycle.phase}.` : 'No message yet: the cycle is in progress.'));
       return;

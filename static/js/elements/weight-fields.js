@@ -1,7 +1,7 @@
 // @ts-check
-// The weight in a score column's heading, for the heatmap, its table, and the map and reduce view.
+// The weight in a score column's heading.
 import { h } from '../dom.js';
-import { MAX_WEIGHT, SAMPLED_ROWS, getCycleKey, getProfileWeights, getScoredCycle, readDraft } from '../weights.js';
+import { MAX_WEIGHT, getCycleKey, getProfileWeights, getScoredCycle, needsAllScores, readDraft } from '../weights.js';
 
 /** @typedef {{state: import('../weights.js').State, dispatch: (action: object) => void} & EventTarget} Store */
 
@@ -94,7 +94,7 @@ export class WeightFields {
     const cycle = getScoredCycle(this.store.state);
     const key = getCycleKey(cycle);
     const { allScores } = this.store.state;
-    if (!cycle || cycle.feasible <= SAMPLED_ROWS || key === this.requestedKey) return;
+    if (!cycle || !needsAllScores(cycle) || key === this.requestedKey) return;
     if (allScores?.key === key && allScores.rows) return;
     this.requestedKey = key;
     const response = await fetch(`${this.base}cycles/${cycle.number}/scores.json`).catch(() => null);

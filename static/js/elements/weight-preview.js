@@ -36,8 +36,6 @@ class WeightPreview extends HTMLElement {
     this.store = store;
     this.base = base;
     this.tabIndex = -1;
-    const foot = document.querySelector('.foot'); // where the whole page scrolls, the line stays above it
-    if (foot) new ResizeObserver(() => this.style.setProperty('--foot-h', `${foot.clientHeight}px`)).observe(foot);
     store.addEventListener('change', () => {
       const { draft, cluster } = store.state;
       if (!draft) return;

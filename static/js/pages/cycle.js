@@ -1,11 +1,9 @@
 // One cycle: the sentence, then its evidence. A finished cycle never changes; an open one follows the log.
 import { startTransport } from '../transport.js';
 import { savePicture } from '../charts/picture.js';
-import { order, totalsOf, withoutSkipped } from '../scores.js';
 import { getClusterName } from '../site.js';
 import '../elements/cycle-verdict.js';
-import '../elements/phase-strip.js';
-import '../elements/map-reduce.js';
+import '../elements/node-rows.js';
 import '../elements/filter-funnel.js';
 import '../elements/preemption-table.js';
 import '../elements/weight-preview.js';
@@ -15,7 +13,7 @@ import '../elements/task-gantt.js';
 import '../elements/scheduler-message.js';
 
 const PANELS =
-  'cycle-verdict, phase-strip, map-reduce, filter-funnel, preemption-table, weight-preview, topology-tables, refused-nodes, task-gantt, scheduler-message';
+  'cycle-verdict, node-rows, filter-funnel, preemption-table, weight-preview, topology-tables, refused-nodes, task-gantt, scheduler-message';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const { store, base } = startTransport(server, { panels: PANELS, isScripted: true, inPlace: false });
@@ -23,9 +21,7 @@ const { store, base } = startTransport(server, { panels: PANELS, isScripted: tru
 const pictures = document.querySelectorAll('[data-picture]');
 for (const button of pictures) {
   button.addEventListener('click', () => {
-    const cycle = withoutSkipped(store.state.cycle);
-    const layer = cycle.rows.totals ? 'weighted' : 'normalized';
-    savePicture(getClusterName(base), cycle, { layer, order: order(cycle, totalsOf(cycle).totals, 'total', layer) }, button.dataset.picture);
+    savePicture(getClusterName(base), store.state.cycle, button.dataset.picture);
   });
 }
 

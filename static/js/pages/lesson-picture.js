@@ -1,7 +1,7 @@
 // @ts-check
-// A lesson's picture: its pod on the queue diagram, or its scores in the map and reduce view.
+// A lesson's picture: its pod on the queue diagram, or its scores in the board's rows.
 import { sentence } from '../dom.js';
-import { MapReduce } from '../elements/map-reduce.js';
+import { NodeRows } from '../elements/node-rows.js';
 import { QueueDiagram } from '../elements/queue-diagram.js';
 import { SECOND } from '../format.js';
 
@@ -9,8 +9,8 @@ import { SECOND } from '../format.js';
 
 const TICK_MS = 100;
 const data = JSON.parse(document.getElementById('picture')?.textContent ?? 'null');
-const picture = document.querySelector('map-reduce, queue-diagram');
-if (picture instanceof MapReduce) picture.show(data, location.pathname);
+const picture = document.querySelector('node-rows, queue-diagram');
+if (picture instanceof NodeRows) picture.show(data, location.pathname);
 if (picture instanceof QueueDiagram) playJourney(picture, data);
 
 /** Show one frame at a time. A backoff counts down in real time, and the pod then moves on by itself.

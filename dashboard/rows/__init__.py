@@ -1,0 +1,1 @@
+"""The board's main picture: one row per node, from its pods to its score."""

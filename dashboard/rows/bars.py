@@ -1,0 +1,69 @@
+"""A node's pods to scale. static/js/rows/pod-bar.js draws them."""
+
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
+
+from dashboard.common.colours import COLOURS, OwnerStyles, get_default_style, get_owner_key
+from dashboard.rows.schemas import BarPod, PodBar, PodState
+from scheduler.engine.cluster.node_info import NodeInfo
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.formatting import format_compared
+from scheduler.engine.values.requests import CPU, MEMORY, PODS, node_allocatable
+
+Resources = tuple[str, str]
+"""The resources of the thick and of the thin bar."""
+
+
+def pair_resources(thick: str = CPU) -> Resources:
+    return thick, MEMORY if thick == CPU else CPU
+
+
+def build_pod_bar(
+    node: NodeInfo, resources: Resources, styles: OwnerStyles, states: Mapping[str, PodState] | None = None
+) -> PodBar:
+    """Return the bar of a node. `states` marks pods by key. The order does not depend on how the state came about."""
+    offered = node_allocatable(node.node) if node.node else {}
+    allocatable = [offered.get(resource, 0) for resource in resources]
+    owners = styles.on_node(node.pods)
+    pods = [present_pod(pod, resources, owners[get_owner_key(pod.pod)]) for pod in node.pods]
+    for pod in pods:
+        pod["state"] = (states or {}).get(pod["key"], pod["state"])
+    pods.sort(key=lambda pod: (pod["state"] == "nominated", -pod["amounts"][0], pod["key"]))
+    usage = []
+    for index, resource in enumerate(resources):
+        requested = sum(pod["amounts"][index] for pod in pods if pod["state"] != "nominated")
+        amounts = format_compared(resource, requested, allocatable[index])
+        usage.append(f"{' of '.join(amounts)} {shorten_key(resource)}")
+    return {"allocatable": allocatable, "usage": ", ".join(usage), "pods": pods}
+
+
+def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 1) -> BarPod:
+    amounts = [get_request(pod, resource) for resource in resources]
+    owner = get_owner_key(pod.pod)
+    if owner == pod.key and "app" in pod.pod.labels:  # bare pods that affinity terms select together look alike
+        owner = f"{pod.pod.namespace}/{pod.pod.labels['app']}"
+        style = get_default_style(owner)
+    return {
+        "key": pod.key,
+        "owner": owner,
+        "colour": (style - 1) % COLOURS + 1,
+        "priority": pod.priority,
+        "amounts": amounts,
+        "requests": ", ".join(map(describe_amount, resources, amounts)),
+        "state": "terminating" if pod.pod.is_terminating else "",
+    }
+
+
+def get_request(pod: PodInfo, resource: str) -> int:
+    return 1 if resource == PODS else dict(pod.requested).get(resource, 0)
+
+
+@lru_cache(maxsize=1024)
+def describe_amount(resource: str, amount: int) -> str:
+    noun = "pod" if (resource, amount) == (PODS, 1) else shorten_key(resource)
+    return f"{format_compared(resource, amount)[0]} {noun}"
+
+
+def shorten_key(key: str) -> str:
+    """Return the name of a resource, label or taint without its domain."""
+    return key.rpartition("/")[2]

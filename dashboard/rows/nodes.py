@@ -1,0 +1,177 @@
+"""What every view of the rows shares: a node's name, labels and state, and the choice of nodes in a large cluster."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal, NamedTuple
+
+from dashboard.cycles.schemas import RowsView
+from dashboard.rows.bars import Resources, describe_amount, shorten_key
+from dashboard.rows.schemas import NodeRow, PodBar, RowGroup
+from scheduler.engine.cluster.node_info import NodeInfo
+from scheduler.engine.cluster.node_tree import zone_of
+from scheduler.engine.formatting import count, format_memory
+from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects.base import get_controller
+from scheduler.engine.objects.nodes import is_down, list_avoided_controllers
+from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
+from scheduler.reports.short_names import common_prefix, common_suffix
+
+MAX_UNGROUPED = 24  # nodes
+LEADING_ROWS = 6
+_LONG_NAME = 20
+_STATE_TAINTS = {
+    "node.kubernetes.io/unschedulable": "cordoned",
+    "node.kubernetes.io/not-ready": "NotReady",
+    "node.kubernetes.io/unreachable": "NotReady",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class RowQuery:
+    """What a user asks of a large cluster: other leading rows by `search` or `names`, and `limit` rows of a `group`."""
+
+    search: str = ""
+    names: Sequence[str] = ()
+    group: str = ""
+    limit: int = MAX_UNGROUPED
+
+
+class Group(NamedTuple):
+    """`rows` are indexes of nodes, in the order in which to list them."""
+
+    key: str
+    state: Literal["passed", "rejected", "unexamined", ""]
+    rows: Sequence[int]
+    text: str
+    note: str = ""
+
+
+class Selection(NamedTuple):
+    title: str
+    rows: Sequence[int]
+    groups: Sequence[Group] = ()
+
+
+def sort_by_zone(nodes: Sequence[NodeInfo]) -> list[int]:
+    zones = [zone_of(info.node) if info.node else "" for info in nodes]
+    return sorted(range(len(nodes)), key=lambda row: (not zones[row], zones[row], nodes[row].name))
+
+
+def select_first(order: Sequence[int], size: int = LEADING_ROWS) -> Selection:
+    rest = order[size:]
+    group = Group("rest", "", rest, "more node" if len(rest) == 1 else "more nodes")
+    return Selection(f"{size} of {count(len(order), 'node')}", order[:size], [group])
+
+
+def select_rows(nodes: Sequence[NodeInfo], query: RowQuery, select_leading: Callable[[], Selection]) -> Selection:
+    """Choose every node of a small cluster, and else those that `query` or `select_leading` asks for."""
+    if len(nodes) <= MAX_UNGROUPED:
+        zones = {zone_of(info.node) if info.node else "" for info in nodes}
+        where = f" in {len(zones)} zones" if len(zones) > 1 and all(zones) else ""
+        return Selection(count(len(nodes), "node") + where, sort_by_zone(nodes))
+    if not query.search:
+        return select_leading()
+    rows = [row for row, info in enumerate(nodes) if query.search.casefold() in info.name.casefold()]
+    rows.sort(key=lambda row: (len(nodes[row].name), nodes[row].name))
+    rest = Group("rest", "", rows[LEADING_ROWS:], "more found")
+    return Selection(f"Found {len(rows):,} of {count(len(nodes), 'node')}", rows[:LEADING_ROWS], [rest])
+
+
+def assemble_view(
+    nodes: Sequence[NodeInfo],
+    selection: Selection,
+    query: RowQuery,
+    resources: Resources,
+    build_row: Callable[[int], NodeRow],
+) -> RowsView:
+    """Return a view of the selected rows, without a cycle or a step."""
+    leading = [build_row(row) for row in selection.rows]
+    groups = [_present_group(group, query, build_row) for group in selection.groups if group.rows]
+    names = [row["name"] for rows in (leading, *(group["nodes"] for group in groups)) for row in rows]
+    prefix, suffix = _find_shared_parts(names)
+    return {
+        "title": selection.title,
+        "is_grouped": len(nodes) > MAX_UNGROUPED,
+        "prefix": prefix,
+        "suffix": suffix,
+        "resources": [shorten_key(resource) for resource in resources],
+        "nodes": leading,
+        "groups": groups,
+    }
+
+
+def _present_group(group: Group, query: RowQuery, build_row: Callable[[int], NodeRow]) -> RowGroup:
+    listed = group.rows[: query.limit] if group.key == query.group else ()
+    return {
+        "key": group.key,
+        "state": group.state,
+        "count": len(group.rows),
+        "text": group.text,
+        "note": group.note,
+        "nodes": [build_row(row) for row in listed],
+    }
+
+
+def _find_shared_parts(names: list[str]) -> tuple[str, str]:
+    if len(set(names)) < 2 or max(map(len, names)) <= _LONG_NAME:
+        return "", ""
+    prefix = common_prefix(names)
+    suffix = common_suffix(names, prefix)
+    if max(map(len, names)) - suffix <= _LONG_NAME:
+        prefix = 0
+    return names[0][:prefix], names[0][len(names[0]) - suffix :]
+
+
+def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_classic: bool = False) -> NodeRow:
+    """Return the start of a row, with the labels that matter to `pod`."""
+    node = info.node or Node()
+    return {
+        "name": info.name,
+        "zone": zone_of(node),
+        "facts": _list_facts(node, _list_label_keys(pod) if pod else []),
+        "flags": list_flags(node) + (["avoids the pod"] if is_classic and pod and _is_avoided(node, pod) else []),
+        "taints": [
+            f"{taint.key}{'=' if taint.value else ''}{taint.value or ''}:{taint.effect}" for taint in node.taints
+        ],
+        "bar": bar,
+    }
+
+
+def list_flags(node: Node) -> list[str]:
+    flags = ["NotReady"] if is_down(node) else []
+    if node.spec.unschedulable:
+        flags.append("cordoned")
+    taints = [taint for taint in node.taints if _STATE_TAINTS.get(taint.key) not in flags]
+    hard = [taint for taint in taints if taint.effect != "PreferNoSchedule"]
+    if hard:
+        flags.append(f"taint {shorten_key(hard[0].key)}" if len(hard) == 1 else count(len(hard), "taint"))
+    if soft_count := len(taints) - len(hard):
+        flags.append(count(soft_count, "soft taint"))
+    return flags
+
+
+def _is_avoided(node: Node, pod: Pod) -> bool:
+    owner = get_controller(pod)
+    return owner is not None and (owner.kind, owner.uid) in list_avoided_controllers(node)
+
+
+def _list_label_keys(pod: Pod) -> list[str]:
+    keys = list(pod.spec.node_selector or ())
+    if affinity := pod.spec.affinity and pod.spec.affinity.node_affinity:
+        terms = list(affinity.required.node_selector_terms or ()) if affinity.required else []
+        terms += [preferred.preference for preferred in affinity.preferred or ()]
+        keys += [requirement.key for term in terms for requirement in term.match_expressions or ()]
+    return [key for key in dict.fromkeys(keys) if key != "kubernetes.io/hostname"]
+
+
+def _list_facts(node: Node, keys: Sequence[str]) -> list[str]:
+    zone = zone_of(node)
+    facts = [_format_label(key, node.labels) for key in keys if key in node.labels and shorten_key(key) != "zone"]
+    if not keys:
+        offered = node_allocatable(node)
+        facts = [f"{describe_amount(CPU, offered.get(CPU, 0))}, {format_memory(offered.get(MEMORY, 0))}"]
+    return [*facts, zone] if zone else facts
+
+
+def _format_label(key: str, labels: Mapping[str, str]) -> str:
+    return shorten_key(key) if labels[key] in ("", "true") else f"{shorten_key(key)}={labels[key]}"

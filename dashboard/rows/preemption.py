@@ -1,0 +1,102 @@
+"""A preemption in the rows: each node's victims, and the rules that chose among the nodes."""
+
+from dashboard.rows.bars import describe_amount, get_request
+from dashboard.rows.schemas import PreemptionRule, RowPreemption, RowsPreemption
+from dashboard.rows.verdicts import summarize_status
+from scheduler.engine.explain.preemption import describe_nomination
+from scheduler.engine.formatting import age, capitalize, count, list_some
+from scheduler.engine.framework.reasons import ReasonCode, decode_reason
+from scheduler.engine.plugins.default_preemption.choice import RULES
+from scheduler.engine.plugins.default_preemption.record import Preemption
+from scheduler.selectors.attempts import Attempt
+
+_HEADINGS = ("Budget violations", "First victim’s priority", "Sum of priorities", "Victims", "Started")
+_TITLES = (
+    "Fewest budget violations",
+    "Lowest victim priority",
+    "Lowest sum of priorities",
+    "Fewest victims",
+    "Latest start",
+)
+_SUM, _START = 2, 4
+
+
+def find_preemption(attempt: Attempt) -> Preemption | None:
+    """Return the record of PostFilter. What a real scheduler tried is not known."""
+    result = attempt.cycle.post_filter_result
+    if result is None or attempt.record.observation or not attempt.shows("Bind"):
+        return None
+    return result.details if isinstance(result.details, Preemption) else None
+
+
+def rank_nodes(record: Preemption) -> list[str]:
+    """Return the candidates: the nominated node, then those that survived the most rules."""
+    survived = dict.fromkeys(record.candidates, 0)
+    for number, comparison in enumerate(record.comparisons, 1):
+        survived.update(dict.fromkeys(comparison.kept, number))
+    return sorted(survived, key=lambda node: (node != record.nominated, -survived[node], node))
+
+
+def present_preemption(attempt: Attempt, record: Preemption) -> RowsPreemption:
+    summary = f"{count(len(record.candidates), 'node')} could make room" if record.candidates else "it helps on no node"
+    if untried := len(record.potential) - len(record.candidates) - len(record.rejected):
+        summary += f"; {untried:,} not tried"
+    applied = len(record.comparisons)
+    ending = describe_nomination(attempt.cycle)
+    if applied and len(record.tied) == 1:
+        ending = f"Not needed: {', '.join(_TITLES[applied:]).lower()}." if applied < len(RULES) else ""
+    return {
+        "summary": record.ineligible.removesuffix(".") or summary,
+        "nominated": record.nominated,
+        "rules": [_present_rule(attempt, record, index) for index in range(applied)],
+        "ending": ending,
+    }
+
+
+def _present_rule(attempt: Attempt, record: Preemption, index: int) -> PreemptionRule:
+    comparison = record.comparisons[index]
+    best = _format_measure(attempt, record, index, comparison.kept[0])
+    beaten = sorted(comparison.values.keys() - set(comparison.kept))
+    others = list_some(_format_measure(attempt, record, index, node) for node in beaten)
+    result = f"{best} against {others}" if beaten else f"all equal: {best}"
+    return {
+        "heading": _HEADINGS[index],
+        "title": _TITLES[index],
+        "result": capitalize(result),
+        "left": len(comparison.kept),
+    }
+
+
+def _format_measure(attempt: Attempt, record: Preemption, index: int, node: str) -> str:
+    value, victims = record.comparisons[index].values[node], record.candidates[node].pods
+    if value is None:
+        return "not started"
+    if index == _START:
+        return f"{age(max(0, attempt.record.popped_us - value))} ago"
+    if index == _SUM:  # each victim adds 2³¹, so their number counts first
+        return f"{count(len(victims), 'victim')} ({sum(pod.priority for pod in victims):,})"
+    return f"{value:,}"
+
+
+def present_victims(attempt: Attempt, record: Preemption, node: str, resource: str) -> RowPreemption:
+    if node not in record.candidates:
+        return {"victims": [], "text": _explain_no_victims(attempt, record, node), "measures": []}
+    victims = record.candidates[node].pods
+    freed = describe_amount(resource, sum(get_request(pod, resource) for pod in victims))
+    compared = [index for index, comparison in enumerate(record.comparisons) if node in comparison.values]
+    return {
+        "victims": [pod.key for pod in victims],
+        "text": f"{'will' if node == record.nominated else 'would'} free {freed}",
+        "measures": [_format_measure(attempt, record, index, node) for index in compared],
+    }
+
+
+def _explain_no_victims(attempt: Attempt, record: Preemption, node: str) -> str:
+    if record.ineligible:
+        return ""
+    status = record.rejected.get(node)
+    if status is None:
+        return "Not tried: enough candidates were found" if node in record.potential else "No eviction can help"
+    if decode_reason(status.message).code is ReasonCode.NO_VICTIMS:
+        return f"No pod has a priority below {attempt.cycle.pod.priority:,}"
+    return f"Even without pods of lower priority: {summarize_status(status)}"

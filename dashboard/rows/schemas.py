@@ -1,0 +1,81 @@
+"""JSON shapes of a node's row. `RowsView` in dashboard/cycles/schemas.py joins them to a cycle's scores."""
+
+from typing import Literal, NotRequired, TypedDict
+
+PodState = Literal["", "terminating", "nominated", "candidate", "victim"]
+
+
+class BarPod(TypedDict):
+    key: str
+    owner: str  # namespace/name of its controller, or else its `app` label
+    colour: int  # 1 to 8, as `--own-N`
+    priority: int
+    amounts: list[int]  # requested, for each resource of the bar
+    requests: str  # the same in words
+    state: PodState  # a candidate would be a victim if its node were nominated
+
+
+class PodBar(TypedDict):
+    """A node's pods to scale, in a thick and a thin bar."""
+
+    allocatable: list[int]
+    usage: str  # "2.5 of 4 cpu, 8Gi of 16Gi memory"
+    pods: list[BarPod]
+
+
+class Verdict(TypedDict):
+    state: Literal["passed", "rejected", "unexamined"]
+    text: str
+    filter: str  # the first that rejected the node, as its version names it
+    is_short: bool  # of a resource
+
+
+class RowPreemption(TypedDict):
+    victims: list[str]
+    text: str  # what they free, or why there are none
+    measures: list[str]  # by rule, as far as the node was still a candidate
+
+
+class NodeRow(TypedDict):
+    name: str
+    zone: str
+    facts: list[str]  # the labels that the pod asks about, or else zone and size
+    flags: list[str]  # state and taints, in a word or two
+    taints: list[str]
+    bar: PodBar
+    verdict: NotRequired[Verdict]
+    place: NotRequired[int]  # among the feasible nodes, in the order found
+    preemption: NotRequired[RowPreemption]
+    change: NotRequired[str]  # what the last step did here; names are in backticks
+
+
+class RowGroup(TypedDict):
+    """Nodes of a large cluster that share one line until it is opened."""
+
+    key: str
+    state: Literal["passed", "rejected", "unexamined", ""]
+    count: int
+    text: str
+    note: str
+    nodes: list[NodeRow]
+
+
+class PreemptionRule(TypedDict):
+    heading: str
+    title: str
+    result: str
+    left: int  # candidates that it kept
+
+
+class RowsPreemption(TypedDict):
+    summary: str
+    nominated: str
+    rules: list[PreemptionRule]  # those that were applied
+    ending: str  # why no further rule was
+
+
+class Change(TypedDict):
+    """What a step did to something that has no row, such as a subset."""
+
+    subject: str
+    text: str

@@ -1,0 +1,106 @@
+"""The rows after a step that was no cycle, such as a reconcile or an edit: the nodes now, and what changed."""
+
+from collections.abc import Iterable
+
+from dashboard.cycles.schemas import CycleView, RowsView
+from dashboard.nodes.presenters.rows import node_rows
+from dashboard.rows.bars import build_pod_bar, pair_resources
+from dashboard.rows.changes import Objects, Subject, describe_changes
+from dashboard.rows.nodes import (
+    RowQuery,
+    Selection,
+    assemble_view,
+    present_node,
+    select_first,
+    select_rows,
+)
+from dashboard.rows.schemas import Change, NodeRow
+from scheduler import store
+from scheduler.engine.events import (
+    CycleFinished,
+    CycleStarted,
+    Event,
+    ObjectAdded,
+    ObjectDeleted,
+    ObjectPatched,
+    ObjectUpdated,
+    PhaseReached,
+    get_subject_key,
+)
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
+from scheduler.selectors.history import History, Position
+
+_MAX_CHANGES = 6  # of things without a row
+_LEADING_ROWS = 8
+
+
+def load_step_rows(
+    cluster: Cluster, seq: int, cycle: CycleView | None, query: RowQuery | None = None
+) -> RowsView | None:
+    """Return the rows at event `seq`, or None if the last step belongs to `cycle`, the latest one."""
+    if cycle and seq in (cycle["popped_seq"], cycle["finished_seq"]):
+        return None
+    before: Objects | None = None
+    if behind := History(cluster, Position(seq)).find_last_step():
+        previous, step = behind
+        if cycle and any(
+            isinstance(event.happening, CycleStarted | PhaseReached | CycleFinished) for event in step.events
+        ):
+            return None
+        before = {}
+        if keys := _list_touched(store.events_between(cluster.pk, *step.edit) if step.edit else step.events):
+            with store.reading(cluster.pk, previous.seq) as state:
+                before = {key: state.cluster.get(*key) for key in keys}
+    with store.reading(cluster.pk, seq) as state:
+        changes = describe_changes(before, {key: state.cluster.get(*key) for key in before}) if before else {}
+        view = _build_view(state, cluster.pk, changes, query or RowQuery())
+        if before is not None:
+            view["changes"] = _list_other_changes(state, changes)
+    return view
+
+
+def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
+    keys = []
+    for event in events:
+        if isinstance(event.happening, ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted):
+            kind, namespace, name = get_subject_key(event.happening).split("/", 2)
+            keys.append((kind, namespace, name))
+    return keys
+
+
+def _build_view(state: Simulation, cluster_id: int, changes: dict[Subject, str], query: RowQuery) -> RowsView:
+    nodes, resources = list(state.cluster), pair_resources()
+    known = node_rows(cluster_id, nodes)
+    changed = {subject.name: text for subject, text in changes.items() if subject.kind == "Node"}
+
+    def select_changed() -> Selection:
+        order = [row for _, rows in known.zones for row in rows.tolist()]
+        order.sort(key=lambda row: nodes[row].name not in changed)
+        return select_first(order, _LEADING_ROWS)
+
+    def build_row(index: int) -> NodeRow:
+        node = nodes[index]
+        row = present_node(node, build_pod_bar(node, resources, known.looks))
+        if node.name in changed:
+            row["change"] = changed[node.name]
+        return row
+
+    view = assemble_view(nodes, select_rows(nodes, query, select_changed), query, resources, build_row)
+    view["version"] = state.settings.behavior.minor_version
+    view["is_classic"] = state.settings.behavior.is_classic
+    view["changed_nodes"] = len(changed)
+    return view
+
+
+def _list_other_changes(state: Simulation, changes: dict[Subject, str]) -> list[Change]:
+    others = [
+        Change(subject=f"{kind} `{name}`" if name else kind, text=text)
+        for (kind, name), text in changes.items()
+        if kind != "Node" or state.cluster.get("Node", "", name) is None
+    ]
+    if len(others) > _MAX_CHANGES + 1:
+        others[_MAX_CHANGES:] = [Change(subject=count(len(others) - _MAX_CHANGES, "more change"), text="")]
+    return others

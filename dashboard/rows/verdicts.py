@@ -1,0 +1,130 @@
+"""What Filter said of a node, and of the nodes that it rejected for one reason."""
+
+from collections import Counter
+
+import numpy as np
+
+from dashboard.cycles.presenters.filters import name_filter
+from dashboard.rows.bars import Resources, describe_amount, get_request, pair_resources, shorten_key
+from dashboard.rows.nodes import Group
+from dashboard.rows.schemas import Verdict
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.pending.nodes import describe_shortfalls
+from scheduler.engine.formatting import count, join_words
+from scheduler.engine.framework import Int64Array, Status
+from scheduler.engine.framework.reasons import ReasonCode, decode_reason
+from scheduler.engine.runtime.filtering import list_nominated_infos
+from scheduler.engine.values.requests import CPU, PODS, is_extended_resource
+from scheduler.selectors.attempts import Attempt
+
+_MAX_REASONS = 5
+
+
+def has_verdicts(attempt: Attempt) -> bool:
+    is_broken = bool(attempt.cycle.error) and not len(attempt.cycle.feasible)
+    return attempt.shows("Filter") and not attempt.lost and not is_broken
+
+
+def choose_resources(attempt: Attempt) -> Resources:
+    """Make the thick bar the resource most often lacking, else a requested device, else cpu."""
+    lacking = Counter[str]()
+    for status, rows in attempt.trace.diagnosis.all_groups() if has_verdicts(attempt) else ():
+        lacking.update(dict.fromkeys(_list_lacking(status), len(rows)))
+    if lacking:
+        return pair_resources(max(lacking, key=lambda name: (lacking[name], is_extended_resource(name))))
+    devices = (name for name, amount in attempt.cycle.pod.requested if amount and is_extended_resource(name))
+    return pair_resources(next(devices, CPU))
+
+
+def judge_node(attempt: Attempt, row: int, *, is_feasible: bool) -> Verdict:
+    if is_feasible:
+        return {"state": "passed", "text": "passes", "filter": "", "is_short": False}
+    status = attempt.trace.first_failures.get(row)
+    if status is None:
+        return {"state": "unexamined", "text": "not examined", "filter": "", "is_short": False}
+    return {
+        "state": "rejected",
+        "text": _describe_rejection(attempt.cycle, row, status),
+        "filter": name_filter(attempt, status.plugin),
+        "is_short": bool(_list_lacking(status)),
+    }
+
+
+def _list_lacking(status: Status) -> list[str]:
+    return [name for reason in status.reasons if (name := decode_reason(reason, status.plugin).resource)]
+
+
+def _list_other_reasons(status: Status) -> list[str]:
+    reasons = [decode_reason(reason, status.plugin) for reason in status.reasons]
+    return [
+        _summarize_taint(**reason.params) if "key" in reason.params else reason.summary
+        for reason in reasons
+        if reason.code is not ReasonCode.INSUFFICIENT_RESOURCE
+    ]
+
+
+def _summarize_taint(key: str, value: str, **_: str) -> str:
+    return f"untolerated taint {key}={value}" if value else f"untolerated taint {key}"
+
+
+def summarize_status(status: Status) -> str:
+    lacking = [shorten_key(name) for name in _list_lacking(status) if name != PODS]
+    shortage = [f"too little {join_words(lacking)}"] if lacking else []
+    return "; ".join(shortage + _list_other_reasons(status)) or "rejected"
+
+
+def _describe_rejection(cycle: Cycle, row: int, status: Status) -> str:
+    lacking = [name for name in _list_lacking(status) if name != PODS]
+    if not lacking:
+        details = "; ".join(describe_shortfalls(cycle, row, status.plugin))
+        return f"{summarize_status(status)} ({details})" if details else summarize_status(status)
+    amounts = [describe_amount(name, int(_measure_shortage(cycle, name)[row])) for name in lacking]
+    nominated = list_nominated_infos(cycle, cycle.snapshot.names[row])
+    reserved = f", counting {count(len(nominated), 'nominated pod')}" if nominated else ""
+    return "; ".join([f"lacks {join_words(amounts)}{reserved}", *_list_other_reasons(status)])
+
+
+def _measure_shortage(cycle: Cycle, resource: str) -> Int64Array:
+    """Return how much each node lacks, with the room that Filter keeps for nominated pods."""
+    snapshot = cycle.snapshot
+    free = snapshot.columns[("allocatable", resource)] - snapshot.columns[("requested", resource)]
+    for name in cycle.nominated.keys() & snapshot.row_of.keys():
+        free[snapshot.row_of[name]] -= sum(get_request(pod, resource) for pod in list_nominated_infos(cycle, name))
+    shortage: Int64Array = get_request(cycle.pod, resource) - free
+    return shortage
+
+
+def group_rejected(attempt: Attempt) -> list[Group]:
+    """Group the rejected nodes by what their first failing filter said, the largest group first."""
+    by_reason: dict[str, tuple[Status, list[int]]] = {}
+    for status, rows in attempt.trace.diagnosis.all_groups():
+        by_reason.setdefault(summarize_status(status), (status, []))[1].extend(rows.tolist())
+    reasons = sorted(by_reason.values(), key=lambda reason: -len(reason[1]))
+    listed = len(reasons) if len(reasons) <= _MAX_REASONS else _MAX_REASONS - 1
+    groups = [_build_group(attempt, status, rows) for status, rows in reasons[:listed]]
+    others = [row for _, rows in reasons[listed:] for row in rows]
+    return [*groups, Group("other", "rejected", others, f"for {count(len(reasons) - listed, 'other reason')}")]
+
+
+def _build_group(attempt: Attempt, status: Status, rows: list[int]) -> Group:
+    cycle, text, lacking = attempt.cycle, summarize_status(status), _list_lacking(status)
+    if len(lacking) != 1 or lacking == [PODS]:
+        return Group(text, "rejected", rows, text, name_filter(attempt, status.plugin))
+    shortage = _measure_shortage(cycle, lacking[0])
+    rows = sorted(sorted(rows), key=shortage.tolist().__getitem__)
+    note = f"`{cycle.snapshot.names[rows[0]]}` lacks the least: {describe_amount(lacking[0], int(shortage[rows[0]]))}."
+    return Group(text, "rejected", rows, text, note)
+
+
+def group_unexamined(attempt: Attempt) -> Group:
+    cycle = attempt.cycle
+    is_examined = np.zeros(len(cycle.snapshot), np.bool_)
+    is_examined[cycle.feasible] = True
+    for _, rows in attempt.trace.diagnosis.all_groups():
+        is_examined[rows] = True
+    note = ""
+    if attempt.trace.took_nominated_node:
+        note = "The pod fits its nominated node, so no other is tried."
+    elif len(cycle.feasible):
+        note = f"Filter stops at {count(len(cycle.feasible), 'feasible node')}. A better one may be among these."
+    return Group("unexamined", "unexamined", np.flatnonzero(~is_examined).tolist(), "not examined", note)

@@ -1,0 +1,63 @@
+"""The rows that the board's state does not carry: search results, opened groups, and previews."""
+
+from dataclasses import replace
+
+from django.http import Http404, HttpRequest, HttpResponse
+
+from dashboard.board.steps import read_phase
+from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
+from dashboard.cycles.presenters.loading import open_attempt
+from dashboard.cycles.presenters.today import recompute_today
+from dashboard.cycles.schemas import RowsView
+from dashboard.nodes.presenters.rows import get_owner_styles
+from dashboard.rows.cycle import build_cycle_rows
+from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
+from dashboard.rows.step import load_step_rows
+from scheduler import store
+from scheduler.models import Cluster
+from scheduler.selectors.attempts import preview_attempt
+from scheduler.selectors.cycles import cycle_record, last_cycle
+
+_MAX_ROWS = 200
+
+
+def read_row_query(request: HttpRequest) -> RowQuery:
+    """Read `?q=` (part of a name), `?node=` (nodes to list first), `?group=` and `?limit=`."""
+    limit = min(_MAX_ROWS, read_number(request, "limit", MAX_UNGROUPED))
+    return RowQuery(request.GET.get("q", "").strip(), request.GET.getlist("node"), request.GET.get("group", ""), limit)
+
+
+@cluster_view
+def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return the rows at `?at=` and `?upto=`: those of the nodes, or of the latest cycle with `?of=cycle`.
+
+    `?version=today` scores that cycle with the default version. `?pod=` runs the filters for a queued pod instead.
+    """
+    seq, query = read_at_seq(request, cluster) or cluster.seq, read_row_query(request)
+    if pod := request.GET.get("pod"):
+        return json_response(_preview_pod(cluster, seq, pod, query))
+    if request.GET.get("of") == "cycle":
+        return json_response(_load_cycle_rows(request, cluster, seq, query))
+    return json_response(load_step_rows(cluster, seq, None, query))
+
+
+def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsView | None:
+    with store.reading(cluster.pk, seq) as state:
+        attempt = preview_attempt(state, pod)
+        if attempt is None:
+            return None
+        return build_cycle_rows(attempt, get_owner_styles(cluster.pk, attempt.cycle.snapshot.infos), query)
+
+
+def _load_cycle_rows(request: HttpRequest, cluster: Cluster, seq: int, query: RowQuery) -> RowsView:
+    number = last_cycle(cluster.pk, seq)
+    record = cycle_record(cluster.pk, number, seq) if number is not None else None
+    if record is None:
+        raise Http404("No cycle has begun yet.")
+    if record.decision is None:
+        record = replace(record, phase=read_phase(request) or record.phase)
+    with open_attempt(cluster, record) as attempt:
+        styles = get_owner_styles(cluster.pk, attempt.cycle.snapshot.infos)
+        if request.GET.get("version") == "today":
+            return build_cycle_rows(recompute_today(attempt), styles, query, "Computed in process.")
+        return build_cycle_rows(attempt, styles, query)

@@ -1,0 +1,90 @@
+// @ts-check
+// Above the rows: the phases, each over its columns, and the columns' headings.
+import { h, worded } from '../dom.js';
+import { count, plural, splitKey } from '../format.js';
+import { PHASE_SENTENCES } from '../phase-sentences.js';
+import { buildHeading, buildHiddenText } from './cells.js';
+import { TOTALS, describeTasks, describeTotals, getListKey, getReduceKey } from './parts.js';
+import { buildPreemptionHeadings } from './preemption.js';
+import { hasTask } from './score-cells.js';
+
+/** @typedef {import('./types.js').Scene} Scene */
+
+/** @param {import('./types.js').RowsView} view */
+export function buildTitle({ title, version, prefix, suffix, attempt }) {
+  const names = (prefix || suffix) && `names are ${prefix}*${suffix}`;
+  const about = [attempt?.number && `Cycle ${count(attempt.number)}`, names, `Kubernetes ${version}`].filter(Boolean).join(' · ');
+  return [h('h2', { class: 'clip' }, title), h('small', { class: 'clip', title: about }, about)];
+}
+
+/** @param {string} name @param {string} about @param {boolean} isDone @param {number} columns @param {string} detail */
+function buildPhase(name, about, isDone, columns = 1, detail = about) {
+  const meaning = name.split(/\W+/).filter((word) => word in PHASE_SENTENCES).map((word) => `${word} ${PHASE_SENTENCES[word]}`);
+  const props = { class: 'rows-phase', 'data-done': isDone, style: `grid-column:span ${columns}`, title: [...meaning, detail].join('\n').trim() };
+  return h('p', props, h('b', {}, name), ' ', h('small', { class: 'clip' }, about));
+}
+
+/** @param {Scene} scene */
+export function buildPhases(scene) {
+  const { view, layout: { mode }, chosen } = scene;
+  const { attempt, scores, preemption, changes, changed_nodes: changed } = view;
+  if (mode === 'compact' || !view.nodes.length) return [];
+  if (!attempt) return [changes ? buildPhase('This step', changed ? `changed ${plural(changed, 'node')}` : '', true) : buildPhase('No step yet', 'A cycle schedules one pod, from left to right.', false)];
+  const { passed, number, note } = attempt;
+  if (mode === 'no-fit') return [buildPhase('Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(preemption) : [])];
+  const filter = buildPhase('Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
+  if (scores) return [filter, ...buildScoringPhases(scene, scores)];
+  if (!number) return [filter, buildPhase('Preview', 'only the filters are run', false, 2)];
+  return [filter, buildPhase('Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase('Sum, Select', '', Boolean(chosen))];
+}
+
+/** @param {import('./types.js').Preemption} preemption */
+function buildPreemptionPhases({ summary, nominated, rules }) {
+  if (!nominated) return [buildPhase('Preempt', summary, true)];
+  return [buildPhase('Preempt', summary, true, 1 + rules.length), buildPhase('Select', rules.at(-1)?.left === 1 ? `by rule ${rules.length}` : '', true)];
+}
+
+/** @param {Scene} scene @param {import('./types.js').Scores} scores */
+function buildScoringPhases({ layout: { columns }, parts }, scores) {
+  const whole = columns.filter((column) => column.whole_list);
+  const isReduced = parts.size > 0 && columns.every((column) => !column.normalizes || parts.has(getReduceKey(column)));
+  const about = `${scores.has_functions ? 'results[priority][node]' : 'Scores'} from 0 to ${scores.max_score}. ${parts.size ? describeTasks(scores) : ''}`;
+  return [
+    buildPhase('Map, then Reduce', about, isReduced, 1 + columns.length - whole.length, scores.execution),
+    whole.length ? buildPhase(scores.has_functions ? 'Function' : 'Whole list', 'all nodes', whole.every((column) => parts.has(getListKey(column))), whole.length) : '',
+    buildPhase(scores.leaders ? 'Preview' : 'Sum, Select', parts.has(TOTALS) ? describeTotals(scores) : '', parts.has(TOTALS)),
+  ];
+}
+
+/** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
+export function buildHeadings(scene, buildWeight) {
+  const bar = buildHeading({}, scene.view.resources.join(' and '), ' ', h('small', { class: 'rows-legend' }, buildLegend(scene.view)));
+  return [buildHeading({}, buildHiddenText('Node')), bar, ...buildResultHeadings(scene, buildWeight)];
+}
+
+/** @param {import('./types.js').RowsView} view */
+function buildLegend({ attempt, nodes }) {
+  if (!attempt) return 'requests, by pod';
+  const { owner } = attempt.pod;
+  const hasSiblings = nodes.some(({ bar }) => bar.pods.some((pod) => pod.owner === owner));
+  const siblings = hasSiblings && [h('i', { 'data-marked': true }), h('span', { class: 'clip', title: owner }, splitKey(owner)[1])];
+  return [siblings, attempt.passed !== null && [h('i'), ' this pod']].flat();
+}
+
+/** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
+function buildResultHeadings({ view: { scores, preemption, nodes }, layout: { mode, columns } }, buildWeight) {
+  const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
+  if (mode === 'compact' || mode === 'step') return [buildPlain('Result', scores && 'total')];
+  if (mode === 'no-fit') return [buildPlain('Filter', nodes.some(({ verdict }) => verdict?.is_short) ? 'hatched: what is missing' : ''), ...(preemption ? buildPreemptionHeadings(preemption) : [])];
+  if (!scores) return ['Filter', 'Scores', 'Total'].map((name) => buildPlain(name));
+  const headings = columns.map((column) =>
+    buildHeading(
+      { class: 'rows-column', 'data-framed': hasTask(column), title: column.name },
+      h('span', { class: 'rows-plugin' }, worded(column.title)),
+      buildWeight(column),
+      h('small', { class: 'rows-layers', 'aria-hidden': 'true' }, column.normalizes && [h('span', {}, 'raw'), h('span', {}, 'reduced')]),
+    ),
+  );
+  const tasks = scores.ranges.length === scores.feasible ? 'one task per node' : plural(scores.ranges.length, 'range');
+  return [buildPlain('Filter'), buildPlain('Map', tasks), ...headings, buildPlain('Total', 'Σ score×weight')];
+}

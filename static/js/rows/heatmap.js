@@ -1,0 +1,84 @@
+// @ts-check
+// The Plotly heatmaps of the rows, with their cells' edges in the px of layout.js. Pure.
+import { CELL_INSET, FIRST_SCORE, RAW_SHARE, sum } from './layout.js';
+import { SHADES, computeShade, hasTask, readScore } from './score-cells.js';
+
+/** @typedef {{token: (name: string) => string, heat: (string | number)[][]}} Look */
+/** @typedef {import('./parts.js').Rows} Rows */
+/** @typedef {{from: number, to: number}} Span */
+
+const RAW = -1; // the shade of raw scores, which have no common scale
+
+/** Return the edges of consecutive bricks, and the span of each: null for a gap. @template {Span} Item @param {Item[]} spans */
+function fillGaps(spans) {
+  const edges = [spans[0].from];
+  /** @type {(Item | null)[]} */ const items = [];
+  for (const span of spans) {
+    if (span.from !== edges.at(-1)) {
+      edges.push(span.from);
+      items.push(null);
+    }
+    edges.push(span.to);
+    items.push(span);
+  }
+  return { edges, items };
+}
+
+/** @param {import('./types.js').Layout} layout */
+function listColumnSpans({ columns, widths }) {
+  return columns.map((column, at) => {
+    const [left, inset] = [sum(widths.slice(0, FIRST_SCORE + at)), hasTask(column) ? CELL_INSET : 0];
+    return { column, from: left + inset, to: left + widths[FIRST_SCORE + at] - inset, isRaw: false };
+  });
+}
+
+/** The heatmap under the figures of the rows, or null if no row has any. @param {import('./types.js').Scene} scene @param {Look} look */
+export function buildRowsFigure({ view: { scores }, layout, parts }, look) {
+  const lines = layout.lines.flatMap((line) => (line.kind === 'node' && line.node.place !== undefined ? [{ node: line.node, from: line.top, to: line.top + line.height }] : []));
+  if (!scores || !layout.columns.length || !lines.length || !parts.size) return null;
+  const halves = listColumnSpans(layout).flatMap((span) => {
+    const middle = span.from + (span.to - span.from) * RAW_SHARE;
+    return span.column.normalizes ? [{ ...span, to: middle, isRaw: true }, { ...span, from: middle }] : [span];
+  });
+  const [x, y] = [fillGaps(halves), fillGaps(lines)];
+  const z = y.items.map((line) =>
+    x.items.map((half) => {
+      if (!line || !half) return null;
+      const { raw, score } = readScore(scores, parts, line.node, half.column);
+      if (half.isRaw) return raw === null ? null : RAW;
+      return score === null ? null : computeShade(score, scores.max_score);
+    }),
+  );
+  return buildFigure({ x: x.edges, y: y.edges, z, ygap: 8 }, look);
+}
+
+/**
+ * The heatmap of every scored node, best first, or null while it is closed.
+ * @param {import('./types.js').Scene} scene @param {{algorithms: {name: string}[], rows: Rows}} cycle @param {Look} look
+ */
+export function buildAllScoresFigure({ view: { scores }, layout }, { algorithms, rows }, look) {
+  const line = layout.lines.find(({ kind }) => kind === 'heatmap');
+  if (!line || !scores) return null;
+  const x = fillGaps(listColumnSpans(layout));
+  const layers = x.items.map((span) => rows.normalized[algorithms.findIndex(({ name }) => name === span?.column.name)]);
+  const y = Array.from({ length: rows.names.length + 1 }, (_, row) => line.top + (line.height * row) / rows.names.length);
+  const z = rows.names.map((_, row) => layers.map((layer) => (layer ? computeShade(layer[row], scores.max_score) : null)));
+  return buildFigure({ x: x.edges, y, z, ygap: 0 }, look);
+}
+
+/** @param {{x: number[], y: number[], z: (number | null)[][], ygap: number}} bricks @param {Look} look */
+function buildFigure(bricks, look) {
+  const [left, right, top, bottom] = [bricks.x, bricks.y].flatMap((edges) => [edges[0], edges[edges.length - 1]]);
+  const colours = [look.token('--sunken'), ...look.heat.map(([, colour]) => colour)];
+  const colorscale = colours.map((colour, at) => [at / (colours.length - 1), colour]);
+  const layout = {
+    width: right - left,
+    height: bottom - top,
+    margin: { l: 0, r: 0, t: 0, b: 0 },
+    paper_bgcolor: 'rgba(0,0,0,0)',
+    plot_bgcolor: 'rgba(0,0,0,0)',
+    xaxis: { range: [left, right], visible: false, type: 'linear' },
+    yaxis: { range: [bottom, top], visible: false, type: 'linear' },
+  };
+  return { left, top, layout, data: [{ type: 'heatmap', ...bricks, xgap: 2, colorscale, zmin: RAW, zmax: SHADES, showscale: false }] };
+}

@@ -1,0 +1,90 @@
+// @ts-check
+// Where the columns and lines of the rows are, in px at the default font size. The HTML and the heatmap both follow it. Pure.
+import { listColumns } from './parts.js';
+
+/** @typedef {import('./types.js').RowsView} RowsView */
+/** @typedef {import('./types.js').Content} Content */
+/** @typedef {import('./types.js').Line} Line */
+/** @typedef {import('./types.js').Mode} Mode */
+/** @typedef {import('./types.js').Layout} Layout */
+
+export const FIRST_SCORE = 4; // the index of its column, after node, bar, filter and map
+export const [CELL_INSET, RAW_SHARE] = [3, 0.38]; // of a column that has a task of its own
+const COMPACT_BELOW = 600;
+const [MIN_ROW, MAX_ROW, GROUP_ROW, REDUCE_ROW, HEATMAP_ROW] = [36, 50, 24, 32, 168];
+const AROUND_ROWS = 268; // headings, reduce tasks, the tie-break and the foot
+const [MIN_BAR, FILTER, MAP, TOTAL, RULE] = [96, 52, 60, 90, 92];
+const [USUAL_SCORES, CLASSIC_SCORES] = [390, 516]; // kept free, so that the bars stay in place when scores come
+const LETTER = 7.4;
+
+/** @param {number} least @param {number} value @param {number} most */
+const clamp = (least, value, most) => Math.floor(Math.max(least, Math.min(value, most)));
+/** @param {number[]} values */
+export const sum = (values) => values.reduce((total, value) => total + value, 0);
+/** @param {number} px */
+export const toRem = (px) => `${px / 16}rem`;
+/** A node's name without what all names share. @param {RowsView} view @param {string} name */
+export const shortenName = ({ prefix, suffix }, name) => (name.startsWith(prefix) && name.endsWith(suffix) ? name.slice(prefix.length, name.length - suffix.length) : name);
+
+/** @param {RowsView} view @param {{width: number, height: number}} room @param {boolean} hasAllScores @returns {Layout} */
+export function computeLayout(view, { width, height }, hasAllScores) {
+  const mode = chooseMode(view, width);
+  const columns = mode === 'scores' && view.scores ? listColumns(view.scores) : [];
+  const fitting = view.is_grouped ? MIN_ROW : (height - AROUND_ROWS) / view.nodes.length;
+  const rowHeight = mode === 'compact' ? MAX_ROW : clamp(MIN_ROW, fitting || 0, MAX_ROW);
+  return { mode, columns, widths: computeWidths(view, mode, columns, width), lines: listLines(view, mode, rowHeight, hasAllScores) };
+}
+
+/** @param {RowsView} view @param {number} width @returns {Mode} */
+function chooseMode({ attempt, scores }, width) {
+  if (width < COMPACT_BELOW) return 'compact';
+  if (!attempt) return 'step';
+  if (scores) return 'scores';
+  return attempt.passed === 0 ? 'no-fit' : 'unscored';
+}
+
+/** @param {RowsView} view @param {Mode} mode @param {Layout['columns']} columns @param {number} width */
+function computeWidths(view, mode, columns, width) {
+  if (mode === 'compact') return [0.36, 0.35, 0.29].map((share) => Math.floor(share * width));
+  const letters = Math.max(0, ...view.nodes.map(({ name }) => shortenName(view, name).length));
+  const name = clamp(width * 0.14, letters * LETTER + 12, width * 0.22);
+  const least = columns.map((column) => (column.normalizes ? 74 : column.whole_list || column.weight > 99 ? 66 : 54));
+  const scores = Math.max(sum(least), view.is_classic ? CLASSIC_SCORES : USUAL_SCORES);
+  const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);
+  const rest = width - name - bar;
+  if (mode === 'step') return [name, bar, rest];
+  if (mode === 'unscored') return [name, bar, FILTER, rest - FILTER - TOTAL, TOTAL];
+  if (mode === 'no-fit') return [name, bar, ...divideNoFit(view, rest)];
+  const stretch = Math.max(1, (rest - FILTER - MAP - TOTAL) / sum(least));
+  return [name, bar, FILTER, MAP, ...least.map((px) => Math.floor(px * stretch)), TOTAL];
+}
+
+/** The widths of Filter and of the preemption's columns. @param {RowsView} view @param {number} width */
+function divideNoFit({ preemption }, width) {
+  if (!preemption) return [width];
+  const rules = preemption.rules.map(() => Math.min(RULE, Math.floor(330 / preemption.rules.length)));
+  const fixed = preemption.nominated ? [...rules, 76] : [];
+  const half = Math.max(100, Math.floor((width - sum(fixed)) / 2));
+  return [half, half, ...fixed];
+}
+
+/** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {boolean} hasAllScores */
+function listLines({ nodes, groups, scores, is_grouped: isGrouped }, mode, rowHeight, hasAllScores) {
+  /** @type {Line[]} */ const lines = [];
+  let top = 0;
+  const add = (/** @type {Content} */ content, /** @type {number} */ height) => {
+    lines.push({ ...content, top, height });
+    top += height;
+  };
+  nodes.forEach((node, at) => add({ kind: 'node', node, startsZone: !isGrouped && at > 0 && nodes[at - 1].zone !== node.zone }, rowHeight));
+  if (mode === 'scores' && groups[0]?.state !== 'passed') add({ kind: 'reduce' }, REDUCE_ROW);
+  for (const group of groups) {
+    const isScored = mode === 'scores' && group.state === 'passed';
+    add({ kind: 'group', group }, isScored || mode === 'compact' ? REDUCE_ROW : GROUP_ROW);
+    if (!group.nodes.length) continue;
+    if (isScored && hasAllScores && scores?.rows.totals) add({ kind: 'heatmap', group }, HEATMAP_ROW);
+    for (const node of group.nodes) add({ kind: 'node', node }, rowHeight);
+    if (group.nodes.length < group.count) add({ kind: 'more', group }, REDUCE_ROW);
+  }
+  return lines;
+}

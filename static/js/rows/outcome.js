@@ -1,0 +1,20 @@
+// @ts-check
+// What stands below or beside the rows: the tie-break, a nomination, an error, a step's other changes, or how to begin.
+import { h, sentence } from '../dom.js';
+import { MAIN_PHASES, PHASE_SENTENCES } from '../phase-sentences.js';
+import { buildTieBreak } from './draws.js';
+import { buildNomination } from './preemption.js';
+
+/** @param {import('./types.js').Scene} scene */
+export function buildOutcome({ view: { attempt, scores, preemption }, parts }) {
+  if (attempt?.error) return [h('p', { class: 'rows-error' }, sentence(attempt.error))];
+  if (preemption) return buildNomination(preemption);
+  return scores ? buildTieBreak(scores, parts) : [];
+}
+
+/** @param {import('./types.js').RowsView} view */
+export function buildSummary({ attempt, changes, nodes }) {
+  if (attempt || !nodes.length) return [];
+  const entries = changes ?? MAIN_PHASES.map((name) => ({ subject: name, text: PHASE_SENTENCES[name] }));
+  return entries.flatMap(({ subject, text }) => [h('dt', {}, sentence(subject)), h('dd', {}, sentence(text))]);
+}

@@ -1,0 +1,77 @@
+// @ts-check
+// The scores of the rows (`MapReduceView` in dashboard/cycles/schemas.py), the order in which their parts
+// appear, and the words for them.
+import { count, plural } from '../format.js';
+
+/**
+ * @typedef {{name: string, title: string, error: string, weight: number, state: string, normalizes: boolean, whole_list: boolean}} Column
+ * @typedef {{names: string[], zones: string[], raw: (number[] | null)[], normalized: (number[] | null)[],
+ *   totals: number[] | null, rank: number[] | null, failed?: ((string | null)[] | null)[]}} Rows
+ * @typedef {{first: number, last: number, shown: number}} MapRange
+ * @typedef {{kind: string, label: string, worker: string, start_ms: number, ms: number}} Task
+ * @typedef {{node: string, ordinal: number, value: number | null, leader: string}} TiedNode
+ * @typedef {{draws_at_each_tie: boolean, nodes: TiedNode[], ordinals: number[], earlier_draws: number,
+ *   has_equal_chances: boolean}} TieBreak
+ * @typedef {{number: number, phase: string, version: string, is_classic: boolean, has_functions: boolean,
+ *   max_score: number, algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string, skipped: string[],
+ *   tasks: Task[], winner: string, leaders?: string[], tie: {count: number, seed: number, nodes: string[]} | null,
+ *   tie_break: TieBreak | null, today: {version: string, sentence: string, has_scores: boolean} | null}} View
+ */
+
+const PHASES = ['Map', 'Reduce', 'Sum', 'Select', 'Reserve', 'Bind'];
+
+// A part is something that appears at once: a task's scores, the totals, a draw or the winner. These are their keys.
+export const [TOTALS, WINNER] = ['totals', 'winner'];
+/** @param {{kind: string, label: string}} task */
+export const getTaskKey = ({ kind, label }) => `${kind} ${label}`;
+/** As `format_range` in scheduler/execution/ranges.py. @param {MapRange} range */
+export const getRangeKey = ({ first, last }) => (last - first > 1 ? `map nodes ${first + 1}–${last}` : `map node ${last}`);
+/** @param {Column} column */
+export const getListKey = ({ name }) => `map ${name}: whole list`;
+/** @param {Column} column */
+export const getReduceKey = ({ name }) => `reduce ${name}`;
+/** @param {TiedNode} tied */
+export const getDrawKey = ({ ordinal }) => `draw ${ordinal}`;
+
+/** The parts that exist, in the order in which they came about. @param {View} view */
+export function listParts(view) {
+  const reached = PHASES.indexOf(view.phase);
+  const ends = new Map(view.tasks.map((task) => [getTaskKey(task), task.start_ms + task.ms]));
+  const sortByEnd = (/** @type {string[]} */ keys) => keys.sort((a, b) => (ends.get(a) ?? 0) - (ends.get(b) ?? 0));
+  const draws = view.tie_break?.draws_at_each_tie ? view.tie_break.nodes.map(getDrawKey) : [];
+  return [
+    sortByEnd([...view.ranges.filter(({ shown }) => shown || view.leaders).map(getRangeKey), ...view.algorithms.filter((column) => column.whole_list).map(getListKey)]),
+    sortByEnd(view.algorithms.filter((column) => column.normalizes).map(getReduceKey)),
+    [TOTALS],
+    [...draws, WINNER],
+  ].slice(0, reached + 1).flat();
+}
+
+/** The columns with a Reduce, then those without, then those that score the whole list. `at` indexes the rows' layers. @param {View} view */
+export function listColumns({ algorithms }) {
+  const rank = (/** @type {Column} */ column) => (column.whole_list ? 2 : Number(!column.normalizes));
+  return algorithms.map((column, at) => ({ ...column, at })).sort((a, b) => rank(a) - rank(b));
+}
+
+/** @param {View} view */
+export function describeTasks({ tasks }) {
+  if (!tasks.length) return 'Dashed: no task is on record.';
+  const workers = new Set(tasks.map(({ worker }) => worker));
+  const places = [workers.delete('core') && 'in process', workers.size && `on ${plural(workers.size, 'Celery worker')}`];
+  return `${plural(tasks.length, 'task')} ran ${places.filter(Boolean).join(' and ')}.`;
+}
+
+/** @param {View} view */
+export function describeTotals({ rows: { totals }, tie }) {
+  if (!totals) return '';
+  const [best, next] = totals.toSorted((a, b) => b - a);
+  if (best !== next) return 'no tie';
+  return tie ? `${count(tie.count)} tie` : 'a tie';
+}
+
+/** The rule of the tie-break, with what its cards leave out. @param {TieBreak} tieBreak @param {number} tied */
+export function describeTieBreak(tieBreak, tied) {
+  const rule = tieBreak.draws_at_each_tie ? 'The k-th tied node takes the lead with chance 1/k.' : `Podium draws one of the ${count(tied)} tied nodes.`;
+  const earlier = tieBreak.earlier_draws ? ` Not shown: ${plural(tieBreak.earlier_draws, 'earlier draw')} at lower totals.` : '';
+  return `${rule}${earlier}${tieBreak.has_equal_chances ? '' : ' The real chances are unequal in this version.'}`;
+}

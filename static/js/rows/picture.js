@@ -1,0 +1,90 @@
+// @ts-check
+// Draws a view of the rows at the size of its host: the headings, the grid over its heatmap, and the outcome.
+import { look } from '../charts/plot.js';
+import { h, setProps } from '../dom.js';
+import { morph } from '../morph.js';
+import { GridCursor } from './cursor.js';
+import { buildHeadings, buildPhases, buildTitle } from './head.js';
+import { buildAllScoresFigure, buildRowsFigure } from './heatmap.js';
+import { computeLayout, sum, toRem } from './layout.js';
+import { buildLine } from './lines.js';
+import { buildOutcome, buildSummary } from './outcome.js';
+import { WINNER } from './parts.js';
+import { PlotLayer } from './plot-layer.js';
+
+/**
+ * @typedef {object} Options
+ * @property {(column: import('./types.js').Column) => Node} buildWeight
+ * @property {boolean} isPassing whether the next view follows at once, so that Plotly is spared this one
+ * @property {(() => Parameters<typeof buildAllScoresFigure>[1]) | null} getAllScores
+ */
+
+const PADDING = 32; // px, as in node-rows.css
+
+export class RowsPicture {
+  room = { width: 0, height: 0 };
+  plots = [new PlotLayer('rows'), new PlotLayer('all')];
+  title = h('div', { class: 'rows-title' });
+  tools = h('div', { class: 'rows-tools' }, this.title);
+  phases = h('div', { class: 'rows-phases' });
+  headings = h('div', { class: 'rows-line rows-headings', role: 'row' });
+  body = h('div', { class: 'rows-body', role: 'rowgroup' });
+  grid = h('div', { class: 'rows-grid', role: 'grid', 'aria-label': 'Nodes' }, this.headings, h('div', { class: 'rows-stack' }, this.plots.map(({ root }) => root), this.body));
+  summary = h('dl', { class: 'rows-summary' });
+  outcome = h('div', { class: 'rows-outcome' });
+  sheet = h('div', { class: 'rows-sheet' }, h('div', { class: 'rows-line rows-top' }, this.tools, this.phases), this.grid, this.summary, this.outcome);
+  root = h('div', { class: 'rows-scroll' }, this.sheet);
+  cursor = new GridCursor(this.body);
+
+  /** @param {HTMLElement} host @param {() => void} redraw */
+  constructor(host, redraw) {
+    this.host = host;
+    host.prepend(this.root);
+    const observer = new ResizeObserver(() => this.measure() && requestAnimationFrame(redraw));
+    for (const element of [host, this.root]) observer.observe(element);
+    document.addEventListener('themechange', redraw);
+    for (const plot of this.plots) plot.preload();
+    this.measure();
+  }
+
+  /** Return whether the room has changed. A host that grows with its rows offers no height. */
+  measure() {
+    const scale = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
+    const isBounded = getComputedStyle(this.host).contain.includes('size');
+    const before = this.room;
+    this.room = { width: Math.floor(this.root.clientWidth / scale) - PADDING, height: isBounded ? this.host.clientHeight / scale : 0 };
+    return this.room.width !== before.width || this.room.height !== before.height;
+  }
+
+  /** @param {import('./types.js').RowsView} view @param {Set<string>} parts @param {Options} options */
+  draw(view, parts, { buildWeight, isPassing, getAllScores }) {
+    const layout = computeLayout(view, this.room, Boolean(getAllScores));
+    const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
+    const scene = { view, layout, parts, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
+    const hadFocus = this.body.contains(document.activeElement);
+    // Plotly goes first: it measures the page, which is cheap only before the rows change.
+    this.plots[0].show(isPassing ? null : buildRowsFigure(scene, look()));
+    this.plots[1].show(getAllScores && buildAllScoresFigure(scene, getAllScores(), look()));
+    const style = `--columns: ${layout.widths.map(toRem).join(' ')}; --left: ${toRem(sum(layout.widths.slice(0, 2)))};`;
+    setProps(this.sheet, { style, 'data-mode': layout.mode, 'data-grouped': view.is_grouped });
+    setProps(this.grid, { hidden: !view.nodes.length && !view.is_grouped });
+    setProps(this.summary, { 'data-beside': layout.mode === 'step' && !view.nodes.some(({ change }) => change) });
+    morph(this.title, ...buildTitle(view));
+    morph(this.phases, ...buildPhases(scene));
+    morph(this.headings, ...buildHeadings(scene, buildWeight));
+    morph(this.body, ...layout.lines.map((line) => buildLine(scene, line)));
+    morph(this.summary, ...buildSummary(view));
+    morph(this.outcome, ...buildOutcome(scene));
+    const cell = this.cursor.placeTabStop();
+    if (hadFocus) cell?.focus({ preventScroll: true });
+    return scene;
+  }
+
+  /** Scroll the chosen or first changed row into view, without moving the page. */
+  revealResult() {
+    const line = this.body.querySelector('.rows-line[data-state=win], .rows-line:has(.rows-change > span)');
+    if (!line) return;
+    const [row, frame] = [line.getBoundingClientRect(), this.root.getBoundingClientRect()];
+    if (row.bottom > frame.bottom || row.top < frame.top + this.headings.offsetHeight) this.root.scrollTop += row.top - frame.top - frame.height / 2;
+  }
+}

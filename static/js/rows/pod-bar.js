@@ -1,0 +1,58 @@
+// @ts-check
+// A node's pods to scale, in a thick and a thin bar. dashboard/rows/bars.py gives the data.
+import { h } from '../dom.js';
+import { count, splitKey } from '../format.js';
+import { sum } from './layout.js';
+
+/** @typedef {import('./types.js').BarPod} BarPod */
+/**
+ * @typedef {object} Options
+ * @property {number} width of the bar in px, which decides on the names that fit
+ * @property {BarPod} [incoming] a pod to draw where it would sit, with what it lacks hatched
+ * @property {boolean} [isPlaced] whether it does sit there
+ * @property {number} [overflow] the px that the hatching may take beyond the bar
+ * @property {string} [owner] mark this owner's pods
+ * @property {boolean} [isMuted] colour no others
+ * @property {boolean} [showsPriority]
+ */
+
+const LETTER = 6;
+/** @type {Record<string, string>} */
+const STATES = { terminating: 'Terminating', nominated: 'nominated', candidate: 'could be preempted', victim: 'preempted' };
+
+/** @param {BarPod} pod */
+export const describePod = ({ requests, priority, state }) => [requests, `priority ${count(priority)}`, STATES[state]].filter(Boolean).join(', ');
+
+/** @param {import('./types.js').PodBar} bar @param {Options} options */
+export function buildPodBar(bar, options) {
+  return h('div', { class: 'pod-bar', title: bar.usage, 'aria-hidden': 'true' }, bar.allocatable.map((_, resource) => buildTrack(bar, resource, options)));
+}
+
+/** @param {import('./types.js').PodBar} bar @param {number} resource @param {Options} options */
+function buildTrack({ allocatable, pods }, resource, options) {
+  const { incoming, isPlaced, overflow = 0, owner, isMuted, width } = options;
+  const requested = sum(pods.map(({ amounts }) => amounts[resource]));
+  const scale = Math.max(allocatable[resource], requested) || 1;
+  /** @param {BarPod} pod @param {number} amount @param {string} state */
+  const buildPiece = (pod, amount, state) => {
+    const colour = !isMuted || owner === pod.owner ? `--own:var(--own-${pod.colour})` : '';
+    const props = { 'data-pod': pod.key, 'data-state': state || null, 'data-marked': owner === pod.owner, title: `${pod.key}: ${describePod(pod)}`, style: `width:${(100 * amount) / scale}%;${colour}` };
+    return h('i', props, resource === 0 && state !== 'incoming' && buildLabel(pod, (width * amount) / scale, options));
+  };
+  const pieces = pods.filter(({ amounts }) => amounts[resource]).map((pod) => buildPiece(pod, pod.amounts[resource], pod.state));
+  if (incoming?.amounts[resource]) {
+    const [asked, free] = [incoming.amounts[resource], allocatable[resource] - requested];
+    if (free > 0) pieces.push(buildPiece(incoming, Math.min(asked, free), isPlaced ? 'placed' : 'incoming'));
+    if (asked > free && overflow) pieces.push(h('i', { 'data-state': 'lacking', style: `width:${100 * Math.min((asked - free) / scale, overflow / width)}%` }));
+  }
+  return h('div', { 'data-absent': !allocatable[resource] }, pieces);
+}
+
+/** The longest of the pod's name, its owner's and its first word that fits. @param {BarPod} pod @param {number} width @param {Options} options */
+function buildLabel({ key, owner, priority }, width, { showsPriority }) {
+  const fits = (/** @type {string} */ text) => text.length * LETTER + 6 <= width;
+  const name = splitKey(key)[1];
+  const label = [name, splitKey(owner)[1], name.split('-')[0]].find(fits);
+  if (!label) return null;
+  return [h('span', {}, label), showsPriority && fits(`${label} ${count(priority)}`) && ` ${count(priority)}`];
+}

@@ -1,0 +1,96 @@
+// @ts-check
+// The scoring part of the rows: a Map task for each row, the figures on the heatmap, the totals, and a Reduce task for each column.
+import { h } from '../dom.js';
+import { count, milliseconds } from '../format.js';
+import { buildCell, buildHiddenText, buildOrdinal, spanColumns } from './cells.js';
+import { TOTALS, WINNER, getListKey, getRangeKey, getReduceKey, getTaskKey } from './parts.js';
+
+/** @typedef {import('./types.js').Scene} Scene */
+/** @typedef {import('./types.js').Scores} Scores */
+/** @typedef {import('./types.js').Column} Column */
+/** @typedef {import('./types.js').NodeRow} NodeRow */
+
+export const SHADES = 20;
+const WIDE_TOTAL = 10_000; // leaves no room for a word beside it
+const LIGHT_FROM = 9; // the first shade that takes dark text
+
+/** @param {Column} column */
+export const hasTask = (column) => column.normalizes || column.whole_list;
+/** @param {number} score @param {number} most */
+export const computeShade = (score, most) => Math.round((Math.min(most, Math.max(0, score)) * SHADES) / most);
+/** @param {Scores} scores @param {NodeRow} node */
+const findRange = ({ ranges }, { place = -1 }) => ranges.findIndex(({ first, last }) => first <= place && place < last);
+
+/** A cell's figures, each null until its task has finished. @param {Scores} scores @param {Set<string>} parts @param {NodeRow} node @param {Column} column */
+export function readScore(scores, parts, node, column) {
+  const { rows, ranges } = scores;
+  const [row, range] = [rows.names.indexOf(node.name), ranges[findRange(scores, node)]];
+  const isMapped = range && parts.has(column.whole_list ? getListKey(column) : getRangeKey(range));
+  const failure = (isMapped && rows.failed?.[column.at]?.[row]) || '';
+  if (!isMapped || failure) return { raw: null, score: null, failure };
+  const raw = rows.raw[column.at]?.[row] ?? null;
+  if (!column.normalizes && !column.error) return { raw, score: raw, failure };
+  const reduced = parts.has(getReduceKey(column)) ? rows.normalized[column.at]?.[row] : null;
+  return { raw, score: reduced ?? null, failure: column.error };
+}
+
+/** @param {Scene} scene @param {Scores} scores @param {NodeRow} node */
+export function buildScoreCells(scene, scores, node) {
+  const { parts, layout: { columns } } = scene;
+  const index = findRange(scores, node);
+  const hasMap = index >= 0 && columns.some((column) => !column.whole_list);
+  const task = hasMap && buildTask(scores, parts, getRangeKey(scores.ranges[index]), `map ${index}`);
+  return [buildCell({ class: 'rows-map' }, task), ...columns.map((column) => buildScore(scores, parts, node, column)), buildTotal(scene, scores, node)];
+}
+
+/** @param {Scores} scores @param {Set<string>} parts @param {NodeRow} node @param {Column} column */
+function buildScore(scores, parts, node, column) {
+  const { raw, score, failure } = readScore(scores, parts, node, column);
+  const shade = score === null ? null : computeShade(score, scores.max_score);
+  const look = shade === null ? '' : ` h${String(shade).padStart(2, '0')} ${shade < LIGHT_FROM ? 'rows-dark' : 'rows-light'}`;
+  const words = [column.normalizes && raw !== null && `raw ${raw}`, score !== null && `${column.normalizes ? 'reduced ' : ''}${score}`, failure && `failed: ${failure}`].filter(Boolean);
+  const label = `${node.name}, ${column.name}: ${words.join(', ') || 'no score yet'}`;
+  return buildCell(
+    { class: 'rows-cell', 'data-framed': hasTask(column), 'data-plugin': column.name, 'data-action': words.length > 0 && 'score', 'aria-label': label, title: failure || null },
+    column.normalizes && h('span', { class: 'rows-raw' }, raw),
+    h('span', { class: `rows-score${look}`, 'data-failed': Boolean(failure) }, failure ? '✕' : score),
+  );
+}
+
+/** @param {Scene} scene @param {Scores} scores @param {NodeRow} node */
+export function buildTotal({ parts, chosen }, { rows, leaders, tie_break: tieBreak }, { name }) {
+  const row = rows.names.indexOf(name);
+  const total = parts.has(TOTALS) ? rows.totals?.[row] : undefined;
+  if (total === undefined) return buildCell({ class: 'rows-total' }, buildHiddenText('no total yet'));
+  const best = Math.max(...(rows.totals ?? []));
+  const behind = best - total;
+  const ordinal = parts.has(WINNER) && tieBreak?.ordinals[row];
+  const lead = leaders?.includes(name) && (leaders.length > 1 ? 'would tie' : 'would win');
+  const remark = best < WIDE_TOTAL && (name === chosen ? 'chosen' : lead || (behind > 0 && `−${count(behind)}`));
+  const label = `${name}, total: ${count(total)}${name === chosen ? ', chosen' : ''}${ordinal ? ', tied' : ''}`;
+  const props = { class: 'rows-total', 'data-action': 'score', 'data-best': !behind, 'aria-label': label };
+  return buildCell(props, h('b', { style: `min-width:${count(best).length}ch` }, count(total)), ' ', ordinal ? buildOrdinal(ordinal, name === chosen) : h('small', {}, remark));
+}
+
+/** @param {Scores} scores @param {Set<string>} parts @param {string} key @param {string} text */
+function buildTask({ tasks }, parts, key, text) {
+  const task = tasks.find((recorded) => getTaskKey(recorded) === key);
+  const state = parts.has(key) ? (task ? 'done' : 'planned') : 'waiting';
+  const where = task && `${task.worker === 'core' ? 'In process' : `Worker ${task.worker}`}, ${milliseconds(task.ms)}`;
+  return h('span', { class: 'rows-task', 'data-state': state, title: state === 'done' && where }, text);
+}
+
+/** The cells below the score columns. @param {Scene} scene @param {Scores} scores */
+export function buildReduceCells({ parts, layout: { columns } }, scores) {
+  const reducing = columns.filter((column) => column.normalizes);
+  const plain = columns.filter((column) => !hasTask(column));
+  const final = h('span', {}, plain.length > 2 ? 'no reduce: the raw score is final' : 'no reduce');
+  return columns.map((column) => {
+    if (!hasTask(column)) return column === plain[0] && buildCell({ class: 'rows-final', ...spanColumns(plain.length) }, final);
+    return buildCell(
+      { class: 'rows-reduce', 'data-framed': true },
+      column.whole_list && buildTask(scores, parts, getListKey(column), scores.has_functions ? 'function' : 'map all'),
+      column.normalizes && buildTask(scores, parts, getReduceKey(column), `reduce ${reducing.indexOf(column)}`),
+    );
+  });
+}

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
+import { computeLayout } from '../../static/js/rows/layout.js';
+import { describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
+import { Replay } from '../../static/js/rows/replay.js';
+import { totalOf } from '../../static/js/total.js';
+
+const buildTask = (kind, label, ms, worker = 'w1') => ({ kind, label, worker, start_ms: 0, ms });
+const VIEW = {
+  phase: 'Bind',
+  feasible: 2,
+  max_score: 10,
+  rows: { names: ['a', 'c'], raw: [[7, 0], [5, 1], [2, 2]], normalized: [[10, 0], [5, 1], [2, 2]], totals: [27, 3], rank: [1, 2] },
+  ranges: [{ first: 0, last: 1, shown: 1 }, { first: 1, last: 2, shown: 1 }],
+  algorithms: [{ name: 'A', weight: 2, normalizes: true }, { name: 'B', weight: 1 }, { name: 'C', weight: 1, whole_list: true }],
+  tasks: [buildTask('map', 'node 1', 3), buildTask('map', 'node 2', 1), buildTask('map', 'C: whole list', 2), buildTask('reduce', 'A', 4)],
+  tie_break: { draws_at_each_tie: true, nodes: [{ ordinal: 1 }, { ordinal: 2 }], earlier_draws: 2, has_equal_chances: true },
+};
+const MAPS = ['map node 2', 'map C: whole list', 'map node 1'];
+
+test('parts appear in the order in which their tasks ended, up to the phase', () => {
+  assert.deepEqual(listParts(VIEW), [...MAPS, 'reduce A', 'totals', 'draw 1', 'draw 2', 'winner']);
+  assert.deepEqual(listParts({ ...VIEW, phase: 'Map' }), MAPS);
+  assert.deepEqual(listParts({ ...VIEW, phase: 'Pop' }), []);
+});
+
+test('only tasks that workers ran are called Celery tasks', () => {
+  assert.equal(describeTasks(VIEW), '4 tasks ran on 1 Celery worker.');
+  assert.equal(describeTasks({ tasks: [buildTask('map', 'node 1', 1, 'core')] }), '1 task ran in process.');
+  assert.equal(describeTasks({ tasks: [...VIEW.tasks, buildTask('map', 'node 3', 1, 'core')] }), '5 tasks ran in process and on 1 Celery worker.');
+  assert.equal(describeTasks({ tasks: [] }), 'Dashed: no task is on record.');
+});
+
+test('the tie-break says what its cards leave out', () => {
+  assert.match(describeTieBreak(VIEW.tie_break, 2), /Not shown: 2 earlier draws at lower totals/);
+  assert.equal(describeTieBreak({ earlier_draws: 0, has_equal_chances: false }, 3), 'Podium draws one of the 3 tied nodes. The real chances are unequal in this version.');
+});
+
+const ROWS = { prefix: '', suffix: '', groups: [], attempt: {}, scores: VIEW, nodes: [{ name: 'a', place: 0 }, { name: 'b' }, { name: 'c', place: 1 }] };
+const ROOM = { width: 1000, height: 0 };
+
+test('the heatmap leaves out rejected nodes and unfinished tasks', () => {
+  const readShades = (parts) => {
+    const { data: [{ y, z }] } = buildRowsFigure({ view: ROWS, layout: computeLayout(ROWS, ROOM), parts: new Set(parts) }, { token: String, heat: [] });
+    assert.deepEqual(y, [0, 36, 72, 108]);
+    return z.map((row) => row.filter((shade) => shade !== null));
+  };
+  assert.deepEqual(readShades(['map node 2']), [[], [], [-1, 2]]);
+  assert.deepEqual(readShades(listParts(VIEW)), [[-1, 20, 10, 4], [], [-1, 0, 2, 4]]);
+});
+
+test('a replay adds one part at a time, and takes parts away at once', () => {
+  const replay = new Replay(() => {});
+  const shown = [MAPS, MAPS, MAPS, MAPS.slice(0, 1)].map((parts) => replay.advance(parts, true).size);
+  assert.deepEqual(shown, [1, 2, 3, 1]);
+});
+
+test('a total is opened into its weighted parts', () => {
+  assert.deepEqual(totalOf(VIEW, 'a').parts.map(({ weighted }) => weighted), [20, 5, 2]);
+  assert.deepEqual([totalOf(VIEW, 'c').behind, totalOf(VIEW, 'c').rank], [24, 2]);
+});
