@@ -18,7 +18,6 @@ from dashboard.common.formatting import SECOND_US
 from dashboard.common.views import show
 from dashboard.learn.lesson import load_library
 from dashboard.learn.picture import build_initial_state
-from dashboard.pods.presenters.queue_chart import Stay, build_queue_timeline
 from dashboard.pods.presenters.waterfall import build_waterfall
 from dashboard.pods.schemas import Part, Versus
 from dashboard.profiles.arguments import build_argument_groups
@@ -36,8 +35,6 @@ COUNTS = (
     (0, 3, 5, 7, 3, 3, 4),
     (2, 2, 2, 2, 2, 1, 1),
 )
-PLACES = ("gated", "active", "in_flight", "unschedulable", "backoff", "active", "in_flight", "bound")
-LENGTHS_US = (20_000_000, 120_000, 10_000, 400_000, 1_500_000, 30_000, 10_000, 0)
 
 SAMPLE = Path(__file__).resolve().parent.parent / "samples" / "patterns.json"
 ABOUT = "A UnitedDeployment that creates pods in three zones."
@@ -159,7 +156,6 @@ def load_samples() -> dict[str, Any]:
 def build_specimens() -> dict[str, Any]:
     log = QueueCounts(np.arange(1, len(SECONDS) + 1) * 20, np.array(SECONDS) * SECOND_US, np.array(COUNTS))
     timed, moved = (build_queue_chart(log, 0, 60 * SECOND_US, by_time=by_time) for by_time in (True, False))
-    stays = list(map(Stay, PLACES, range(1, len(PLACES) + 1), accumulate(LENGTHS_US, initial=0), LENGTHS_US))
     fit = next(one for one in build_argument_groups(Profiles.default().first, 0) if one.plugin == "NodeResourcesFit")
     fit.fill({f"0-{STRATEGY}.type": "MostAllocated", f"0-{STRATEGY}.resources": "cpu=200"})
     return {
@@ -168,10 +164,6 @@ def build_specimens() -> dict[str, Any]:
             ("by move", "moves", moved),
             ("as a table", "table", moved),
             ("before any pod", "time", None),
-        ],
-        "way_charts": [
-            ("scheduled at its second attempt", build_queue_timeline(stays, 0)),
-            ("waiting", build_queue_timeline(stays[1:4], 0)),
         ],
         "presets": list_presets(),
         "arguments": fit.arguments[:3],

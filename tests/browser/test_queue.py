@@ -64,6 +64,7 @@ def test_the_tables_fit_a_phone(visit, crowded):
     page.goto(page.url.replace("queue/", "moves/"))
     assert page.evaluate(ASIDE) == []
     page.goto(page.url.replace("moves/", "pods/default/big/?tab=history#story"))
+    page.click("#hints summary")
     expect(page.locator("#story tbody")).to_contain_text("NodeResourcesFit")
     assert page.evaluate(ASIDE) == []
 
@@ -86,8 +87,8 @@ def test_a_row_opens_to_everything_that_decides_about_the_pod(visit, cluster):
     expect(lane).to_contain_text("1, never reset")
     expect(lane).to_contain_text("2s if it fails again")
     expect(lane).to_contain_text("NodeResourcesFit is registered for Pod/Delete")
-    lane.get_by_role("link", name="Retry history").click()
-    expect(page.get_by_role("heading", name="Retry history")).to_be_in_viewport()
+    lane.get_by_role("link", name="History").click()
+    expect(page.get_by_role("heading", name="History")).to_be_in_viewport()
 
 
 def test_lanes_follow_the_news_and_can_be_filtered(visit, cluster):
@@ -104,15 +105,16 @@ def test_lanes_follow_the_news_and_can_be_filtered(visit, cluster):
 def test_the_screen_alone_tells_why_a_pod_was_not_retried(visit, cluster):
     page = visit().open("/c/demo/pods/default/big/?tab=history")
     story = page.locator("#story")
+    page.click("#hints summary")
     expect(story).to_contain_text("Not retried: NodeResourcesFit, which rejected it, returned QueueSkip")
     answer = story.get_by_role("row", name="NodeResourcesFit")
     expect(answer).to_contain_text("QueueSkip")
     expect(answer).to_contain_text("node worker-3 is too small: it has 4 cpu allocatable, the pod requests 8 cpu")
     elsewhere(lambda: services.objects_apply(cluster.pk, [a_node("worker-4", cpu="16")]))
-    page.reload()
     story.get_by_role("button", name="Node worker-4 added").click()
     expect(story).to_contain_text("NodeResourcesFit returned Queue, so it was requeued to BackoffQ")
     expect(page).to_have_url(re.compile("event=[0-9]+#story"))
+    page.click("#hints summary")
     story.get_by_role("button", name="Node worker-3 added").click()
     expect(story).to_contain_text("Not retried")
 

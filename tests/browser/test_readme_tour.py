@@ -108,7 +108,8 @@ def test_the_tour(demo, visit):
     page.get_by_role("button", name="Table").first.click()
     expect(page.get_by_role("row", name=re.compile("Unschedulable BackoffQ NodeUpdateNodeTaint")).first).to_be_visible()
     visitor.open(f"/c/demo/pods/{WAITING}/?tab=history")
-    expect(page.get_by_role("heading", name="Retry history")).to_be_visible()
+    expect(page.get_by_role("heading", name="History")).to_be_visible()
+    page.click("#hints summary")
     expect(page.locator("#story")).to_contain_text("TaintToleration")
 
     # 7. Plan a UnitedDeployment with the slider, apply the plan, and run.

@@ -15,6 +15,7 @@ from dashboard.common.formatting import format_clock
 from dashboard.common.links import get_object_url
 from dashboard.common.search import search_rows
 from dashboard.common.views import cluster_or_404, json_response, past_view, show
+from dashboard.pods.presenters.deleted import search_deleted_pods
 from scheduler import store
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, format_name
@@ -163,7 +164,10 @@ def _find_named(cluster: Cluster, text: str, notes: Iterable[tuple[ObjectKey, st
 
 def _search_pods(cluster: Cluster, text: str) -> list[dict[str, Any]]:
     found = search_rows(rows_of(Pod, cluster), text).order_by("namespace", "name")[:EACH] if text else ()
-    return [{"key": f"{one.namespace}/{one.name}", "note": _describe_placement(one)} for one in found]
+    pods = [{"key": pod.key, "note": _describe_placement(pod)} for pod in found]
+    if room := EACH - len(pods):
+        pods += [{"key": key, "note": "deleted"} for key in search_deleted_pods(cluster, text)[:room]]
+    return pods
 
 
 def _describe_placement(pod: Pod) -> str:

@@ -67,7 +67,7 @@ def _explain_choice(attempt: Attempt) -> str:
     if scores is None:
         return ""
     if len(scores.tied) > 1:
-        return f", drawn from {len(scores.tied):,} nodes that tie at {int(scores.totals.max()):,}"
+        return f", drawn from {count(len(scores.tied), 'node')} that tie at {int(scores.totals.max()):,}"
     return _explain_lead(attempt.feasible_names, scores)
 
 

@@ -42,6 +42,14 @@ def load_history(cluster_id: int, key: str, up_to: int, limit: int = LINES) -> l
     return [_describe_event(row, actors) for row in rows]
 
 
+def load_notes(cluster_id: int, key: str, after: int, up_to: int) -> list[Line]:
+    """Return the latest of what happened to a pod without moving it: edits, warnings and planned evictions."""
+    rows = Event.objects.filter(build_lineage_filter(cluster_id, up_to, after=after), cluster_id=cluster_id)
+    rows = rows.filter(object_key=f"Pod/{key}", kind__in=("ObjectUpdated", "EvictionPlanned", "EventRecorded"))
+    actors = ActorFinder(cluster_id)
+    return [_describe_event(row, actors) for row in rows.order_by("-seq")[:LINES]]
+
+
 def _describe_event(row: Event, actors: ActorFinder) -> Line:
     payload = row.payload
     if row.kind == "PodMoved":

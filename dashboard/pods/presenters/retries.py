@@ -27,7 +27,7 @@ from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, IN_FLIGHT, UNSC
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
-from scheduler.engine.state.moves import POP_FROM_BACKOFF, move_of
+from scheduler.engine.state.moves import BOUND, GONE, POP_FROM_BACKOFF, move_of
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import build_lineage_filter, filter_outcome
 
@@ -81,25 +81,24 @@ def _find_next_flush(cluster: Cluster, key: str, up_to: int) -> int | None:
 
 
 def _list_candidate_events(cluster: Cluster, key: str, up_to: int) -> list[Event]:
-    """Return the recent events since the pod was first queued that could requeue it, newest first."""
-    born = Event.objects.filter(cluster=cluster, object_key=f"Pod/{key}", target__gt="").order_by("seq").first()
-    if born is None:
+    """Return the latest events that did or could requeue the pod while it waited, newest first."""
+    own = Q(object_key=f"Pod/{key}")
+    log = Event.objects.filter(build_lineage_filter(cluster.pk, up_to), cluster=cluster).order_by("-seq")
+    moves = log.filter(own, target__gt="")
+    first, last = moves.last(), moves.first()
+    if first is None or last is None:
         return []
-    since = Event.objects.filter(build_lineage_filter(cluster.pk, up_to, after=born.seq), cluster=cluster).order_by(
-        "-seq"
-    )
-    wakes = Q(object_key=f"Pod/{key}") | Q(kind="ObjectDeleted") | ~Q(object_key__startswith="Pod/")
-    changes = since.filter(wakes, kind__in=tuple(DONE))[:CHANGES]
-    bindings = filter_outcome(since, "bound").exclude(object_key=f"Pod/{key}")[:BINDINGS]
-    timers = since.filter(object_key=f"Pod/{key}", cause__in=tuple(WHAT))[:TIMERS]
-    found = {row.seq: row for row in (*changes, *bindings) if _may_concern(row, key)} | {row.seq: row for row in timers}
-    return [found[seq] for seq in sorted(found, reverse=True)]
-
-
-def _may_concern(row: Event, key: str) -> bool:
-    kind = row.object_key.partition("/")[0]
-    own = row.object_key == f"Pod/{key}"
-    return kind in KINDS or (kind == "Pod" and not (own and row.kind in ("ObjectAdded", "ObjectDeleted")))
+    waiting = log.filter(seq__gt=first.seq, seq__lte=last.seq if last.target in (BOUND, GONE) else up_to)
+    concerns = Q(object_key__startswith="Pod/", kind="ObjectDeleted") & ~own
+    concerns |= own & Q(kind__in=("ObjectUpdated", "ObjectPatched"))
+    for kind in KINDS:
+        concerns |= Q(object_key__startswith=f"{kind}/")
+    changes = waiting.filter(concerns, kind__in=tuple(DONE))
+    events = [*changes[:CHANGES], *filter_outcome(waiting, "bound").exclude(own)[:BINDINGS]]
+    events += moves.filter(cause__in=tuple(WHAT))[:TIMERS]
+    for wake in moves.filter(source__in=(UNSCHEDULABLE, GATED)).exclude(cause__in=tuple(WHAT))[:TIMERS]:
+        events += changes.filter(seq__lt=wake.seq)[:1]
+    return sorted(set(events), key=lambda event: -event.seq)
 
 
 def explain_event(cluster: Cluster, key: str, row: Event) -> StoryEvent:

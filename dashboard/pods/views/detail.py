@@ -32,7 +32,7 @@ from dashboard.pods.presenters.export import node_table, write_bug_report
 from dashboard.pods.presenters.history import load_history
 from dashboard.pods.presenters.message import FORMS, parse_format
 from dashboard.pods.presenters.page import PodPage, build_pod_page, compare_with_node, export_pod_page
-from dashboard.pods.presenters.queue_chart import build_queue_timeline, load_stays
+from dashboard.pods.presenters.story import load_pod_life
 from dashboard.pods.presenters.reasons import build_node_columns
 from dashboard.pods.presenters.requests import break_down_requests
 from dashboard.pods.presenters.reschedule import build_reschedule_preview
@@ -68,7 +68,12 @@ TABS = {
 
 @past_view
 def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
-    one = load_pod_page(request, cluster, namespace, name, wait=take_settle(request))
+    try:
+        one = load_pod_page(request, cluster, namespace, name, wait=take_settle(request))
+    except PageNotFound:
+        if response := _show_deleted_pod(request, cluster, namespace, name):
+            return response
+        raise
     row = one.row
     return show(
         request,
@@ -85,12 +90,7 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         message=_build_message_context(request, one),
         tabs=_list_tabs(one),
         tab=_select_tab(request, one),
-        lines=[
-            (line, format_clock(line.at_us, cluster.start_us))
-            for line in load_history(cluster.pk, row.key, cluster.seq)
-        ],
-        way=build_queue_timeline(load_stays(cluster, row.key), cluster.start_us),
-        attempts=[build_cycle_row(record, cluster) for record in one.records],
+        life=load_pod_life(cluster, row.key),
         request_of=break_down_requests(one.pod),
         constraints=list_constraints(one.pod),
         manifest=yaml.safe_dump(mask_for_user(request.user, row.manifest), sort_keys=False, allow_unicode=True),
@@ -99,6 +99,17 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         else None,
         changed_since=one.chosen is not None and _changed_since(cluster, row.key, one.chosen),
     )
+
+
+def _show_deleted_pod(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse | None:
+    """Return None if the run has had no such pod."""
+    key = f"{namespace}/{name}"
+    life = load_pod_life(cluster, key)
+    if not life.ending:
+        return None
+    links = list(_link_before_deletion(cluster, namespace, name))
+    context = {"life": life, "links": links, "reported": describe_absent_pod(cluster, key)}
+    return show(request, "pods/deleted.html", "pods", cluster, namespace=namespace, name=name, **context)
 
 
 def _changed_since(cluster: Cluster, key: str, attempt: CycleRecord) -> bool:

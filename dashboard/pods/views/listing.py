@@ -14,6 +14,7 @@ from dashboard.common.search import search_rows
 from dashboard.common.tables import PodRow, pod_rows
 from dashboard.common.views import paginate_rows, past_view, scheduler_names, show
 from dashboard.load import take_settle
+from dashboard.pods.presenters.deleted import search_deleted_pods
 from scheduler import store
 from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.reported import read_scheduled_condition
@@ -61,6 +62,7 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         has_reasons=bool(lines) and all(row.get("why") or not row["pod"].node_name for row in lines),
         some={name: any(row[name] != "<none>" for row in lines) for name in ("ip", "gates")},
         nominated=any(row["pod"].nominated_node_name for row in lines),
+        deleted=search_deleted_pods(cluster, chosen["q"]),
         paging=page,
         chosen=chosen,
         filtered=any(chosen.values()),

@@ -26,8 +26,9 @@ class ClusterOverview extends HTMLElement {
   grid = null;
   /** @type {Map<string, import('../charts/overview.js').Cell>} */
   cells = new Map();
+  base = '';
   width = 0;
-  timer = 0;
+  isResting = false;
   heading = h('h2');
   legend = h('p', { class: 'overview-legend' });
   labels = h('div', { class: 'overview-zones' });
@@ -35,9 +36,9 @@ class ClusterOverview extends HTMLElement {
   ring = h('i', { 'data-sign': 'chosen', hidden: true });
   stage = h('div', { class: 'overview-stage', role: 'img' }, this.plot, this.ring);
 
-  /** @param {import('../store.js').Store} store */
-  start(store) {
-    this.store = store;
+  /** @param {import('../store.js').Store} store @param {{base: string}} room */
+  start(store, { base }) {
+    Object.assign(this, { store, base });
     this.append(h('header', {}, this.heading, this.legend), this.labels, this.stage);
     new ResizeObserver(([{ contentRect }]) => {
       this.width = Math.floor(contentRect.width);
@@ -62,32 +63,41 @@ class ClusterOverview extends HTMLElement {
   }
 
   /** @param {any} state */
-  update(state) {
+  async update(state) {
     this.hidden = state.map.node_count <= MAX_ROWS;
     const isRunning = isPlaying(state);
-    if (this.hidden || !this.width || (isRunning && this.timer)) return;
+    if (this.hidden || !this.width || (isRunning && this.isResting)) return;
     const isBeingScored = state.progress && state.cycle?.outcome === 'open';
     if (isBeingScored && !isRunning && this.grid) return; // the tiles may still be those of an earlier step
     const shown = isRunning || state.ui.picked ? null : getShownCycle(state);
     const cycle = shown?.evaluated ? shown : null;
-    const inputs = [cycle?.number, cycle?.rows.totals, cycle?.winner, state.map, this.width, look()];
+    const inputs = [cycle?.number, cycle?.rows.totals, cycle?.winner, state.map, this.width, look(), !cycle && state.progress_line];
     if (inputs.every((input, index) => input === this.drawn[index])) return;
     this.drawn = inputs;
-    this.draw(state.map, cycle);
-    if (isRunning) this.timer = setTimeout(() => this.resume(), RUN_INTERVAL_MS);
+    this.isResting = isRunning;
+    const workload = !cycle && state.progress_line ? await this.loadWorkload(state.cluster.seq) : null;
+    if (inputs === this.drawn) this.draw(state.map, cycle, workload);
+    if (isRunning) setTimeout(() => this.resume(), RUN_INTERVAL_MS);
+  }
+
+  /** Return the nodes of the workload that is changing, or null. @param {number} seq */
+  async loadWorkload(seq) {
+    const response = await fetch(`${this.base}changing.json?at=${seq}`).catch(() => null);
+    const answer = response?.ok ? await response.json().catch(() => null) : null;
+    return answer?.workload ?? null;
   }
 
   resume() {
-    this.timer = 0;
+    this.isResting = false;
     this.update(this.store.state);
   }
 
-  /** @param {any} map @param {any} cycle */
-  draw(map, cycle) {
+  /** @param {any} map @param {any} cycle @param {any} workload */
+  draw(map, cycle, workload) {
     const tiles = map.groups.flatMap((/** @type {Zone} */ zone) => zone.tiles);
     const zones = map.groups.length > MAX_ZONES ? [{ name: 'all zones', cpu: map.cpu, tiles }] : map.groups;
     const picture = cycle ? describeResults(tiles, cycle.rows) : describeUsage(tiles);
-    if (map.changing) markWorkload(picture, map.changing);
+    if (workload) markWorkload(picture, workload);
     if (cycle?.winner) picture.legend.push(['chosen', 'chosen']);
     this.grid = arrangeNodes(zones, this.width);
     this.cells = new Map(picture.cells.map((cell) => [cell.name, cell]));

@@ -71,7 +71,7 @@ function links(card, base, at) {
   return h(
     'p',
     { class: 'row row-wrap' },
-    h('a', { class: 'button', href: `${base}pods/${card.key}/${at ? `?at=${at}` : ''}#story` }, 'Retry history'),
+    h('a', { class: 'button', href: `${base}pods/${card.key}/${at ? `?at=${at}` : ''}#story` }, 'History'),
     h('a', { class: 'button', href: `${base}moves/?${moves}` }, 'Queue moves'),
   );
 }

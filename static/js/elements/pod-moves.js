@@ -36,7 +36,7 @@ export class PodMoves extends HTMLElement {
       const page = `${this.base}pods/${pod.split('/').map(encodeURIComponent).join('/')}/`;
       this.links.replaceChildren(
         h('a', { href: page }, 'Open the pod'),
-        h('a', { href: `${page}?tab=history#story` }, 'Retry history'),
+        h('a', { href: `${page}?tab=history#story` }, 'History'),
         h('a', { href: `${this.base}moves/?${new URLSearchParams({ pod })}` }, 'All its moves'),
       );
     }

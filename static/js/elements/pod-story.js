@@ -15,16 +15,28 @@ class PodStory extends HTMLElement {
     this.start = Number(document.documentElement.dataset.start);
     this.base = document.documentElement.dataset.base;
     this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'Evaluating queueing hints…'));
+    this.listening = new AbortController();
+    const { signal } = this.listening;
+    this.closest('details').addEventListener('toggle', () => this.load(), { signal });
+    document.addEventListener('swapped', () => this.load(), { signal });
     this.load();
   }
 
+  disconnectedCallback() {
+    this.listening.abort();
+  }
+
   async load() {
+    if (!this.closest('details').open) return;
     const here = new URLSearchParams(location.search);
     const asked = new URLSearchParams();
     for (const name of ['event', 'at']) if (here.get(name)) asked.set(name, here.get(name));
     const answer = await fetch(`${this.dataset.url}?${asked}`).catch(() => null);
-    if (!answer?.ok) return this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'The retry history could not be loaded.'));
-    this.story = await answer.json();
+    if (!answer?.ok) return this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'The queueing hints could not be loaded.'));
+    const story = await answer.json();
+    const isDrawn = this.chosen?.isConnected && JSON.stringify({ ...this.story, seq: story.seq }) === JSON.stringify(story);
+    if (isDrawn) return;
+    this.story = story;
     return this.draw(Number(here.get('event')));
   }
 
@@ -32,7 +44,7 @@ class PodStory extends HTMLElement {
     const { events, left_out: leftOut } = this.story;
     const flush = this.flush();
     if (!events.length) {
-      const text = 'No relevant events since the pod was created.';
+      const text = 'No relevant events while the pod waited.';
       return this.replaceChildren(h('p', { class: 'sheet-body dim' }, `${text} ${flush}`));
     }
     this.chosen = h('div', { class: 'pod-story-answer', 'aria-live': 'polite' });

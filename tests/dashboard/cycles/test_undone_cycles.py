@@ -62,4 +62,4 @@ def test_an_attempt_that_was_undone_is_none_of_its_pod(admin_client, cluster):
 
 
 def pod_attempts(client: Client, cluster: Cluster):
-    return client.get(f"/c/{cluster.name}/pods/default/web-0/").context["attempts"]
+    return client.get(f"/c/{cluster.name}/pods/default/web-0/").context["one"].records

@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from dashboard.pods.presenters.queue_chart import STAYS, Stay, build_queue_timeline, load_stays
+from dashboard.compat.queue_chart import STAYS, Stay, build_queue_timeline, load_stays
 from dashboard.queue.presenters.chart import COLUMNS, build_queue_chart
 from scheduler import services, store
 from scheduler.engine.commands import PopPod

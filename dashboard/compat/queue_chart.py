@@ -116,3 +116,8 @@ def _format_length(length_us: int) -> str:
     if 50 < length_us < SECOND_US:
         return f"{round(length_us / 1000, 1):g}ms"
     return f"{round(length_us / SECOND_US, 1):g}s" if length_us < 10 * SECOND_US else age(length_us)
+
+
+# The specimen that /patterns/ drew.
+PLACES = ("gated", "active", "in_flight", "unschedulable", "backoff", "active", "in_flight", "bound")
+LENGTHS_US = (20_000_000, 120_000, 10_000, 400_000, 1_500_000, 30_000, 10_000, 0)

@@ -1,0 +1,148 @@
+"""A pod's story: its lane, and a list of its moves with their causes. A deleted pod has one too."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from itertools import zip_longest
+from math import ceil
+from typing import NamedTuple
+
+from dashboard.common.formatting import SECOND_US, age, format_clock
+from dashboard.lanes.presenters.picture import present_pod_lane
+from dashboard.lanes.presenters.axis import format_duration
+from dashboard.lanes.schemas import Picture
+from dashboard.pods.presenters.history import load_notes
+from scheduler.analysis.lives.records import PLACE_NAMES, STRANDED, TERMINATING, UNQUEUED, Stretch
+from scheduler.engine.explain.pending.text import count_reasons
+from scheduler.engine.formatting import capitalize, count, list_some
+from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, UNSCHEDULABLE
+import msgspec
+from scheduler.engine.events import Entry
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.state.moves import BOUND, GONE
+from scheduler.models import Cluster, Event
+from scheduler.selectors.cycles import cycle_records
+from scheduler.selectors.history import find_run
+from scheduler.selectors.lives import reading_lives
+from scheduler.services.actors import ActorFinder
+
+_MAX_MOVES = 200
+_LEAST_US = 1000  # of a duration worth telling
+
+
+@dataclass(slots=True)
+class _Entry:
+    """A line of the list. Texts have names in backticks. `duration` is "" unless the pod has moved on since."""
+
+    seq: int
+    clock: str
+    title: str
+    cause: str
+    duration: str = ""
+    cycle: int = 0
+    details: list[str] = field(default_factory=list)
+
+
+class _PodLife(NamedTuple):
+    """`entries` has the oldest first, after `omitted` earlier moves. `ending` is a sentence if the pod is gone."""
+
+    picture: Picture | None
+    entries: list[_Entry]
+    omitted: int
+    ending: str
+    was_held: bool  # in a queue that only an event or a timer lets it leave
+
+
+def load_pod_life(cluster: Cluster, key: str) -> _PodLife:
+    """Tell the story of every pod that has had this `namespace/name` in the run."""
+    run = find_run(cluster, cluster.seq)
+    with reading_lives(cluster, cluster.seq, run) as lives:
+        namesakes = [life.list_stretches(run.seq) for life in lives.list_lives(key, run.seq)]
+        picture = present_pod_lane(lives, key, run.seq)
+    if not namesakes:
+        return _PodLife(None, [], 0, "", False)
+    stays = [stay for stretches in namesakes for stay in _pair_stretches(stretches)]
+    entries = [_present_stay(cluster, *stay) for stay in stays[-_MAX_MOVES:]]
+    _add_logged_details(cluster, key, entries)
+    told = {entry.seq for entry in entries}
+    for note in load_notes(cluster.pk, key, entries[0].seq, cluster.seq):
+        if note.seq not in told:
+            clock = format_clock(note.at_us, cluster.start_us)
+            entries.append(_Entry(note.seq, clock, note.text, "", details=[note.detail]))
+    entries.sort(key=lambda entry: entry.seq)
+    was_held = any(stretch.place in (BACKOFF, UNSCHEDULABLE, GATED) for stretch, _ in stays)
+    return _PodLife(picture, entries, max(0, len(stays) - _MAX_MOVES), _describe_ending(key, namesakes[-1]), was_held)
+
+
+def _pair_stretches(stretches: list[Stretch]) -> Iterator[tuple[Stretch, Stretch | None]]:
+    """Yield each stretch with the next, but not the instant in no queue when a pod is created or deleted."""
+    first, *later = stretches
+    if later and first.cause and _is_instant(first, later[0]) and later[0].place == ACTIVE:
+        first = later.pop(0)._replace(cause=first.cause)
+    for stretch, following in zip([first, *later], [*later, None], strict=True):
+        if stretch is first or following is None or not _is_instant(stretch, following):
+            yield stretch, following
+
+
+def _is_instant(stretch: Stretch, following: Stretch) -> bool:
+    return stretch.place == UNQUEUED and following.at_us == stretch.at_us
+
+
+def _present_stay(cluster: Cluster, stretch: Stretch, following: Stretch | None) -> _Entry:
+    length_us = following.at_us - stretch.at_us if following else 0
+    return _Entry(
+        stretch.seq,
+        format_clock(stretch.at_us, cluster.start_us),
+        _name_place(stretch),
+        stretch.cause or "it was already there",
+        format_duration(length_us) if length_us >= _LEAST_US else "",
+        stretch.cycle,
+    )
+
+
+def _name_place(stretch: Stretch) -> str:
+    if stretch.place == BOUND:
+        return f"On `{stretch.node}`"
+    if stretch.place == STRANDED:
+        return f"On `{stretch.node}`, which is down"
+    if stretch.place == TERMINATING and stretch.ending == "evicted":
+        return "Evicted, Terminating"
+    if stretch.place == GONE and stretch.ending in ("evicted", "completed", "failed"):
+        return capitalize(stretch.ending)
+    return PLACE_NAMES[stretch.place]
+
+
+def _add_logged_details(cluster: Cluster, key: str, entries: list[_Entry]) -> None:
+    """Add what only the log has: the number and rejections of an attempt, the length of a backoff, and who acted."""
+    by_seq, actors = {entry.seq: entry for entry in entries}, ActorFinder(cluster.pk)
+    records = cycle_records(cluster.pk, {entry.cycle for entry in entries if entry.cycle}, cluster.seq)
+    decisions = {record.number: record.decision for record in records}
+    for event in Event.objects.filter(cluster=cluster.pk, object_key=f"Pod/{key}", seq__in=by_seq):
+        entry = by_seq[event.seq]
+        if event.kind == "CycleStarted":
+            entry.title = f"Attempt {event.payload['attempt']:,}"
+        elif entry.cause in ("created", "deleted") and event.actor:
+            entry.details.append(f"by {actors.find(event)}")
+        elif event.kind == "PodMoved" and (decision := decisions.get(entry.cycle)):
+            entry.details.append(_describe_rejection(decision))
+        if event.target == BACKOFF and not hasattr(cluster, "mirror"):
+            entry.details.append(_describe_backoff(msgspec.convert(event.payload["entry"], Entry)))
+
+
+def _describe_rejection(decision: Decision) -> str:
+    reasons = [f"{text} ({count(nodes, 'node')})" for text, nodes in count_reasons(decision.refusals).items()]
+    return list_some(reasons) if reasons and decision.outcome == "unschedulable" else decision.message
+
+
+def _describe_backoff(queued: Entry) -> str:
+    seconds = ceil((queued.backoff_expiry_us - queued.timestamp_us) / SECOND_US)  # the expiry may be rounded down
+    return f"its backoff of {seconds:,}s counts from the failed attempt" if seconds > 0 else ""
+
+
+def _describe_ending(key: str, stretches: list[Stretch]) -> str:
+    if stretches[-1].place != GONE:
+        return ""
+    last = next((stretch for stretch in stretches if stretch.ending), stretches[-1])
+    if not last.cause:
+        return f"`{key}` no longer exists."
+    cause = f"evicted, because {last.cause}" if last.ending == "evicted" else last.cause
+    return f"`{key}` no longer exists: {cause}."
