@@ -2,8 +2,8 @@
 
 from django.urls import path
 
-from dashboard.board import commands, steps, views
 from dashboard.rows.views import get_rows
+from dashboard.board import changing, commands, steps, views
 
 cluster_patterns = [
     path("", views.board, name="board"),
@@ -11,6 +11,7 @@ cluster_patterns = [
     path("node-rows.json", get_rows, name="node-rows"),
     path("step.json", steps.get_step, name="step"),
     path("position.json", steps.find_position, name="position"),
+    path("changing.json", changing.get_changing_nodes, name="changing"),
     path("marks.json", views.marks_json, name="marks"),
     path("lanes/<slug:lane>.json", views.lane_json, name="lane"),
     path("commands/", commands.commands, name="commands"),

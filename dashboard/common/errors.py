@@ -39,7 +39,7 @@ TEXTS = {
     "uniteddeployment": "UnitedDeployment {name}",
 }
 
-PAGES = {"pod": "pods", "node": "nodes", "cycle": "cycles", "uniteddeployment": "uniteddeployments"}
+PAGES = {"pod": "pods", "node": "nodes", "cycle": "board", "uniteddeployment": "uniteddeployments"}
 STALE = "CSRF verification failed. Reload the page and try again."
 UNTRUSTED_ORIGIN = (
     "CSRF verification failed: the request came from another origin. If Podium is behind a proxy, "

@@ -3,7 +3,6 @@
 import json
 import re
 from functools import cache
-from itertools import accumulate
 from pathlib import Path
 from typing import Any
 

@@ -2,22 +2,18 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from itertools import zip_longest
-from math import ceil
 from typing import NamedTuple
 
-from dashboard.common.formatting import SECOND_US, age, format_clock
-from dashboard.lanes.presenters.picture import present_pod_lane
+from dashboard.common.formatting import format_clock
 from dashboard.lanes.presenters.axis import format_duration
+from dashboard.lanes.presenters.picture import present_pod_lane
 from dashboard.lanes.schemas import Picture
 from dashboard.pods.presenters.history import load_notes
 from scheduler.analysis.lives.records import PLACE_NAMES, STRANDED, TERMINATING, UNQUEUED, Stretch
+from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.explain.pending.text import count_reasons
 from scheduler.engine.formatting import capitalize, count, list_some
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, UNSCHEDULABLE
-import msgspec
-from scheduler.engine.events import Entry
-from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.state.moves import BOUND, GONE
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import cycle_records
@@ -31,7 +27,7 @@ _LEAST_US = 1000  # of a duration worth telling
 
 @dataclass(slots=True)
 class _Entry:
-    """A line of the list. Texts have names in backticks. `duration` is "" unless the pod has moved on since."""
+    """A line of the list. Texts have names in backticks. `duration` is "" unless the whole stay is known."""
 
     seq: int
     clock: str
@@ -88,7 +84,7 @@ def _is_instant(stretch: Stretch, following: Stretch) -> bool:
 
 
 def _present_stay(cluster: Cluster, stretch: Stretch, following: Stretch | None) -> _Entry:
-    length_us = following.at_us - stretch.at_us if following else 0
+    length_us = following.at_us - stretch.at_us if following and stretch.cause else 0
     return _Entry(
         stretch.seq,
         format_clock(stretch.at_us, cluster.start_us),
@@ -112,7 +108,7 @@ def _name_place(stretch: Stretch) -> str:
 
 
 def _add_logged_details(cluster: Cluster, key: str, entries: list[_Entry]) -> None:
-    """Add what only the log has: the number and rejections of an attempt, the length of a backoff, and who acted."""
+    """Add what only the log has: the number and the result of an attempt, and who acted."""
     by_seq, actors = {entry.seq: entry for entry in entries}, ActorFinder(cluster.pk)
     records = cycle_records(cluster.pk, {entry.cycle for entry in entries if entry.cycle}, cluster.seq)
     decisions = {record.number: record.decision for record in records}
@@ -124,8 +120,12 @@ def _add_logged_details(cluster: Cluster, key: str, entries: list[_Entry]) -> No
             entry.details.append(f"by {actors.find(event)}")
         elif event.kind == "PodMoved" and (decision := decisions.get(entry.cycle)):
             entry.details.append(_describe_rejection(decision))
-        if event.target == BACKOFF and not hasattr(cluster, "mirror"):
-            entry.details.append(_describe_backoff(msgspec.convert(event.payload["entry"], Entry)))
+        elif (
+            event.kind == "CycleFinished"
+            and not event.payload.get("observation")
+            and (decision := decisions.get(entry.cycle))
+        ):
+            entry.cause = _describe_choice(decision) or entry.cause
 
 
 def _describe_rejection(decision: Decision) -> str:
@@ -133,9 +133,12 @@ def _describe_rejection(decision: Decision) -> str:
     return list_some(reasons) if reasons and decision.outcome == "unschedulable" else decision.message
 
 
-def _describe_backoff(queued: Entry) -> str:
-    seconds = ceil((queued.backoff_expiry_us - queued.timestamp_us) / SECOND_US)  # the expiry may be rounded down
-    return f"its backoff of {seconds:,}s counts from the failed attempt" if seconds > 0 else ""
+def _describe_choice(decision: Decision) -> str:
+    if decision.feasible == 1:
+        return "the only node that it fits" if decision.evaluated == decision.node_count else "it fits there"
+    if decision.tied_count > 1:
+        return f"drawn from {count(decision.tied_count, 'node')} with the highest score"
+    return f"the highest score of {count(decision.feasible, 'node')}" if decision.feasible else ""
 
 
 def _describe_ending(key: str, stretches: list[Stretch]) -> str:

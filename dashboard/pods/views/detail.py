@@ -13,7 +13,7 @@ from django.utils.http import urlencode
 
 from dashboard.common.ages import format_before_start, render_age
 from dashboard.common.downloads import TYPES, download, file_stem, write_csv
-from dashboard.common.formatting import format_clock, format_timestamp
+from dashboard.common.formatting import format_timestamp
 from dashboard.common.views import (
     PageNotFound,
     cluster_view,
@@ -25,18 +25,16 @@ from dashboard.common.views import (
     show,
 )
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_node
-from dashboard.cycles.views.listing import build_cycle_row
 from dashboard.load import take_settle
 from dashboard.pods.presenters.constraints import list_constraints
 from dashboard.pods.presenters.export import node_table, write_bug_report
-from dashboard.pods.presenters.history import load_history
 from dashboard.pods.presenters.message import FORMS, parse_format
 from dashboard.pods.presenters.page import PodPage, build_pod_page, compare_with_node, export_pod_page
-from dashboard.pods.presenters.story import load_pod_life
 from dashboard.pods.presenters.reasons import build_node_columns
 from dashboard.pods.presenters.requests import break_down_requests
 from dashboard.pods.presenters.reschedule import build_reschedule_preview
 from dashboard.pods.presenters.retries import build_retry_history
+from dashboard.pods.presenters.story import load_pod_life
 from dashboard.pods.presenters.waterfall import build_waterfall
 from dashboard.pods.schemas import Versus
 from scheduler import store

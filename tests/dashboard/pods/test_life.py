@@ -4,7 +4,7 @@ import pytest
 
 from dashboard.pods.presenters.story import load_pod_life
 from scheduler import services
-from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.imports import DEMOS
 from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db
@@ -15,11 +15,12 @@ def test_the_tour_names_what_woke_report_and_who_preempted_preview(browser):
     for _ in range(26):
         services.take_step(tour.pk)
     entries = browser.get("/c/tour/pods/shop/report/").context["life"].entries
-    assert [(entry.cause, *entry.details) for entry in entries if entry.title == "BackoffQ"] == [
-        (f"a scheduled pod was deleted (`shop/batch-{number}`)", f"its backoff of {seconds}s counts from the failed attempt")
+    assert [(entry.cause, entry.duration) for entry in entries if entry.title == "BackoffQ"] == [
+        (f"a scheduled pod was deleted (`shop/batch-{number}`)", f"{seconds}s")
         for number, seconds in enumerate((1, 2, 4, 8), 1)
     ]
     assert [entry.title for entry in entries[-2:]] == ["Attempt 5", "On `node-b3`"]
+    assert entries[-1].cause == "the only node that it fits"
     hinted = [event["what"] for event in browser.get("/c/tour/pods/shop/report/story.json").json()["events"]]
     assert [what for what in hinted if "deleted" in what] == [f"Pod shop/batch-{n} deleted" for n in (4, 3, 2, 1)]
     assert not any("payments" in what for what in hinted)
@@ -41,5 +42,9 @@ def test_pods_of_one_name_follow_each_other_with_who_acted():
     cluster.refresh_from_db()
     life = load_pod_life(cluster, "default/web")
     created = ("ActiveQ", "created", "by mira")
-    assert [(entry.title, entry.cause, *entry.details) for entry in life.entries] == [created, ("Gone", "deleted", "by lea"), created]
+    assert [(entry.title, entry.cause, *entry.details) for entry in life.entries] == [
+        created,
+        ("Gone", "deleted", "by lea"),
+        created,
+    ]
     assert not life.ending

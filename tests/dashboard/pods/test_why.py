@@ -155,7 +155,7 @@ def test_a_pod_that_was_never_tried_shows_no_box_without_content(browser):
     page = browser.get("/c/why/pods/default/other/").content.decode()
     assert "is Pending: no profile matches its schedulerName <code>mine</code>" in page
     assert "add a matching profile" in page
-    assert ('id="story"' in page, "why-nodes" in page, "<fix-list" in page) == (False, False, True)
+    assert ('id="hints"' in page, "why-nodes" in page, "<fix-list" in page) == (False, False, True)
     page = browser.get("/c/why/pods/default/next/").content.decode()
     assert "waits in ActiveQ for its first attempt: " in page
     came = browser.get("/c/why/pods/default/run-0/").content.decode()
@@ -469,7 +469,7 @@ def test_how_an_attempt_that_was_open_ended_later_is_told(browser):
     assert f'<a href="?at={ended}">at event {ended}</a>' in page
     assert "Step or run the simulation" not in page
     history = browser.get(address, {"tab": "history"}).content.decode()
-    began = f'<a href="?tab=history&amp;at={opened}" title="View at the start of this attempt">Attempt 1 started</a>'
+    began = f'href="?tab=history&amp;at={opened}" title="View at event {opened}">'
     assert began in " ".join(history.split())
 
 

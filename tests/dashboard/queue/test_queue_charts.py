@@ -52,10 +52,10 @@ def test_what_was_undone_is_no_part_of_a_pods_way(cluster, admin_client):
     assert [one.place for one in stays] == ["active", "in_flight", "unschedulable", "backoff", "active"]
     assert sum(one.length_us for one in stays) == cluster.now_us - stays[0].at_us
     page = admin_client.get("/c/demo/pods/default/big/").content.decode()
-    assert "in 2 visits" in page
-    assert "Scheduled to large" not in page
+    assert page.count("<b>ActiveQ</b>") == 2
+    assert "On <code>large" not in page
     services.cycle_step(cluster.pk)
-    assert "Scheduled to large" in admin_client.get("/c/demo/pods/default/big/").content.decode()
+    assert "On <code>large" in admin_client.get("/c/demo/pods/default/big/").content.decode()
 
 
 @pytest.mark.parametrize("by_time", [True, False])

@@ -171,3 +171,11 @@ def test_pods_are_held_back_also_in_a_subset_that_is_still_updating(browser, adm
     admin_client.post(ADDRESS, {"image": "app:2", "partition.a": "4", "partition.b": "1"}, SERVER_NAME="localhost")
     run(cluster.pk, 1)
     assert "5 pods are held back" in browser.get(ADDRESS).context["sentence"]
+
+
+def test_the_overview_is_told_which_nodes_have_new_pods_and_which_only_old_ones(browser, rolled):
+    images = [(pod.node_name, pod.manifest["spec"]["containers"][0]["image"]) for pod in Pod.objects.all()]
+    new = {node for node, image in images if image == "app:2"}
+    workload = browser.get(f"/c/{rolled.name}/changing.json").json()["workload"]
+    assert (set(workload["new"]), set(workload["old"])) == (new, dict(images).keys() - new)
+    assert browser.get(f"/c/{rolled.name}/changing.json?at=1").json() == {"workload": None}
