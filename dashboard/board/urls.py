@@ -2,8 +2,8 @@
 
 from django.urls import path
 
-from dashboard.rows.views import get_rows
 from dashboard.board import changing, commands, steps, views
+from dashboard.rows.views import get_rows
 
 cluster_patterns = [
     path("", views.board, name="board"),

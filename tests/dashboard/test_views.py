@@ -395,8 +395,8 @@ def test_the_history_of_a_pod_says_where_each_attempt_was_popped_from(browser):
     services.objects_apply(cluster.pk, [a_node("large", cpu="200")], actor="mira")
     services.cycle_step(cluster.pk)
     page = browser.get("/c/popped/pods/default/big/").content.decode()
-    early, first = page.index("popped from BackoffQ before its backoff ended"), page.index("popped from ActiveQ")
-    assert early < first
+    early, first = page.index("popped early because ActiveQ was empty"), page.index("next in queue")
+    assert first < early
 
 
 def test_a_cluster_a_pod_or_a_node_that_is_not_there_is_told_in_a_sentence(browser, cluster):
@@ -437,7 +437,7 @@ def test_a_command_that_cannot_be_done_now_is_no_warning(cluster, caplog):
     assert [record for record in caplog.records if record.name == "django.request"] == []
 
 
-def test_only_a_pod_that_was_refused_is_asked_why_it_was_not_retried_and_before_its_way(browser, cluster):
+def test_only_a_pod_that_was_refused_is_asked_why_it_was_not_retried(browser, cluster):
     placed = browser.get("/c/demo/pods/default/web-0/").content.decode()
     waiting = browser.get("/c/demo/pods/default/big/").content.decode()
     assert (placed.count('id="hints"'), waiting.count('id="hints"')) == (0, 1)

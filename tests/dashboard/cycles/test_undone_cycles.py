@@ -56,9 +56,10 @@ def test_the_list_says_so_and_leads_to_the_node(admin_client, cluster):
 def test_an_attempt_that_was_undone_is_none_of_its_pod(admin_client, cluster):
     undo(cluster.pk)
     told = admin_client.get(f"/c/{cluster.name}/pods/default/web-1/").context
-    assert told["attempts"] == []
+    assert told["one"].records == []
+    assert [entry.title for entry in told["life"].entries] == ["ActiveQ"]
     assert told["row"].node_name == ""
-    assert [row["record"].number for row in pod_attempts(admin_client, cluster)] == [2]
+    assert [record.number for record in pod_attempts(admin_client, cluster)] == [2]
 
 
 def pod_attempts(client: Client, cluster: Cluster):
