@@ -21,10 +21,13 @@ from scheduler.services.access import may_write
 
 @cluster_view
 def board(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    at = read_at_seq(request, cluster)
+    return show_board(request, cluster, read_at_seq(request, cluster))
+
+
+def show_board(request: HttpRequest, cluster: Cluster, at: int | None, **context: str) -> HttpResponse:
     state = board_state(cluster, at, can_write=may_write(request.user), phase=read_phase(request))
     seen = format_clock(state["cluster"]["now_us"], cluster.start_us)
-    return show(request, "board/board.html", "board", cluster, state=state, at=at, clock=seen)
+    return show(request, "board/board.html", "board", cluster, state=state, at=at, clock=seen, **context)
 
 
 @cluster_view

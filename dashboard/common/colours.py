@@ -4,7 +4,7 @@ A style is a number for a colour and a fill: 1 to 8 are solid, 9 to 16 hollow, 1
 """
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator, Mapping
 from functools import lru_cache
 from heapq import nsmallest
 from threading import Lock
@@ -31,9 +31,17 @@ class OwnerStyles:
     def __init__(self, infos: Iterable[NodeInfo] = ()) -> None:
         pods = Counter(get_owner_key(pod.pod) for info in infos for pod in info.pods)
         self._given: dict[str, int] = {}
+        self._pinned: Mapping[str, int] = {}
         self._mutex = Lock()
         for name in nsmallest(STYLE_COUNT, pods, key=lambda name: (-pods[name], name)):
             self._get_style(name)
+
+    def pin(self, styles: Mapping[str, int]) -> None:
+        """Give these owners the styles that they have elsewhere, in place of any that were pinned before."""
+        self._pinned = styles
+
+    def get_colour(self, owner: str) -> int:
+        return (self._get_style(owner) - 1) % COLOURS + 1
 
     def on_node(self, pods: Iterable[PodInfo]) -> dict[str, int]:
         """Return the style of each owner of a node's pods, starting with the owner that has the most pods."""
@@ -48,10 +56,12 @@ class OwnerStyles:
         found: dict[str, int] = {}
         for name in sorted(pods, key=lambda name: (-pods[name], name)):
             style, taken = self._get_style(name), found.values()
-            found[name] = _find_free_style(style, taken) if style in taken else style
+            found[name] = _vary_fill(style, taken) if style in taken else style
         return found
 
     def _get_style(self, name: str) -> int:
+        if pinned := self._pinned.get(name):
+            return pinned
         if name not in self._given and len(self._given) < STYLE_COUNT:
             with self._mutex:
                 if name not in self._given and len(self._given) < STYLE_COUNT:
@@ -74,6 +84,12 @@ def get_owner_key(pod: Pod) -> str:
 def get_default_style(name: str) -> int:
     """Return the solid style that an owner gets unless another owner has it."""
     return crc32(name.encode()) % COLOURS + 1
+
+
+def _vary_fill(style: int, taken: Container[int]) -> int:
+    """Return a style that is not in `taken`, of the same colour if there is one."""
+    fills = range((style - 1) % COLOURS + 1, STYLE_COUNT + 1, COLOURS)
+    return next((other for other in fills if other not in taken), None) or _find_free_style(style, taken)
 
 
 def _find_free_style(style: int, taken: Container[int]) -> int:

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from dashboard.cycles.schemas import CycleView, RowsView
-from dashboard.nodes.presenters.rows import node_rows
+from dashboard.nodes.presenters.rows import node_rows, sync_owner_styles
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.changes import Objects, Subject, describe_changes
 from dashboard.rows.nodes import (
@@ -73,7 +73,7 @@ def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
 
 def _build_view(state: Simulation, cluster_id: int, changes: dict[Subject, str], query: RowQuery) -> RowsView:
     nodes, resources = list(state.cluster), pair_resources()
-    known = node_rows(cluster_id, nodes)
+    known, styles = node_rows(cluster_id, nodes), sync_owner_styles(cluster_id, state)
     changed = {subject.name: text for subject, text in changes.items() if subject.kind == "Node"}
 
     def select_changed() -> Selection:
@@ -83,7 +83,7 @@ def _build_view(state: Simulation, cluster_id: int, changes: dict[Subject, str],
 
     def build_row(index: int) -> NodeRow:
         node = nodes[index]
-        row = present_node(node, build_pod_bar(node, resources, known.looks))
+        row = present_node(node, build_pod_bar(node, resources, styles))
         if node.name in changed:
             row["change"] = changed[node.name]
         return row

@@ -1,7 +1,6 @@
 // @ts-check
 // The position in the history that a page shows. Links and filters within the cluster keep it as ?at=.
 const { dataset } = document.documentElement;
-const CYCLE_PAGE = /\/cycles\/\d+\/$/; // says the same at every event, and nothing before its cycle
 const FORM_PAGE = /\/(nodes\/[^/]+\/(drain|delete|clone|edit)|workloads\/new)\/$/; // as in dashboard/edits/rewinding.py
 
 /** @type {Map<HTMLAnchorElement, [string, string]>} the address of each changed link, before and after */
@@ -24,12 +23,9 @@ export function locateMoment(at, upto = '', address = location.href) {
   return url.pathname + url.search + url.hash;
 }
 
-/** Return the address to which a move to another position leads. @param {number | null} at */
-export const locatePosition = (at, upto = '') => locateMoment(at, upto, CYCLE_PAGE.test(location.pathname) ? dataset.base : location.href);
-
 /** Record that the page has moved to another position. @param {number | null} at @param {string} upto */
 export function showPosition(at, upto) {
-  history.replaceState(history.state, '', locatePosition(at, upto));
+  history.replaceState(history.state, '', locateMoment(at, upto));
   if (at === null) delete dataset.at;
   else dataset.at = String(at);
   for (const [link, [before, after]] of changedLinks) if (link.getAttribute('href') === after) link.href = before;

@@ -1,14 +1,13 @@
 // @ts-check
 // Restart, Back, Step and Run. In the past they move through the history; at its end they extend it.
 import { isMirror, runs, send } from './commands.js';
-import { locateMoment, locatePosition, showPosition } from './past.js';
+import { showPosition } from './past.js';
 import { fetchWithRetry } from './retry.js';
 import { AT_ONCE, REAL_TIME, encodePace, savePace } from './speeds.js';
 
 /** @typedef {{at: number | null, upto?: string, has_moved?: boolean}} Position */
 
 const BY_PHASE = 'podium-by-phase';
-const RESUME = '#run';
 const FRAME_MS = 250;
 const LONGEST_FRAME_MS = 1000;
 const NEWS_MS = 1500; // a short run may end before anybody hears that it began
@@ -30,17 +29,11 @@ export class Stepper {
   /**
    * @param {import('./store.js').Store} store
    * @param {import('./live.js').Live} live
-   * @param {boolean} inPlace whether the page can show another position without being loaded again
    */
-  constructor(store, live, inPlace) {
+  constructor(store, live) {
     this.store = store;
     this.live = live;
-    this.inPlace = inPlace;
-    if (!store.state.past) return;
-    if (location.hash === RESUME && document.referrer.startsWith(`${location.origin}/`)) {
-      history.replaceState(history.state, '', location.pathname + location.search);
-      this.toggleRun();
-    } else this.enqueue(() => this.leavePastIfLatest());
+    if (store.state.past) this.enqueue(() => this.leavePastIfLatest());
   }
 
   /** A link to the moment at which the cluster still stands opens the present. */
@@ -48,8 +41,7 @@ export class Stepper {
     if (isMirror() || this.store.state.cluster.wanted === 'running') return;
     const position = await this.find({ to: 'end' });
     if (position.at !== null || position.has_moved) return;
-    if (this.inPlace) await this.load(position);
-    else location.replace(locateMoment(null));
+    await this.load(position);
   }
 
   restart() {
@@ -87,7 +79,6 @@ export class Stepper {
       const { state } = this.store;
       if (state.past ? state.isReplaying : runs(state)) return this.pause();
       if (!state.past) return this.request('run');
-      if (!this.inPlace) return location.assign(`${this.live.base}?at=${state.cluster.seq}${RESUME}`);
       this.store.dispatch({ type: 'part', part: { isReplaying: true } });
       return this.replay();
     });
@@ -194,7 +185,6 @@ export class Stepper {
     const { store, live } = this;
     const past = at !== null;
     if (!past && !store.state.past) return;
-    if (!this.inPlace) return location.assign(locatePosition(at, upto));
     const server = await this.fetchJson('state.json', past ? { at: String(at), upto } : {});
     showPosition(at, upto);
     store.dispatch({ type: 'loaded', server: { ...(live.whole ? server : live.part(server)), past, upto } });

@@ -30,16 +30,16 @@ export const running = new Promise((resolve) => {
 const FRAME = 'cluster-clock, connection-chip, run-controls, run-note, step-bar, run-lanes';
 
 // `server`: a BoardState or a part with `cluster`; without it the figures that the frame's HTML carries.
-// `inPlace`: whether the page follows its store into the past and back. `isScripted`: whether it does so without page-refresh.js.
+// `isScripted`: whether the page follows its store without page-refresh.js.
 export function startTransport(
   server = { cluster: fromHtml() },
-  { ui = {}, panels = '', whole = false, inPlace = true, isScripted = false, explain = null } = {},
+  { ui = {}, panels = '', whole = false, isScripted = false, explain = null } = {},
 ) {
   const { base, at, timeline } = document.documentElement.dataset;
   const past = Boolean(at);
   const store = new Store({ ...initial(server, ui), past, upto: (past && asked().get('upto')) || '', byPhase: wasByPhase(), pace: loadPace() });
   const live = new Live(store, base, whole);
-  const stepper = new Stepper(store, live, inPlace);
+  const stepper = new Stepper(store, live);
   const room = { base, live, stepper, explain: explain?.(store, base) };
   const all = [];
   // Panels may hold others, so look again until none is new.

@@ -14,7 +14,6 @@ from tests.scheduler.builders import a_cluster, a_node, a_pod
 VIEWS = (
     "nodes/?view=map&group=zone,pool&node=node-1",
     "nodes/?view=bars&fit=cpu%3D1&group=",
-    "nodes/?view=tiles",
     "nodes/?view=table&node=node-0&at=9",
     "nodes/node-0/",
     "nodes/node-0/drain/",

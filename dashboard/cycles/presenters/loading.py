@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from dashboard.cycles.presenters.cycle import build_cycle_view
 from dashboard.cycles.presenters.filters import build_tile_marks
 from dashboard.cycles.schemas import CycleView
-from dashboard.nodes.presenters.rows import get_owner_styles
+from dashboard.nodes.presenters.rows import get_owner_styles, sync_owner_styles
 from dashboard.nodes.presenters.tiles import Marks
 from dashboard.rows.cycle import build_cycle_rows
 from scheduler import execution, store
@@ -37,6 +37,7 @@ def open_attempt(cluster: Cluster, record: CycleRecord) -> Iterator[Attempt]:
     only inside the `with` block.
     """
     with store.reading(cluster.pk, record.popped_seq) as simulation:
+        sync_owner_styles(cluster.pk, simulation)
         yield _build_attempt(simulation, cluster.pk, record)
 
 

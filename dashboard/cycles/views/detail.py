@@ -1,4 +1,4 @@
-"""Views for a single cycle: its page, JSON and CSV data, score explanations and per-node results."""
+"""Views for a single cycle: the board at it, JSON and CSV data, score explanations and per-node results."""
 
 import io
 from collections.abc import Iterator
@@ -8,10 +8,9 @@ from dataclasses import replace
 from django.http import Http404, HttpRequest, HttpResponse
 from django.urls import reverse
 
-from dashboard.board.presenters.state import build_snapshot, cluster_state
-from dashboard.clusters.presenters.timeline import list_marks
+from dashboard.board.views import show_board
 from dashboard.common.downloads import write_csv
-from dashboard.common.views import PageNotFound, json_response, past_view, read_number, show
+from dashboard.common.views import PageNotFound, cluster_view, json_response, past_view, read_at_seq, read_number
 from dashboard.cycles.presenters.cycle import build_score_matrix, redraw_tie, search_scores
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.loading import load_cycle_view, open_attempt
@@ -25,7 +24,7 @@ from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt
 from scheduler.selectors.cycles import CycleRecord, cycle_record
 from scheduler.selectors.history import History, Position
-from scheduler.services.access import may_write
+from scheduler.selectors.past import as_of
 
 MAX_NODES = 500
 MAX_SEARCH_RESULTS = 200
@@ -39,31 +38,26 @@ def get_cycle_or_404(cluster: Cluster, number: int) -> CycleRecord:
     return record
 
 
-@past_view
+@cluster_view
 def cycle_page(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    view = load_cycle_view(cluster, get_cycle_or_404(cluster, number)).view
-    frame = cluster_state(
-        cluster, build_snapshot(cluster, cluster.seq), can_write=may_write(request.user) and not hasattr(cluster, "at")
-    )
-    state = {"cluster": frame, "cycle": view, "marks": list_marks(cluster.pk, cluster.seq)}
-    earlier, later = _find_adjacent_cycles(cluster, view["popped_seq"])
-    links = {"previous": earlier, "next": later, "board_at": _find_step_end(cluster, view["finished_seq"])}
-    return show(request, "cycles/detail.html", "cycles", cluster, cycle=view, state=state, **links)
+    """Show the board at the end of a cycle, or as far as that had come at event `?at=`."""
+    at = read_at_seq(request, cluster)
+    seen = cluster if at is None else as_of(cluster, at)
+    seq = _find_cycle_end(seen, get_cycle_or_404(seen, number))
+    moves_on = cluster.wanted == Cluster.Wanted.RUNNING or hasattr(cluster, "mirror")
+    is_live = seq == cluster.seq and not moves_on
+    return show_board(request, cluster, None if is_live else seq, here=reverse("board", args=(cluster.name,)))
 
 
-def _find_step_end(cluster: Cluster, finished_seq: int | None) -> int | None:
-    """Return the event by which a cycle's pod is requeued and its victims are deleted, or None for the latest."""
-    behind = History(cluster, Position(finished_seq)).find_last_step() if finished_seq else None
-    seq = behind[1].end.seq if behind else finished_seq
-    return None if seq == cluster.seq else seq
-
-
-def _find_adjacent_cycles(cluster: Cluster, popped_seq: int) -> tuple[int | None, int | None]:
-    """Return the numbers of the previous and the next cycle, each None if there is none."""
-    started = Event.objects.filter(cluster=cluster, kind="CycleStarted")
-    begun = started.values_list("cycle", flat=True)
-    earlier = begun.filter(seq__lt=popped_seq).order_by("-seq").first()
-    return earlier, begun.filter(seq__gt=popped_seq, seq__lte=cluster.seq).order_by("seq").first()
+def _find_cycle_end(cluster: Cluster, record: CycleRecord) -> int:
+    """Return the event by which a cycle's pod is requeued and its victims are deleted, or its last one so far."""
+    if record.finished_seq is None:
+        phases = Event.objects.filter(cluster=cluster, cycle=record.number, kind="PhaseReached", seq__lte=cluster.seq)
+        return max(phases.values_list("seq", flat=True), default=record.popped_seq)
+    behind = History(cluster, Position(record.finished_seq)).find_last_step()
+    if behind is None or behind[1].edit:  # an edit of an earlier release can hold many cycles
+        return record.finished_seq
+    return behind[1].end.seq
 
 
 @past_view

@@ -6,7 +6,7 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from dashboard.nodes.presenters.rows import NodeRows, node_rows
+from dashboard.nodes.presenters.rows import NodeRows, node_rows, sync_owner_styles
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.selectors.usage import CPU, MEMORY, Usage, usage
@@ -81,6 +81,7 @@ class Fleet:
 def build_fleet(simulation: Simulation, cluster_id: int) -> Fleet:
     """Build the columns for all nodes of the simulation. Call this inside `store.reading`."""
     used = usage(simulation)
+    sync_owner_styles(cluster_id, simulation)
     pods = np.array([len(info.pods) for info in used.infos], np.int64)
     max_pods = np.array([_get_max_pods(info) for info in used.infos], np.int64)
     allocatable, requested = {**used.allocatable, PODS: max_pods}, {**used.requested, PODS: pods}

@@ -1,4 +1,4 @@
-"""The data for the map and tile views of the node list."""
+"""The data for the map view of the node list."""
 
 from typing import TypedDict
 
@@ -7,11 +7,6 @@ import numpy as np
 from dashboard.common.formatting import format_percent
 from dashboard.nodes.presenters.columns import Fleet
 from dashboard.nodes.presenters.groups import Group
-from dashboard.nodes.presenters.tiles import build_uncached_tiles
-from dashboard.nodes.schemas import Tile
-from scheduler.selectors.usage import extra_resource
-
-TILES = 600  # more are a map
 
 
 class Block(TypedDict):
@@ -67,16 +62,3 @@ def _build_block(group: Group) -> Block:
         "percent": format_percent(group.requested, group.allocatable),
         "blocks": [_build_block(one) for one in group.inner],
     }
-
-
-class TilePicture(TypedDict):
-    blocks: list[Block]
-    tiles: list[Tile]
-    left_out: int
-
-
-def build_tile_view(fleet: Fleet, groups: list[Group]) -> TilePicture:
-    """Return the groups and board-style tiles for the first `TILES` nodes, and the number of nodes left out."""
-    rows = flatten_rows(groups)
-    made = build_uncached_tiles(fleet.used, fleet.rows, extra_resource(fleet.used), rows[:TILES].tolist())
-    return {"blocks": [_build_block(one) for one in groups], "tiles": made, "left_out": max(0, len(rows) - TILES)}

@@ -11,8 +11,8 @@ from dashboard.nodes.presenters.bars import build_bars, build_segments, list_own
 from dashboard.nodes.presenters.capacity import Capacity
 from dashboard.nodes.presenters.columns import Fleet, Rows, build_fleet
 from dashboard.nodes.presenters.groups import Group, group_nodes, sort_nodes
-from dashboard.nodes.presenters.map import build_map, build_tile_view, flatten_rows
-from dashboard.nodes.presenters.query import VIEWS, NodeQuery, list_menu_options, parse_query, shorten_resource
+from dashboard.nodes.presenters.map import build_map, flatten_rows
+from dashboard.nodes.presenters.query import NodeQuery, list_menu_options, parse_query, shorten_resource
 from dashboard.nodes.presenters.search import search_nodes
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_memory
@@ -44,7 +44,7 @@ def build_context(
     room, error = _check_capacity(simulation, all_nodes, asked)
     shown = {
         "asked": asked,
-        "views": VIEWS,
+        "views": ("bars", "map"),
         "choices": list_menu_options(all_nodes, asked),
         "faults": [*found.faults, *keys.list_grouping_errors(all_nodes.rows, query.get("group"))],
         "total": len(all_nodes),
@@ -78,8 +78,6 @@ def _build_view(
 ) -> dict[str, Any]:
     if asked.view == "map":
         return {"picture": build_map(all_nodes, groups, asked.shade)}
-    if asked.view == "tiles":
-        return {"picture": build_tile_view(all_nodes, groups)}
     rows, size = flatten_rows(groups), PAGE[asked.view]
     first = max(0, min(number - 1, (len(rows) - 1) // size)) * size
     page = rows[first : first + size]

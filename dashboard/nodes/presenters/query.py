@@ -9,7 +9,7 @@ from dashboard.nodes.presenters.columns import Fleet
 from dashboard.nodes.presenters.labels import Key
 from scheduler.selectors.usage import CPU
 
-VIEWS = ("bars", "tiles", "map", "table")
+VIEWS = ("bars", "map", "table")
 BARS_UP_TO = 200  # nodes; more start as a map
 _OLD = {"zone": "-l topology.kubernetes.io/zone={}", "state": "{}"}  # parameters of former addresses
 _STATES = {"ready": "ready", "cordoned": "cordoned", "not_ready": "notready"}

@@ -8,10 +8,12 @@ import numpy as np
 from numpy.typing import NDArray
 
 from dashboard.common.colours import OwnerStyles
+from dashboard.common.subset_colours import find_subset_styles
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.state.state import SimulationState
 from scheduler.reports.short_names import common_prefix, common_suffix
 from scheduler.store.cache import LRUCache
 
@@ -64,6 +66,13 @@ def node_rows(cluster_id: int, infos: list[NodeInfo]) -> NodeRows:
 def get_owner_styles(cluster_id: int, infos: list[NodeInfo]) -> OwnerStyles:
     """Return the styles that all pages give to the cluster's pod owners."""
     return (_cache.get(cluster_id) or node_rows(cluster_id, infos)).looks
+
+
+def sync_owner_styles(cluster_id: int, state: SimulationState) -> OwnerStyles:
+    """Give this state's subsets their colours among the owners' styles, and return those."""
+    styles = get_owner_styles(cluster_id, list(state.cluster))
+    styles.pin(find_subset_styles(state))
+    return styles
 
 
 def _build_rows(names: list[str], objects: list[Node | None], old: NodeRows | None, styles: OwnerStyles) -> NodeRows:

@@ -15,7 +15,7 @@ from dashboard.common.views import cluster_or_404, paginate_rows, past_view, rea
 from dashboard.nodes.presenters.bars import Bar, build_bars, build_segments, list_owner_shares
 from dashboard.nodes.presenters.devices import list_node_devices
 from dashboard.nodes.presenters.recent_cycles import load_recent_cycles, summarize_recent_cycles
-from dashboard.nodes.presenters.rows import node_rows
+from dashboard.nodes.presenters.rows import sync_owner_styles
 from dashboard.nodes.views.listing import format_status
 from dashboard.pods.views.listing import build_pod_row
 from scheduler import services, store
@@ -74,7 +74,7 @@ def _build_usage_context(cluster: Cluster, name: str) -> dict[str, Any]:
         info = simulation.cluster.infos.get(name)
         if info is None:
             return {"resources": []}
-        styles = node_rows(cluster.pk, list(simulation.cluster)).looks
+        styles = sync_owner_styles(cluster.pk, simulation)
         return {
             "resources": build_bars(info, styles),
             "devices": list_node_devices(simulation, name),

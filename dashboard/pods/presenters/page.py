@@ -203,7 +203,7 @@ def build_pod_page(
 
 def _describe_eviction(cluster: Cluster, eviction: Eviction) -> str:
     address = reverse("cycle", args=(cluster.name, eviction["cycle"]))
-    template = 'preempted {} on {} in <a href="{}#preemption">cycle {}</a>'
+    template = 'preempted {} on {} in <a href="{}">cycle {}</a>'
     return format_html(template, list_some(eviction["victims"]), eviction["node"], address, eviction["cycle"])
 
 

@@ -5,7 +5,9 @@ from collections.abc import Mapping, Sequence
 from itertools import islice
 from typing import Any, Literal
 
+from dashboard.common.colours import OwnerStyles, get_owner_key
 from dashboard.common.formatting import age
+from dashboard.nodes.presenters.rows import sync_owner_styles
 from dashboard.queue.presenters.arrows import list_arrows
 from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.presenters.batches import MAX_CAUSES, LoggedMove, build_batches
@@ -58,7 +60,20 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
         is_mirror=is_mirror,
     )
     diagram["latest"] = latest
+    _apply_colours(diagram, simulation, sync_owner_styles(cluster_id, simulation))
     return diagram
+
+
+def _apply_colours(diagram: Diagram, simulation: Simulation, styles: OwnerStyles) -> None:
+    """Replace each owner's default colour with the one that it has on the cluster's other pages."""
+    pods = [*diagram["active"]["heap"], *diagram["backoff"]["pods"], *diagram["bound"]["pods"], diagram["cycle"]["pod"]]
+    for group in diagram["unschedulable"]["groups"]:
+        pods += group["pods"]
+        for owner in group["owners"]:
+            owner["colour"] = styles.get_colour(owner["label"])
+    for drawn in filter(None, pods):
+        if pod := simulation.pod(drawn["key"]):
+            drawn["colour"] = styles.get_colour(get_owner_key(pod))
 
 
 def build_diagram(

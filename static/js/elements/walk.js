@@ -12,24 +12,6 @@ export function walkCards(root, event) {
   next?.focus();
 }
 
-// To the nearest tile in that direction. Of all tiles one is a stop of Tab: the one that was visited last.
-export function walkTiles(root, event) {
-  const way = KEYS[event.key];
-  const tile = event.target.closest('.node-tile');
-  if (!way || !tile || event.ctrlKey || event.metaKey || event.altKey) return;
-  event.preventDefault();
-  const tiles = [...root.querySelectorAll('.node-tile')];
-  const next = way[0] ? tiles[tiles.indexOf(tile) + way[0]] : beyond(tiles, tile, way[1]);
-  if (!next) return;
-  visit(root, next);
-  next.focus();
-}
-
-export function visit(root, tile) {
-  for (const held of root.querySelectorAll('.node-tile[tabindex="0"]')) held.tabIndex = -1;
-  tile.tabIndex = 0;
-}
-
 // The tile of the next row above or below that stands nearest.
 export function beyond(tiles, tile, way) {
   const own = tile.getBoundingClientRect();

@@ -1,4 +1,5 @@
 // The board: queues, cycle, cluster and timeline, kept live.
+import { locateMoment } from '../past.js';
 import { startTransport } from '../transport.js';
 import '../elements/queue-column.js';
 import '../elements/cluster-overview.js';
@@ -13,6 +14,10 @@ const PANELS = 'node-rows, queue-column, cluster-overview, cycle-details, incomi
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const picked = new URLSearchParams(location.search).get('pod')?.match(/^[a-z0-9-]+\/[a-z0-9][a-z0-9.-]*$/)?.[0];
+
+// A cycle's address becomes that of the board at its moment, which Step and Back then change.
+const { base, at } = document.documentElement.dataset;
+if (location.pathname !== base) history.replaceState(history.state, '', locateMoment(at ? Number(at) : null, '', base + location.search + location.hash));
 
 startTransport(server, {
   ui: picked ? { picked } : {},

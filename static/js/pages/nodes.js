@@ -9,7 +9,6 @@ import { fetched, fill, isStreaming } from '../swap.js';
 import { startTransport } from '../transport.js';
 import { getClusterName } from '../site.js';
 import '../elements/node-field.js';
-import '../elements/node-tiles.js';
 
 const form = document.querySelector('[data-nodes-form]');
 const main = document.getElementById('n-main');
@@ -20,14 +19,13 @@ let opener = null;
 
 function draw() {
   const held = document.getElementById('picture');
-  if (held) main.querySelector('node-field, node-tiles').update(JSON.parse(held.textContent), chosen());
+  if (held) main.querySelector('node-field').update(JSON.parse(held.textContent), chosen());
   markRow();
 }
 
 function markRow() {
   for (const row of main.querySelectorAll('tr[data-row]')) row.toggleAttribute('aria-selected', row.dataset.row === chosen());
   for (const row of main.querySelectorAll('tr[aria-selected]')) row.setAttribute('aria-selected', 'true');
-  main.querySelector('node-tiles')?.mark(chosen());
 }
 
 function address(changes) {
@@ -72,7 +70,7 @@ async function look() {
   if (!page) return;
   const before = document.getElementById('picture')?.textContent;
   const fresh = page.getElementById('picture');
-  const element = main.querySelector('node-field, node-tiles');
+  const element = main.querySelector('node-field');
   if (fresh && element) {
     if (fresh.textContent !== before) document.getElementById('picture').textContent = fresh.textContent;
     page.getElementById('n-main').removeAttribute('data-swap');

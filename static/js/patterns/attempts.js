@@ -1,5 +1,4 @@
 // Specimens of one cycle: its rows, filters, weights, arithmetic, message and timings.
-import '../elements/cycle-verdict.js';
 import '../elements/filter-funnel.js';
 import '../elements/node-rows.js';
 import '../elements/explain-card.js';
@@ -55,6 +54,5 @@ export function cycleSections(sample) {
     { title: 'topology-tables', note: 'spread by domain, affinity by term', section: true, specimens: [{ text: 'both', tag: 'topology-tables', draw: (element) => element.draw(sample.topology) }] },
     { title: 'scheduler-message', note: 'as kubectl describe prints it', specimens: every('scheduler-message', { scheduled: 'placed', failed: 'refused' }) },
     { title: 'task-gantt', note: 'one row per worker', specimens: every('task-gantt', { 'two workers': 'placed', 'no timings': 'untimed' }, { props: { tabindex: 0, role: 'group', 'aria-label': 'Chart of timings' } }) },
-    { title: 'cycle-verdict', note: 'cycle summary', wide: true, specimens: every('cycle-verdict', { placed: 'placed', 'tie-break': 'tied', refused: 'refused' }, { looks: 'verdict' }) },
   ];
 }

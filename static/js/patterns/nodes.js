@@ -1,27 +1,9 @@
-// Specimens of the cluster: tiles and the field of many nodes.
+// Specimens of the cluster: the field of many nodes.
 import { h } from '../dom.js';
-import { nodeTile, patchTile } from '../elements/node-tile.js';
 import '../elements/node-field.js';
 
-export function nodeSections({ board }) {
-  const [tile] = board.map.groups.flatMap((group) => group.tiles);
-  const plain = { ...tile, verdict: undefined, lead: undefined, tie: undefined };
-  const states = {
-    ready: {},
-    'six owners': { pods: [[1, 2], [9, 2], [17, 2], [3, 1], [11, 1], [19, 1]], pod_count: 9 },
-    cordoned: { state: 'cordoned' },
-    'not ready': { state: 'not_ready' },
-    'over 100%': { cpu: 1.3, memory: 0.9 },
-    'many pods': { pods: [[1, 12], [2, 9], [3, 8], [4, 30]], pod_count: 59 },
-    empty: { pods: [], pod_count: 0, cpu: 0, memory: 0 },
-  };
+export function nodeSections() {
   return [
-    {
-      title: 'node-tile',
-      note: 'name, status, pods by owner and requests',
-      columns: 'tiles',
-      specimens: Object.entries(states).map(([text, change]) => ({ text, make: () => tileOf({ ...plain, ...change }) })),
-    },
     {
       title: 'node-field',
       note: 'grouped nodes with keyboard navigation',
@@ -43,10 +25,4 @@ function fieldOf(chosen) {
   const field = h('node-field', { 'data-shade': 'cpu' });
   field.update({ shade: 'cpu', names, share, state, pods: names.map((_, at) => at % 9), blocks }, chosen);
   return field;
-}
-
-function tileOf(tile) {
-  const node = nodeTile(tile, '#');
-  patchTile(node, tile, { whole: true, letters: 8 });
-  return node;
 }

@@ -146,7 +146,7 @@ def test_the_cycle_of_a_real_cluster_tells_it_and_its_page_shows_it():
     assert view["sentence"] == "`default/high` evicts `default/x` from `a`. Preemption helps on no other node."
     assert "1 victim on a" in [phase["note"] for phase in view["phases"]]
     page = Client(SERVER_NAME="localhost").get("/c/crowded/cycles/1/").content.decode()
-    assert '<section class="sheet" id="preemption" aria-labelledby="h-preemption">' in page
+    assert "It preempts `default/x` on `a`." in page
 
 
 @pytest.mark.django_db
@@ -166,7 +166,7 @@ def test_a_bound_preemptor_keeps_its_victims_and_a_namesake_does_not(version, ch
     assert view["sentence"].startswith(f"`default/high` was scheduled to `a`, {choice}")
     assert view["evictions"] == [{"cycle": 1, "node": "a", "victims": ["default/x"]}]
     page = Client(SERVER_NAME="localhost").get("/c/crowded/pods/default/high/").content.decode()
-    assert 'preempted default/x on a in <a href="/c/crowded/cycles/1/#preemption">' in page
+    assert 'preempted default/x on a in <a href="/c/crowded/cycles/1/">' in page
     services.objects_delete(cluster.pk, [("Pod", "default", "high")])
     services.objects_apply(cluster.pk, [a_pod("high", cpu="99")])
     view = attempt_twice()

@@ -64,3 +64,14 @@ def test_an_attempt_that_was_undone_is_none_of_its_pod(admin_client, cluster):
 
 def pod_attempts(client: Client, cluster: Cluster):
     return client.get(f"/c/{cluster.name}/pods/default/web-0/").context["one"].records
+
+
+def test_the_address_of_a_finished_an_undone_and_an_open_cycle_shows_the_board_at_it(admin_client, cluster):
+    undo(cluster.pk)
+    services.cycle_step_phase(cluster.pk)
+    cluster.refresh_from_db()
+    for number in range(1, cluster.cycle + 1):
+        page = admin_client.get(f"/c/{cluster.name}/cycles/{number}/")
+        state = page.context["state"]
+        assert (page.status_code, state["cycle"]["number"], state["step_rows"]) == (200, number, None)
+        assert (page.context["at"] is None) == (number == cluster.cycle)

@@ -51,7 +51,10 @@ def test_every_real_attempt_has_its_cycle_and_its_pod_page(admin_client, feed):
     for number, (name, words) in enumerate(CYCLES.items(), 1):
         cycle = admin_client.get(f"/c/prod/cycles/{number}.json").json()
         assert words in cycle["sentence"]
-        for path in (f"cycles/{number}/", f"cycles/{number}.csv", f"pods/default/{name}/"):
+        board = admin_client.get(f"/c/prod/cycles/{number}/").context
+        assert (board["state"]["cycle"]["number"], board["state"]["step_rows"]) == (number, None)
+        assert board["at"]
+        for path in (f"cycles/{number}.csv", f"pods/default/{name}/"):
             assert admin_client.get(f"/c/prod/{path}").status_code == 200
     lower = admin_client.get("/c/prod/cycles/2.json").json()
     assert (lower["winner"], lower["rows"]["names"]) == ("small", ["big", "mid", "small"])

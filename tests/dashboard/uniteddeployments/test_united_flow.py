@@ -80,3 +80,14 @@ def test_only_the_navigation_skips_to_a_lone_united_deployment(browser):
     assert f'href="{listing}?lone=1"' in browser.get(listing).text
     assert browser.get(listing, {"lone": 1}).url == ADDRESS
     assert browser.get(listing, {"lone": 1, "at": 1}).status_code == 200
+
+
+def test_a_subset_has_one_colour_in_the_flow_on_nodes_and_in_the_queue(browser):
+    cluster = made()
+    run(cluster.pk, 12)
+    flow = {lane["name"]: lane["colour"] for lane in browser.get(ADDRESS).context["flow"]["subsets"]}
+    sections = browser.get(f"/c/{cluster.name}/nodes/").context["sections"]
+    owners = [owner for section in sections for row in section["rows"] for owner in row["owners"]]
+    assert {owner.name.split("-")[1]: owner.look for owner in owners} == flow
+    bound = browser.get(f"/c/{cluster.name}/queue/diagram.json").json()["diagram"]["bound"]["pods"]
+    assert {pod["key"].split("-")[1]: pod["colour"] for pod in bound}.items() <= flow.items()

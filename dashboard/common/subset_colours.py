@@ -1,0 +1,26 @@
+"""Gives the workloads of UnitedDeployments the colours of their subsets, so that all pages agree on them."""
+
+import msgspec
+
+from dashboard.uniteddeployments.presenters.labels import subset_colour
+from scheduler.analysis.workloads import WORKLOAD_KINDS
+from scheduler.engine.objects import uniteddeployment as united
+from scheduler.engine.objects.base import get_controller, namespace_of
+from scheduler.engine.state.state import SimulationState
+
+
+def find_subset_styles(state: SimulationState) -> dict[str, int]:
+    """Return the style of each subset's workload, by `namespace/name`."""
+    by_subset = {}
+    for stored in state.objects("UnitedDeployment"):
+        for index, subset in enumerate(united.decode(msgspec.to_builtins(stored)).subsets):
+            by_subset[namespace_of(stored), stored.name, subset.name] = subset_colour(index)
+    if not by_subset:
+        return {}
+    styles = {}
+    for workload in (workload for kind in WORKLOAD_KINDS for workload in state.objects(kind)):
+        if (subset_name := united.get_subset_name(workload)) and (owner := get_controller(workload)):
+            namespace = namespace_of(workload)
+            if style := by_subset.get((namespace, owner.name, subset_name)):
+                styles[f"{namespace}/{workload.name}"] = style
+    return styles
