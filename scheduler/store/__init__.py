@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.store import replay
+from scheduler.store.bases import Bases
 from scheduler.store.cache import LRUCache
 from scheduler.store.log import (
     EventRange,
@@ -77,10 +78,12 @@ __all__ = [
 ]
 
 POOL_OBJECTS = 100_000
+_BASE_OBJECTS = 100_000
 SHARED_STATES = 4
 READERS = 4  # states of one cluster that may be lent for reading at a time
 
 _pool = Pool(POOL_OBJECTS, lambda simulation: replay.count_objects(simulation))
+_bases = Bases(_BASE_OBJECTS)
 _shared: LRUCache[tuple[Identity, int], Simulation] = LRUCache(SHARED_STATES)
 _places = ReaderSlots(READERS)
 
@@ -95,12 +98,12 @@ def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulatio
     if not 0 < seq <= head:
         raise LookupError(f"Event {seq} not found: the latest event is {head}.")
     idle = _pool.take(identity, seq)
-    if idle is None:
-        return identity, replay.load(cluster_id, seq)
-    if replay.has_shortcut(cluster_id, idle.seq, seq):
-        restore(identity, idle)
-        return identity, replay.load(cluster_id, seq)
-    return identity, replay.catch_up(idle, cluster_id, seq)
+    if idle is not None:
+        if _bases.has_shortcut(identity, idle.seq, seq) or replay.has_shortcut(cluster_id, idle.seq, seq):
+            restore(identity, idle)
+        elif replay.advance_state(idle, cluster_id, seq):
+            return identity, idle
+    return identity, _bases.load(identity, seq)
 
 
 def restore(identity: Identity, simulation: Simulation) -> None:
@@ -147,4 +150,5 @@ def checkpoint(cluster_id: int, every: int) -> bool:
 def forget(cluster_id: int | None = None) -> None:
     """Drop the cached states of one cluster, or of all clusters if `cluster_id` is None."""
     _pool.forget(cluster_id)
+    _bases.forget(cluster_id)
     _shared.discard(lambda key: cluster_id in (None, key[0][0]))

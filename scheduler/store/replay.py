@@ -11,6 +11,7 @@ from scheduler.store.log import (
     EventRange,
     check_retained,
     checkpoint_seq,
+    clip_ranges,
     events_between,
     events_in,
     find_replay_path,
@@ -29,15 +30,19 @@ def load(cluster_id: int, seq: int) -> Simulation:
     """
     check_retained(cluster_id, seq)
     path = find_replay_path(cluster_id, seq)
-    usable = _iterate_checkpoints(cluster_id, path)
-    simulation = next(filter(None, (_read_checkpoint(cluster_id, at) for at in usable)), None) or Simulation()
-    remaining = [EventRange(max(after, simulation.seq), last) for after, last in path if last > simulation.seq]
-    for event in events_in(cluster_id, remaining):
+    simulation = load_checkpoint(cluster_id, path)
+    for event in events_in(cluster_id, clip_ranges(path, simulation.seq)):
         simulation.apply(event)
     return simulation
 
 
-def _iterate_checkpoints(cluster_id: int, path: list[EventRange]) -> Iterator[int]:
+def load_checkpoint(cluster_id: int, path: list[EventRange]) -> Simulation:
+    """Decode the last intact checkpoint on a path. Without one, return the state before the first event."""
+    states = (_read_checkpoint(cluster_id, seq) for seq in iterate_checkpoints(cluster_id, path))
+    return next(filter(None, states), None) or Simulation()
+
+
+def iterate_checkpoints(cluster_id: int, path: list[EventRange]) -> Iterator[int]:
     """Yield the event numbers of the checkpoints on a path, newest first, reading no more than are asked for."""
     seq = path[-1].last
     while seq := checkpoint_seq(cluster_id, seq):
@@ -80,15 +85,20 @@ def catch_up(simulation: Simulation, cluster_id: int, seq: int) -> Simulation:
 
     After an undo or pruning in between, a newly loaded state is returned instead, so always use the return value.
     """
+    return simulation if advance_state(simulation, cluster_id, seq) else load(cluster_id, seq)
+
+
+def advance_state(simulation: Simulation, cluster_id: int, seq: int) -> bool:
+    """Replay the log up to event `seq`. After an undo or pruning in between, return False: the state is useless."""
     if simulation.seq >= seq:
-        return simulation
+        return True
     if last_reset(cluster_id, simulation.seq, seq) or simulation.seq < pruned_seq(cluster_id):
-        return load(cluster_id, seq)
+        return False
     for event in events_between(cluster_id, simulation.seq, seq):
         if isinstance(event.happening, HistoryPruned):  # pruned meanwhile: the events just applied were its summary
-            return load(cluster_id, seq)
+            return False
         simulation.apply(event)
-    return simulation
+    return True
 
 
 def has_shortcut(cluster_id: int, after: int, seq: int) -> bool:

@@ -1,5 +1,7 @@
 """Endpoints that simulate fixes for a pending pod, and that apply a fix in a new branch of the cluster."""
 
+from collections.abc import Hashable
+
 import msgspec
 from django.http import HttpRequest, HttpResponse, JsonResponse
 from django.urls import reverse
@@ -9,15 +11,19 @@ from dashboard.common.branches import announce_branch
 from dashboard.common.results import may_branch, simulate_branch
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, refuse
 from dashboard.pods.presenters.fixes import fixes
+from dashboard.pods.schemas import Fixes
 from scheduler import services, store
 from scheduler.analysis.workloads import find_pod_controller, find_top_owner, summarize_workload
 from scheduler.engine.errors import Invalid, PluginError, Refused
 from scheduler.fixes.plan import find_workload
 from scheduler.models import Cluster
 from scheduler.services.access import may_view_sensitive
+from scheduler.store.cache import LRUCache
 
 BODY_LIMIT = 1_000
 NOT_ALLOWED = "Creating a branch requires permission to add and change clusters."
+
+_batches: LRUCache[Hashable, Fixes] = LRUCache(128)
 
 
 class FixRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -33,20 +39,22 @@ def fixes_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str
     Respond with 409 if the pod is not pending at that event.
     """
     at = read_at_seq(request, cluster)
-    with store.reading(cluster.pk, at) as simulation:
-        try:
-            found = fixes(
-                cluster.pk,
-                simulation,
-                f"{namespace}/{name}",
-                read_number(request, "from", 0),
-                is_now=at in (None, cluster.seq),
-                can_branch=may_branch(request),
-                masked=not may_view_sensitive(request.user),
-            )
-        except (Refused, PluginError) as error:
-            return refuse(str(error), 409)
-    return json_response(found)
+    seq, pod, first = at or cluster.seq, f"{namespace}/{name}", read_number(request, "from", 0)
+    options = {
+        "is_now": seq == cluster.seq,
+        "can_branch": may_branch(request),
+        "masked": not may_view_sensitive(request.user),
+    }
+
+    def try_fixes() -> Fixes:
+        with store.reading(cluster.pk, seq) as simulation:
+            return fixes(cluster.pk, simulation, pod, first, **options)
+
+    key = cluster.pk, cluster.created, seq, pod, first, *options.values()
+    try:
+        return json_response(_batches.get_or_create(key, try_fixes))
+    except (Refused, PluginError) as error:
+        return refuse(str(error), 409)
 
 
 def _find_replacement(cluster: Cluster, seq: int, branch: Cluster, key: str) -> str:

@@ -189,10 +189,13 @@ class Columns:
         """
         self.counters.trim_caches(MAX_POD_KINDS)
         if len(self.counters) >= MAX_COUNTERS:
-            self.counters = self.counters.copy_terms_only()
-            self.domains.clear()
-            for key in [key for key in self.vectors if key[0] == "count" and key[1] != TERM]:
-                del self.vectors[key]
+            self._drop_selector_counters()
+
+    def _drop_selector_counters(self) -> None:
+        self.counters = self.counters.copy_terms_only()
+        self.domains.clear()
+        for key in [key for key in self.vectors if key[0] == "count" and key[1] != TERM]:
+            del self.vectors[key]
 
     def resources(self) -> list[str]:
         """Return the names of all resources that any node offers or any pod has requested, except `pods`."""
@@ -340,12 +343,19 @@ class Columns:
         copy._start_logs(keep)
         return copy
 
+    def detach(self) -> None:
+        """Give a new fork vocabularies and counters of its own."""
+        self.taint_sets = self.taint_sets.copy()
+        self.label_values = {key: values.copy() for key, values in self.label_values.items()}
+        self._drop_selector_counters()
+        self.counters.carriers = {key: set(names) for key, names in self.counters.carriers.items()}
+
     def reordered(self, nodes: Sequence[Node], pods: Mapping[str, Sequence[PodInfo]]) -> Columns:
         """Return columns for a new list of nodes.
 
-        Rows of known nodes are copied, and those of new nodes are computed.
+        Rows of known nodes are copied, and those of new nodes and of the nodes in `pods` are computed.
         """
-        old = [self.row_of.get(node.name, -1) for node in nodes]
+        old = [-1 if node.name in pods else self.row_of.get(node.name, -1) for node in nodes]
         new = object.__new__(Columns)
         new.__dict__.update(nodes=list(nodes), size=len(old), taint_sets=self.taint_sets)
         outgrown = self._find_stale_keys()

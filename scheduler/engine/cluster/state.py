@@ -7,8 +7,9 @@ pods, nodes are reordered only when one is added or removed, and image counts ar
 from __future__ import annotations
 
 import weakref
-from collections.abc import Iterator
+from collections.abc import Container, Iterator, Sequence
 from copy import copy
+from functools import cached_property
 from typing import cast
 
 from scheduler.engine.cluster.budget_index import KIND, BudgetIndex
@@ -24,6 +25,35 @@ from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, Node, Pod
 
 def object_key(kind: str, namespace: str, name: str) -> str:
     return name if kind in CLUSTER_SCOPED else f"{namespace or 'default'}/{name}"
+
+
+def _arrange_columns(columns: Columns, rows: Sequence[NodeInfo], known: Container[str]) -> Columns:
+    """Return the columns of `rows`. Those of the `known` nodes are copied from `columns`."""
+    nodes = [info.node for info in rows if info.node is not None]
+    new = [info for info in rows if info.name not in known]
+    arranged = columns.reordered(nodes, {info.name: info.pods for info in new})
+    for info in new:
+        arranged.write_ports(arranged.row_of[info.name], len(info.ports))
+    return arranged
+
+
+class _FirstColumns:
+    """The columns of a cache that has had no snapshot yet, computed once for all its forks."""
+
+    def __init__(self, rows: Sequence[NodeInfo]) -> None:
+        self._infos = {info.name: info for info in rows}
+
+    @cached_property
+    def _columns(self) -> Columns:
+        return _arrange_columns(Columns(), list(self._infos.values()), ())
+
+    def arrange(self, rows: Sequence[NodeInfo]) -> Columns:
+        columns = self._columns.fork(keep=False)
+        columns.detach()
+        unchanged = {info.name for info in rows if self._infos.get(info.name) is info}  # a fork clones what it writes
+        arranged = _arrange_columns(columns, rows, unchanged)
+        arranged.pod_log.extend(range(arranged.size))  # every row is new to the snapshot
+        return arranged
 
 
 class ClusterState:
@@ -55,6 +85,7 @@ class ClusterState:
         self._budgets: dict[str, BudgetIndex] = {}
         self._shared_budgets: set[str] = set()
         self._cloned_position = 0
+        self._first_columns: _FirstColumns | None = None
 
     # --- objects ------------------------------------------------------------------------------------------------------
 
@@ -350,13 +381,20 @@ class ClusterState:
         if any((name in self.tree) != (name in rows) for name in self._touched):
             self._names = self.tree.names()
             self._rows = [self.infos[name] for name in self._names]
-            nodes = [info.node for info in self._rows if info.node is not None]
-            pods = {name: self.infos[name].pods for name in self._names if name not in rows}
-            self.columns = self.columns.reordered(nodes, pods)
+            if self._first_columns is None:
+                self.columns = _arrange_columns(self.columns, self._rows, rows)
+            else:
+                self.columns, self._first_columns = self._first_columns.arrange(self._rows), None
             self._cloned_position = 0
-            for name in pods:
-                self.columns.write_ports(self.columns.row_of[name], len(self.infos[name].ports))
         self._touched.clear()
+
+    def share_first_columns(self) -> None:
+        """Let forks share the work of their first snapshot. This cache must never change again.
+
+        Unlike `renew_order`, this leaves the node order open until that snapshot.
+        """
+        if not self._rows:
+            self._first_columns = _FirstColumns(list(self))
 
     def _mark_cloned(self) -> None:
         changed = self.columns.pod_log.since(self._cloned_position)

@@ -31,6 +31,11 @@ class Vocabulary(Generic[T]):
             self.values.append(value)
         return number
 
+    def copy(self) -> Vocabulary[T]:
+        other = Vocabulary(self.values[0])
+        other.values, other._ids = list(self.values), dict(self._ids)
+        return other
+
     def find(self, value: T) -> int:
         """Return a value's ID, or -1 if it is unknown."""
         return self._ids.get(value, -1)

@@ -60,6 +60,18 @@ def fork_for_run(of: _State) -> _State:
     return copy
 
 
+def copy_frozen(of: _State) -> _State:
+    """Return a `fork_for_run` that shares no cache with other forks, so another thread can use it, for any time.
+
+    `of` must have no open cycle, and must never change again.
+    """
+    copy = fork_for_run(of)
+    copy.cluster.columns.detach()
+    if copy.owners is not None:
+        copy.owners.detach()
+    return copy
+
+
 def _copy_agenda(of: SimulationState) -> Agenda:
     copy = Agenda()
     for number, step in of.agenda.steps():

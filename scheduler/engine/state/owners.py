@@ -118,6 +118,10 @@ class Owners:
         copied.current_sets, copied.replicas = self.current_sets, self.replicas
         return copied
 
+    def detach(self) -> None:
+        """Stop sharing caches with the index that this is a copy of."""
+        self.current_sets, self.replicas = InputCache[str](), InputCache[Manifest]()
+
     def list_pod_caches(self) -> list[tuple[ObjectKey, str]]:
         """Return the owner and revision label of every pod cache."""
         return [(owner, label) for owner, pod_caches in self._crews.items() for label in pod_caches]

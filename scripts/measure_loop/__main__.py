@@ -1,0 +1,157 @@
+"""Measure how the dashboard's main loop grows with the cluster and with its history: `python -m scripts.measure_loop`.
+
+On Linux, it starts `podium up` with a temporary home, sends the requests that the pages send, and holds the board's
+websocket. A figure is the CPU seconds of all server processes, less what they use when idle; repeated actions give
+their median. If a page's requests change, change them here too.
+"""
+
+import argparse
+import sys
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from statistics import median
+
+from scripts.measure_loop.client import Board, Server, run_server, wait_until
+from scripts.measure_loop.clusters import make_cluster, make_history
+from scripts.temporary import ROOT
+
+_Action = Callable[..., None]
+_NODES, _CYCLES = (100, 1_000), (300, 3_000)
+# The most that an action may cost at the larger size, as a multiple of its cost at the smaller one.
+_LEVEL = dict.fromkeys(("Board", "Step", "Back", "Restart", "Edit a node", "Nodes", "Pods", "Queue", "Running pod"), 3)
+_MAX_GROWTH = {
+    "cluster": _LEVEL
+    | {
+        "Node": 3,
+        "Back after Run": 4,
+        "Step that empties ActiveQ": 4,
+        "Weight, ActiveQ empty": 4,
+        "Deployment": 3,
+        "UnitedDeployment": 3,
+    },
+    "history": _LEVEL,
+}
+# The most that an action may cost at the larger size, as a multiple of a Step there.
+_MAX_STEPS = {"cluster": {"Pending pod, again": 2}, "history": {}}
+_PAGES = {
+    "Nodes": ["nodes/"],
+    "Pods": ["pods/"],
+    "Queue": ["queue/", "marks.json", "step.json"],
+    "Running pod": ["pods/shop/front-abc-3/", "pods/shop/front-abc-3/again/"],
+    "Node": ["nodes/node-0007/", "nodes/node-0007/lately/?whole=1"],
+    "Deployment": ["workloads/Deployment/shop/front/", "step.json"],
+    "UnitedDeployment": ["uniteddeployments/shop/cart/", "marks.json", "step.json"],
+}
+
+
+def _measure_action(boards: list[Board], label: str, action: _Action, *arguments: str, times: int = 1) -> None:
+    """Take an action on each board in turn, so that a change in the machine's speed reaches both sizes."""
+    server = boards[0].server
+    for board in boards * times:
+        cpu, received = server.read_cpu(), server.received
+        action(board, *arguments)
+        wait_until(lambda: server.measure_rate(0.1) < 0.05, 0)  # work that outlasts the response counts too
+        if label:
+            board.samples[label].append((max(server.read_cpu() - cpu, 0.001), server.received - received))
+
+
+def _play_loop(measure: _Action) -> None:
+    """Take the actions that both comparisons share. Pages are opened after a Step, as a user opens them."""
+    measure("Board, first", Board.open, "", "step.json")
+    measure("Board", Board.open, "", "step.json", times=3)
+    measure("Step, first", Board.change, "next")
+    measure("Step", Board.change, "next", times=9)
+    measure("Back", Board.move, "back", times=7)
+    measure("Restart", Board.move, "start")
+    measure("Weight", Board.apply_weight, times=3)
+    measure("", Board.find_node_form)
+    for cordon in ("on", "", "on"):
+        measure("Edit a node", Board.edit_node, cordon)
+    for _ in range(3):
+        measure("", Board.change, "next")
+        for label, paths in _PAGES.items():
+            measure(label, Board.open, *paths)
+        measure("", Board.change, "next")  # or Problems would reuse the UnitedDeployment's diagnosis
+        measure("Problems, without fixes", Board.open, "problems/")
+
+
+def _play_to_end(measure: _Action) -> None:
+    _play_loop(measure)
+    measure("Pending pod, first", Board.open_pending_pod)
+    measure("Pending pod, again", Board.open_pending_pod, times=3)
+    measure("Run 28 cycles", Board.run, "active=1")
+    measure("Step that empties ActiveQ", Board.change, "next")
+    measure("Weight, ActiveQ empty", Board.apply_weight, times=3)
+    measure("Step that starts controllers", Board.change, "next")
+    measure("Run to the end", Board.run)
+    measure("Back after Run", Board.move, "back", times=7)
+
+
+def _load_cluster(server: Server, nodes: int) -> Board:
+    board = Board(server, f"nodes-{nodes}")
+    server.run_command("import-cluster", board.name, file=list(make_cluster(nodes)))
+    return board
+
+
+def _load_history(server: Server, cycles: int) -> Board:
+    board = Board(server, f"cycles-{cycles}")
+    server.run_command("import-cluster", board.name, "--controllers", file=list(make_cluster(20)))
+    server.run_command("scenario", board.name, file=make_history(cycles))
+    server.run_command("run", board.name, "--until", f"cycle={cycles}")
+    return board
+
+
+def _print_comparison(part: str, small: Board, large: Board) -> int:
+    """Print one comparison, and return the number of floors that it misses."""
+    sizes = small.samples, large.samples
+    cpu = {label: [median(cpu for cpu, _ in size[label]) for size in sizes] for label in small.samples}
+    print(f"\n{'CPU seconds':29}{small.name:>13}{large.name:>13}{'ratio':>7}{'Steps':>7}{'kB':>6}  floor")
+    missed = 0
+    for label, (low, high) in cpu.items():
+        growth, steps, floors = high / low, high / cpu["Step"][1], []
+        for name, value, limits in (("ratio", growth, _MAX_GROWTH[part]), ("Steps", steps, _MAX_STEPS[part])):
+            if label in limits:
+                missed += value > limits[label]
+                floors.append(f"{name} <= {limits[label]}" + (" MISSED" if value > limits[label] else ""))
+        sent = median(size for _, size in large.samples[label]) / 1000
+        print(f"{label:29}{low:13.3f}{high:13.3f}{growth:7.1f}{steps:7.1f}{sent:6.0f}  {', '.join(floors)}", flush=True)
+    return missed
+
+
+_PARTS = {"cluster": (_load_cluster, _NODES, _play_to_end), "history": (_load_history, _CYCLES, _play_loop)}
+
+
+def _measure_part(checkout: Path, part: str) -> tuple[int, int]:
+    """Make one comparison. Return the number of floors that it misses, and the MiB of the web process."""
+    load, sizes, play = _PARTS[part]
+    with run_server(checkout) as server:
+        small, large = (load(server, size) for size in sizes)
+        with small.listen(), large.listen():
+            server.calibrate()
+            play(partial(_measure_action, [small, large]))
+        memory = max(process.memory_info().rss for process in server.processes if "web" in process.cmdline()) >> 20
+    missed = _print_comparison(part, small, large)
+    print(f"Web process of {checkout.name}: {memory} MiB")
+    return missed, memory
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--check", action="store_true", help="exit with 1 if a floor is missed")
+    parser.add_argument("--only", choices=_PARTS, help="make one of the two comparisons")
+    parser.add_argument("--baseline", type=Path, help="a checkout whose web process must not need less memory")
+    options, all_missed = parser.parse_args(), 0
+    for part in [options.only] if options.only else _PARTS:
+        missed, memory = _measure_part(ROOT, part)
+        all_missed += missed
+        if options.baseline and part == "cluster":
+            ratio = memory / _measure_part(options.baseline.resolve(), part)[1]
+            all_missed += ratio > 1
+            print(f"Memory against the baseline: {ratio:.2f}")
+    print(f"\nFloors missed: {all_missed}")
+    return int(options.check and all_missed > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
