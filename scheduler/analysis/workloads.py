@@ -211,15 +211,19 @@ def is_workload(owner: ObjectKey) -> bool:
     return owner[0] not in ("Pod", "Node")
 
 
-def summarize_workloads(state: SimulationState) -> dict[ObjectKey, WorkloadSummary]:
-    """Group workloads and pods by top-level owner. A pod without a controller is its own workload."""
+def summarize_workloads(state: SimulationState, namespace: str = "") -> dict[ObjectKey, WorkloadSummary]:
+    """Group workloads and pods, or those of `namespace`, by top-level owner. A bare pod is its own workload."""
+
+    def list_objects(kind: str) -> Iterable[KubernetesObject]:
+        return state.list_namespace(kind, namespace) if namespace else state.objects(kind)
+
     members: defaultdict[ObjectKey, dict[ObjectKey, KubernetesObject]] = defaultdict(dict)
     pods: defaultdict[ObjectKey, list[Pod]] = defaultdict(list)
     for kind in WORKLOAD_KINDS:
-        for one in state.objects(kind):
+        for one in list_objects(kind):
             members[find_top_owner(state, get_key(kind, one))][get_key(kind, one)] = one
     owners: dict[tuple[str | None, OwnerReference], ObjectKey] = {}
-    for pod in filter(is_active, state.pods.values()):
+    for pod in filter(is_active, cast("Iterable[Pod]", list_objects("Pod"))):
         if (owner := get_controller(pod)) is None or owner.kind == "Pod" or is_static(pod):
             top = find_top_owner(state, get_key("Pod", pod))
         elif (top := owners.get((pod.metadata.namespace, owner), _NO_KEY)) is _NO_KEY:
@@ -237,7 +241,7 @@ def summarize_workloads(state: SimulationState) -> dict[ObjectKey, WorkloadSumma
 
 def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummary:
     """Summarize one workload that has a controller here. With controllers on, only what it owns is read."""
-    summary, owners, keys = WorkloadSummary(key, owner=find_top_owner(state, key)), owners_of(state), [key]
+    summary, owners, keys = WorkloadSummary(key, owner=find_top_owner(state, key)), owners_of(state, key[1]), [key]
     for member in keys:
         found = state.cluster.get(*member)
         if isinstance(found, Pod) and is_active(found):

@@ -9,20 +9,20 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.store.cache import LRUCache
 
-_workloads: LRUCache[tuple[int, datetime, int], dict[ObjectKey, WorkloadSummary]] = LRUCache(4)
+_workloads: LRUCache[tuple[int, datetime, int, str], dict[ObjectKey, WorkloadSummary]] = LRUCache(4)
 _pools: LRUCache[tuple[int, datetime, int], list[PoolSummary]] = LRUCache(4)
 
 
-def get_workloads(cluster: Cluster) -> dict[ObjectKey, WorkloadSummary]:
-    """Return every top-level owner, in order of namespace and name. A pod without a controller is not one."""
+def get_workloads(cluster: Cluster, namespace: str = "") -> dict[ObjectKey, WorkloadSummary]:
+    """Return the top-level owners of the cluster or of `namespace`, by namespace and name. A bare pod is not one."""
 
     def summarize() -> dict[ObjectKey, WorkloadSummary]:
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            summaries = summarize_workloads(simulation)
+            summaries = summarize_workloads(simulation, namespace)
         keys = sorted(filter(is_workload, summaries), key=lambda key: (key[1:], key[0]))
         return {key: summaries[key] for key in keys}
 
-    return _workloads.get_or_create((cluster.pk, cluster.created, cluster.seq), summarize)
+    return _workloads.get_or_create((cluster.pk, cluster.created, cluster.seq, namespace), summarize)
 
 
 def get_pools(cluster: Cluster) -> list[PoolSummary]:

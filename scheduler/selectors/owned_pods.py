@@ -40,7 +40,7 @@ def find_owned_pods(cluster_id: int, head: int, simulation: Simulation, key: Obj
         subset = workload_subsets.get(_owner(payload["manifest"]))
         if subset is not None:
             found.setdefault(name, subset)
-    return {**found, **_map_current_pod_subsets(owners_of(simulation), key[1], current)}
+    return {**found, **_map_current_pod_subsets(owners_of(simulation, key[1]), key[1], current)}
 
 
 def chunks(names: Collection[str]) -> Iterator[list[str]]:
@@ -86,7 +86,7 @@ def _find_old_creations(cluster_id: int, head: int, key: ObjectKey) -> Iterator[
 
 def _map_current_workloads(simulation: Simulation, key: ObjectKey) -> dict[tuple[str, str, str], str]:
     """Map the workloads and ReplicaSets that a UnitedDeployment has now, as (kind, name, uid), to their subsets."""
-    owners, found = owners_of(simulation), {}
+    owners, found = owners_of(simulation, key[1]), {}
     for workload in owners.of(key):
         value = simulation.cluster.get(*workload)
         if value is not None and (subset := (value.metadata.labels or {}).get(SUBSET_LABEL)) is not None:

@@ -18,7 +18,7 @@ DepartingPods = dict[str, list[OwnedPod]]
 def find_departing_pods(simulation: Simulation, key: ObjectKey, ud: UnitedDeployment) -> DepartingPods:
     """Return, by subset, the pods of workloads of a former kind, and the Terminating pods of deleted workloads."""
     departing: DepartingPods = defaultdict(list)
-    for workload in existing_subsets(simulation, key, owners_of(simulation)):
+    for workload in existing_subsets(simulation, key, owners_of(simulation, key[1])):
         if workload.kind is not ud.workload_kind:
             departing[workload.name] += workload.pods
     selector = selector_of(ud)

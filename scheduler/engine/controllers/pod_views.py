@@ -36,7 +36,7 @@ def owned_pods(
         pod = pods.get(f"{namespace}/{name}")
         return owned_pod(state, pod, label, is_daemon=is_daemon) if pod is not None else None
 
-    return (owners or owners_of(state)).get_pod_cache(owner, label).refresh(read)
+    return (owners or owners_of(state, owner[1])).get_pod_cache(owner, label).refresh(read)
 
 
 def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool = False) -> OwnedPod:

@@ -86,7 +86,7 @@ def _list_history(state: SimulationState, key: ObjectKey) -> Iterator[tuple[Mani
     """Yield the workload's recorded templates, each with its subset's patch. Only imported records have that."""
     for revision in reversed(list_revisions(state, key)):
         yield revision.template, revision.annotations.get(PATCH_ANNOTATION)
-    for child in owners_of(state).of(key, "ReplicaSet"):
+    for child in owners_of(state, key[1]).of(key, "ReplicaSet"):
         if isinstance(replica_set := state.cluster.get(*child), ReplicaSet):
             template = merge_patch(replica_set.pod_template, {"metadata": {"labels": {HASH: None}}})
             yield template, replica_set.annotations.get(PATCH_ANNOTATION)

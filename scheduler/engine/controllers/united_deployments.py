@@ -59,7 +59,7 @@ def reconcile_united_deployment(state: SimulationState, key: ObjectKey, workload
         return 0
     ud = united.decode(msgspec.to_builtins(workload))
     try:
-        found = _observe(state, key, ud, adopt_and_release(state, key, ud), owners_of(state))
+        found = _observe(state, key, ud, adopt_and_release(state, key, ud), owners_of(state, key[1]))
     except SubsetsUnreadable as error:
         for reason in ("FailedFindSubsets", "Failed FindSubsets"):  # OpenKruise records both events
             record_event(state, key, "Warning", reason, str(error))
@@ -79,7 +79,7 @@ def preview_reconcile(
     The preview is for now, or for `at_us` assuming that nothing else happens. It also works while controllers are off.
     """
     ud = united.decode(msgspec.to_builtins(workload))
-    owners = owners_of(state)
+    owners = owners_of(state, key[1])
     found = _observe(state, key, ud, compute_ownership(state, key, ud, owners), owners, at_us)
     return ud, reconcile(ud, found, parse_injected_errors(workload.annotations))
 
@@ -221,7 +221,7 @@ def _write_revisions(
 ) -> None:
     if done.revisions is None:
         return
-    known = {one.name: one for one in stored_revisions(state, key, owners_of(state))}
+    known = {one.name: one for one in stored_revisions(state, key, owners_of(state, key[1]))}
     kept = {one.name: one for one in done.revisions.stored}
     for name, one in kept.items():
         if name not in known:

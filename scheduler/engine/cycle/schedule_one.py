@@ -42,7 +42,7 @@ from scheduler.engine.objects import Pod
 from scheduler.engine.plugins.classic.messages import format_classic_failure
 from scheduler.engine.plugins.dynamic_resources import NOT_MODELLED, DynamicResources
 from scheduler.engine.runtime.diagnosis import FilterFailures, diagnose, fit_error
-from scheduler.engine.runtime.filtering import find_first_error, run_filters
+from scheduler.engine.runtime.filtering import filter_group, find_first_error, run_filters
 from scheduler.engine.runtime.overrides import find_filter_overrides, find_score_overrides
 
 NO_NODES = ReasonCode.NO_NODES.message
@@ -378,10 +378,11 @@ def find_feasible(cycle: Cycle) -> None:
     A filter's error fails the attempt.
     """
     cycle.instead_of_filter = find_filter_overrides(cycle)
-    if _fits_nominated_node(cycle):
+    everywhere = _filter_from_cache(cycle) if cycle.pod.pod.nominated_node_name else None
+    if _fits_nominated_node(cycle, everywhere):
         return
     rows = _list_candidate_rows(cycle)
-    filtered = cycle.filtered = run_filters(cycle, rows)
+    filtered = cycle.filtered = everywhere or run_filters(cycle, rows)
     places = rows if rows is cycle.snapshot.columns.all_rows else None
     cycle.found = search(filtered.passed, cycle.start_index, cycle.nodes_to_find(len(rows)), places)
     cycle.next_start_index = _compute_next_start_index(cycle)
@@ -402,7 +403,18 @@ def _has_error(filtered: Filtered) -> bool:
     return Code.ERROR in [status.code for verdict in filtered.verdicts.values() for status in verdict.statuses]
 
 
-def _fits_nominated_node(cycle: Cycle) -> bool:
+def _filter_from_cache(cycle: Cycle) -> Filtered | None:
+    """Filter all nodes if the cache covers every filter, because that is quicker than filtering one without it."""
+    columns = cycle.snapshot.columns
+    if columns.memo is None or cycle.node_names is not None or filter_group(cycle).others:
+        return None
+    try:
+        return run_filters(cycle, columns.all_rows)
+    except PluginError:  # it counts only if the search gets beyond the nominated node
+        return None
+
+
+def _fits_nominated_node(cycle: Cycle, everywhere: Filtered | None) -> bool:
     """Return whether the pod fits its nominated node, which then becomes the only feasible node.
 
     A rejection by that node is recorded on the cycle, but an error is ignored.
@@ -410,12 +422,15 @@ def _fits_nominated_node(cycle: Cycle) -> bool:
     row = cycle.snapshot.row_of.get(cycle.pod.pod.nominated_node_name, -1)
     if row < 0 or cycle.profile.behavior.is_classic:
         return False
-    alone = run_filters(cycle, np.array([row], np.int64))
-    if alone.passed[0]:
-        cycle.filtered = alone
-        cycle.found = search(alone.passed, 0, 1)
-        return True
-    failure = alone.failure_of(0)
+    if everywhere is not None and not everywhere.passed[row]:
+        failure = everywhere.failure_of(row)
+    else:
+        alone = run_filters(cycle, np.array([row], np.int64))
+        if alone.passed[0]:
+            cycle.filtered = alone
+            cycle.found = search(alone.passed, 0, 1)
+            return True
+        failure = alone.failure_of(0)
     if failure.code is not Code.ERROR:
         cycle.own_nomination = (row, failure)
     return False
@@ -427,7 +442,7 @@ def _compute_next_start_index(cycle: Cycle) -> int:
     """
     assert cycle.filtered is not None
     processed = len(cycle.found.visited)
-    if cycle.own_nomination is not None:
+    if cycle.own_nomination is not None and processed < len(cycle.snapshot):
         processed += cycle.own_nomination[0] not in cycle.filtered.rows[cycle.found.visited]
     return (cycle.start_index + processed) % len(cycle.snapshot)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -116,10 +117,13 @@ class Filtered:
             left = np.zeros(len(self.rows), np.bool_)
             left[remaining] = True
             yield from self._failures_with_nominated(remaining, left)
-            remaining = np.flatnonzero(left)
+            remaining = left.nonzero()[0]
         for plugin, verdict in self.verdicts.items():
             if not verdict.refused:
                 continue
+            if verdict.refused == len(self.rows) and len(verdict.statuses) == 2 and len(remaining):  # all fail alike
+                yield _name_plugin(verdict.statuses[1], plugin), remaining
+                return
             index = verdict.index[remaining]
             for number in filter(None, dict.fromkeys(index.tolist())):
                 yield _name_plugin(verdict.statuses[number], plugin), remaining[index == number]
@@ -129,14 +133,10 @@ class Filtered:
         """Yield (status, positions) for the candidates that fail with their nominated pods added, and clear them in the
         mask `left`.
         """
-        overruled = np.array(list(self.with_nominated), np.int64)
-        overruled = overruled[left[overruled]]
-        left[overruled] = False
-        turn = np.zeros(len(self.rows), np.int64)
-        turn[positions] = np.arange(len(positions))
+        left[list(self.with_nominated)] = False
         grouped: dict[Status, list[int]] = {}
-        for place in overruled[turn[overruled].argsort()].tolist():
-            grouped.setdefault(self.with_nominated[place], []).append(place)
+        for status, run in groupby(positions[~left[positions]].tolist(), self.with_nominated.__getitem__):
+            grouped.setdefault(status, []).extend(run)
         yield from ((status, np.array(places, np.int64)) for status, places in grouped.items())
 
     def failures_of(self, position: int) -> list[Status]:

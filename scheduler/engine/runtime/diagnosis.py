@@ -105,6 +105,8 @@ def _group_failures(cycle: CycleContext) -> list[tuple[Status, Int64Array]]:
     groups: list[tuple[Status, Int64Array]] = []
     filtered, own = cycle.filtered, cycle.own_nomination
     if filtered is not None:
+        if not len(cycle.found.feasible) and filtered.rows is cycle.snapshot.columns.all_rows:
+            return list(filtered.first_failures(cycle.found.visited))
         refused = cycle.found.visited[~filtered.passed[cycle.found.visited]]
         groups = [(status, filtered.rows[places]) for status, places in filtered.first_failures(refused)]
     if own is not None and not any(own[0] in rows for _, rows in groups):

@@ -5,8 +5,8 @@ Source: kube-scheduler v1.34.1 schedule_one.go and framework/runtime/framework.g
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from dataclasses import replace
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -38,6 +38,7 @@ ELIGIBILITY_FILTERS = frozenset(
     }
 )
 """The filters that reject a node regardless of its pods, so they would also reject an empty copy of it."""
+_RESERVED_ARRAYS = 16  # the estimated size of a `_Reserved`
 
 
 def run_filters(cycle: CycleContext, rows: Int64Array) -> Filtered:
@@ -105,17 +106,59 @@ def _check_with_nominated(cycle: CycleContext, filtered: Filtered) -> None:
 
     Only nominated pods of equal or higher priority count, and each node is checked with only its own.
     """
-    row_of = cycle.snapshot.row_of
-    rows = {row_of[name]: name for name in cycle.nominated if name in row_of}
-    if filtered.rows is cycle.snapshot.columns.all_rows:
-        place_of = {row: row for row in rows}
+    columns = cycle.snapshot.columns
+    if filtered.rows is not columns.all_rows:
+        place_of = {row: place for place, row in enumerate(filtered.rows.tolist())}
+        names = [name for name in cycle.nominated if cycle.snapshot.row_of.get(name) in place_of]
+        filtered.with_nominated = {place_of[row]: status for row, status in _find_reserved(cycle, names).items()}
+    elif columns.memo is None or (group := filter_group(cycle)).others:
+        filtered.with_nominated = _find_reserved(cycle, cycle.nominated)
     else:
-        place_of = {row: place for place, row in enumerate(filtered.rows.tolist()) if row in rows}
-    waiting = {row: pods for row, name in rows.items() if row in place_of and (pods := nominated_to(cycle, name))}
-    for row, status in _failures_with(cycle, waiting).items():
-        if not status.is_success:
-            filtered.with_nominated[place_of[row]] = status
-            filtered.passed[place_of[row]] = False
+        filtered.with_nominated = _recall_reserved(cycle, columns.memo, ("reserved", group.key, cycle.pod.priority))
+    filtered.passed[list(filtered.with_nominated)] = False
+
+
+def _find_reserved(cycle: CycleContext, names: Iterable[str]) -> dict[int, Status]:
+    """Return, by row, the first failure of each of these nodes that fails with its nominated pods."""
+    row_of = cycle.snapshot.row_of
+    waiting = {row_of[name]: pods for name in names if name in row_of and (pods := nominated_to(cycle, name))}
+    return {row: status for row, status in _failures_with(cycle, waiting).items() if not status.is_success}
+
+
+@dataclass(slots=True)
+class _Reserved:
+    """The `failures` that the pod `uid` met at one `position` of the pod log. `nodes` has each nomination by UID."""
+
+    position: int
+    nominated: dict[str, Sequence[Pod]]
+    nodes: dict[str, str]
+    uid: str
+    failures: dict[int, Status] = field(default_factory=dict)
+    _statuses: dict[Status, Status] = field(default_factory=dict)
+
+    def add_failures(self, failures: dict[int, Status]) -> None:
+        """Keep one object for equal statuses, so that grouping them compares no fields."""
+        for row, status in failures.items():
+            self.failures[row] = self._statuses.setdefault(status, status)
+
+
+def _recall_reserved(cycle: CycleContext, memo: Memo, key: Hashable) -> dict[int, Status]:
+    """Return `_find_reserved` for all nodes. Of preemptors that are retried in turn, only their own nodes differ."""
+    position, uid = cycle.snapshot.columns.pod_log.position, cycle.pod.uid
+    known: _Reserved | None = memo.take(key)
+    if known is None or known.position != position or known.nominated != cycle.nominated:
+        nodes = {pod.uid or pod.key: name for name, pods in cycle.nominated.items() for pod in pods}
+        nominated: dict[str, Sequence[Pod]] = {name: tuple(pods) for name, pods in cycle.nominated.items()}
+        known = _Reserved(position, nominated, nodes, uid)
+        known.add_failures(_find_reserved(cycle, nominated))
+    elif names := [known.nodes[own] for own in (known.uid, uid) if own in known.nodes]:
+        for name in names:
+            known.failures.pop(cycle.snapshot.row_of.get(name, -1), None)
+        known.add_failures(_find_reserved(cycle, names))
+        known.uid = uid
+    failures = dict(known.failures)
+    memo.put(key, known, _RESERVED_ARRAYS)
+    return failures
 
 
 def _failures_with(cycle: CycleContext, waiting: dict[int, NominatedPods]) -> dict[int, Status]:

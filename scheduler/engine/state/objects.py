@@ -41,7 +41,7 @@ from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE
-from scheduler.engine.state.owners import Owners, controller_of
+from scheduler.engine.state.owners import Owners, controller_of, is_indexed
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import iter_claim_names
 
@@ -392,9 +392,14 @@ def list_nodes(state: SimulationState) -> list[Node]:
     return cast(list[Node], list(state.objects("Node")))
 
 
-def owners_of(state: SimulationState) -> Owners:
-    """Return the controllers' owner index or, if controllers are off, build it by scanning all objects."""
-    return Owners(state.cluster.objects) if state.owners is None else state.owners
+def owners_of(state: SimulationState, namespace: str = "") -> Owners:
+    """Return the controllers' owner index. If they are off, build one of this namespace, or else of all objects."""
+    if state.owners is not None:
+        return state.owners
+    if not namespace:
+        return Owners(state.cluster.objects)
+    kinds = (kind for kind in state.cluster.objects if is_indexed(kind))
+    return Owners({kind: {value.name: value for value in state.list_namespace(kind, namespace)} for kind in kinds})
 
 
 def has_active_controller(simulation: SimulationState, pod: Pod) -> bool:

@@ -41,6 +41,10 @@ _ADOPTABLE = frozenset(kind.label for kind in WorkloadKind)
 _NO_POD_CACHES: dict[str, OwnedPodCache] = {}
 
 
+def is_indexed(kind: str) -> bool:
+    return kind in MANAGED or kind in ("Pod", "ControllerRevision")
+
+
 class Owners:
     """An index of owned objects by controller and kind, in insertion order, plus the caches that reconciles use.
 
@@ -60,7 +64,7 @@ class Owners:
         self.claim_users: dict[str, defaultdict[str, set[str]]] = {}  # the index of a `ClaimUsers`
         self.current_sets, self.replicas = InputCache[str](), InputCache[Manifest]()
         for kind, by_key in objects.items():
-            if kind == "Pod" or kind in MANAGED or kind == "ControllerRevision":
+            if is_indexed(kind):
                 for value in by_key.values():
                     self.add(kind, value)
 

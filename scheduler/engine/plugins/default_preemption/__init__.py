@@ -184,6 +184,8 @@ def potential_rows(cycle: CycleContext) -> list[int]:
 
 def _get_rejection_code(cycle: CycleContext, row: int) -> Code:
     """Return the status code that rejected the node at `row`, or UnschedulableAndUnresolvable if it has none."""
+    if cycle.own_nomination is not None and cycle.own_nomination[0] == row:
+        return cycle.own_nomination[1].code
     for status, rows in diagnose(cycle).all_groups():
         if row in rows:
             return status.code
