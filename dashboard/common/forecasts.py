@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
@@ -19,6 +20,7 @@ class _ForecastBar:
     now_us: int
     forecast: Forecast | None
     failure: str = ""
+    played_steps: int = 0
 
     @property
     def has_ended(self) -> bool:
@@ -43,7 +45,8 @@ class _ForecastBar:
     @property
     def heading(self) -> str:
         if self.forecast is None:
-            return self.failure or "Working out what this edit changes…"
+            progress = f" {count(self.played_steps, 'step')} simulated." if self.played_steps else ""
+            return self.failure or f"Working out what this edit changes…{progress}"
         return word_as_played(self.forecast.outcome.heading) if self.has_ended else self.forecast.outcome.heading
 
 

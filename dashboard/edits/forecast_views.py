@@ -12,8 +12,8 @@ from dashboard.board.commands import NO_RUNNER
 from dashboard.common.actions import apply_and_redirect, require_write_access
 from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.views import cluster_or_404, past_view, read_number, show
+from dashboard.edits.forecast_progress import ForecastProgress, get_played_steps
 from dashboard.edits.views import get_next_url
-from dashboard.load import GivingWay
 from dashboard.what_if.presenters import PAGE_ROWS, present_answer
 from scheduler import execution
 from scheduler.engine.errors import PodiumError, Refused
@@ -34,11 +34,13 @@ def show_bar(request: HttpRequest, cluster: Cluster, waits: bool = False) -> Htt
     bar = build_forecast_bar(cluster, load_edits(cluster.pk, cluster.seq), since)
     if bar and waits:
         try:
-            bar.forecast = forecasts.get_forecast(cluster, bar.edits, GivingWay())
+            bar.forecast = forecasts.get_forecast(cluster, bar.edits, ForecastProgress(cluster, bar.edits[-1]))
             if may_write(request.user):
                 forecasts.save_forecast(bar.edits[-1], bar.forecast)
         except PodiumError as error:
             bar.failure = f"No forecast: {error}"
+    elif bar:
+        bar.played_steps = get_played_steps(cluster, bar.edits[-1])
     here = get_next_url(request, cluster)
     return show(request, "edits/_forecast.html", "", cluster, forecast_bar=bar, here=here, is_in_admin=bool(since))
 

@@ -26,7 +26,7 @@ from dashboard.common.views import (
 from dashboard.uniteddeployments.forms import Field, attach_errors, parse_desired_spec
 from dashboard.uniteddeployments.presenters import export, listing, page
 from dashboard.uniteddeployments.presenters import pagination as part
-from dashboard.uniteddeployments.presenters.findings import load_findings
+from dashboard.uniteddeployments.presenters.findings import load_quick_findings
 from dashboard.uniteddeployments.presenters.generated import compare_with_template
 from dashboard.uniteddeployments.presenters.last_change import load_last_change
 from dashboard.uniteddeployments.presenters.preview import build_key, build_preview, get_manifest
@@ -234,7 +234,8 @@ def _render_page(
     if workload := context.get("workload"):
         context["generated"] = compare_with_template(workload, partial(mask_for_user, request.user))
     if not context["wish"].is_changed:
-        context["findings"] = load_findings(cluster, build_key(namespace, name))
+        findings = load_quick_findings(cluster, build_key(namespace, name))
+        context |= {"findings": findings or [], "awaits_findings": findings is None}
     if workloads := context.get("settled_workloads"):
         context["strip"] = load_last_change(cluster, build_key(namespace, name), workloads) or context["strip"]
     row = UnitedDeployment.objects.filter(cluster_id=cluster.pk, namespace=namespace, name=name).only("pk").first()

@@ -28,6 +28,7 @@ from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import select_visible
 
 DRY_RUN_STEPS = 3_000
+_MAX_QUICK_PODS = 1_000
 _SHORT_QUEUE = 50  # pods whose dry run a page waits for
 _OBSERVATION_STEP = 30  # seconds; ages change between events, but need not be exact
 _audits: LRUCache[tuple[int, datetime, int, int], Audit] = LRUCache(8)
@@ -90,6 +91,15 @@ def get_audit(cluster: Cluster) -> Audit:
         )
     _counts.put((cluster.pk, cluster.created, cluster.seq), audit.problem_count)
     return audit
+
+
+def get_quick_audit(cluster: Cluster) -> Audit | None:
+    """Return the audit, or None if the cluster is large and has none yet. A mirror would move on before it had one."""
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        is_large = len(simulation.pods) > _MAX_QUICK_PODS
+    if is_large and not hasattr(cluster, "mirror"):
+        return _audits.get((cluster.pk, cluster.created, cluster.seq, 0))
+    return get_audit(cluster)
 
 
 def get_audit_with_warnings(cluster: Cluster) -> Audit:

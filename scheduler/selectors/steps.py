@@ -31,10 +31,12 @@ from scheduler.selectors.history import History, Position, RecordedRun, Step
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.step_wording import NOTABLE_WAIT_US, FindStretch, describe_carried_edits, describe_events
 from scheduler.services.cycles import find_next_phase
-from scheduler.services.steps import load_snapshot_facts, recall_failures
+from scheduler.services.steps import has_ended, load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
 
 _MAX_QUICK_ROWS = 200
+_MAX_TRIED_PODS = 1_000
+_UNTRIED = "No pod is in ActiveQ. Step to see whether a controller or a timer has work."
 _MIRROR = "This cluster follows a live one. Step continues in a branch."
 
 
@@ -65,9 +67,18 @@ class _StepSummary:
 
 
 def summarize_step(
-    cluster: Cluster, position: Position, *, by_phase: bool = False, is_quick: bool = False, with_progress: bool = False
+    cluster: Cluster,
+    position: Position,
+    *,
+    by_phase: bool = False,
+    is_quick: bool = False,
+    with_progress: bool = False,
+    is_thrifty: bool = False,
 ) -> _StepSummary:
-    """With `is_quick`, the next step of a large cluster is not predicted, which can take seconds."""
+    """With `is_quick`, the next step of a large cluster is not predicted, which can take seconds.
+
+    With `is_thrifty`, that holds only if the prediction would have to try all its controllers.
+    """
     history = History(cluster, position, by_phase=by_phase)
     behind = history.find_last_step()
     ahead = next(history.iterate_next_steps(), None)
@@ -87,6 +98,8 @@ def summarize_step(
             outlook = _Outlook("These steps were undone. Step goes to the latest state.")
         elif hasattr(cluster, "mirror") or not may_predict:
             outlook = unpredicted
+        elif is_thrifty and _needs_long_trial(cluster, state):
+            outlook = _Outlook(_UNTRIED)
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
     if outlook.is_done or not with_progress or behind is None:
@@ -102,6 +115,12 @@ def _find_stretch(cluster: Cluster, run: RecordedRun, pod: str, seq: int) -> Str
 
 def _is_large(cluster: Cluster) -> bool:
     return any(model.objects.filter(cluster=cluster)[_MAX_QUICK_ROWS:].exists() for model in (Pod, Node, KubeObject))
+
+
+def _needs_long_trial(cluster: Cluster, state: Simulation) -> bool:
+    if state.can_schedule or state.settings.controllers or has_ended(cluster, state.seq):
+        return False
+    return len(state.pods) > _MAX_TRIED_PODS and _outlooks.get((cluster.pk, cluster.created, state.seq)) is None
 
 
 def describe_finished_run(cluster: Cluster) -> str:
@@ -190,7 +209,7 @@ def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: boo
 def _predict_wait(cluster: Cluster, state: Simulation) -> _Outlook:
     load_facts = partial(load_snapshot_facts, cluster.pk)
     failures = recall_failures(cluster.pk, state.seq)
-    if events := preview_change(state, failures, load_facts):
+    if not has_ended(cluster, state.seq) and (events := preview_change(state, failures, load_facts)):
         fold = cache(lambda: Lives(state, events))
         return _Outlook(_describe_wait(state, events, lambda pod, seq: fold().find_stretch(pod, seq)))
     return _describe_ending(cluster, state, failures)

@@ -20,6 +20,7 @@ from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import select_visible
 
 _MAX_OBSERVED = 5_000  # events
+_ends: LRUCache[store.Identity, int] = LRUCache(64)
 _facts: LRUCache[tuple[int, datetime, bool], SnapshotFacts] = LRUCache(32)
 
 
@@ -33,7 +34,15 @@ def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> in
         return wait_for_change(state, recall_failures(cluster_id, state.seq), partial(load_snapshot_facts, cluster_id))
 
     committed = write(cluster_id, decide, actor, is_step=True)
-    return committed.last_seq if committed.events else None
+    if committed.events:
+        return committed.last_seq
+    _ends.put(store.identity_of(cluster_id)[0], committed.last_seq)
+    return None
+
+
+def has_ended(cluster: Cluster, seq: int) -> bool:
+    """Return whether a Step of this process has found nothing left to do at event `seq`."""
+    return _ends.get(store.identity_of(cluster.pk)[0]) == seq
 
 
 def load_snapshot_facts(cluster_id: int, state: Simulation) -> SnapshotFacts:

@@ -3,6 +3,7 @@
 import { announce } from './dom.js';
 import { fetched, fill } from './swap.js';
 
+const PROGRESS_MS = 1000;
 const FAILED = 'The forecast could not be loaded. Reload the page to try again.';
 
 export class ForecastBar {
@@ -34,7 +35,8 @@ export class ForecastBar {
     const [request, { edit }] = [this.#requests, bar.dataset];
     await this.#computing.get(edit); // its answer is about an earlier moment, but makes the next one quick
     if (request !== this.#requests) return;
-    this.#computing.set(edit, this.#fetch('wait/'));
+    const timer = setInterval(() => this.#showProgress(), PROGRESS_MS);
+    this.#computing.set(edit, this.#fetch('wait/').finally(() => clearInterval(timer)));
     const fresh = await this.#computing.get(edit);
     this.#computing.delete(edit);
     if (request !== this.#requests) return;
@@ -42,6 +44,12 @@ export class ForecastBar {
     else showFailure(bar);
     announce(this.slot.querySelector('.forecast-heading')?.textContent ?? '');
     this.slot.dispatchEvent(new Event('forecast'));
+  }
+
+  async #showProgress() {
+    const selector = '[aria-busy] .forecast-heading';
+    const text = (await this.#fetch(''))?.querySelector(selector)?.textContent;
+    if (text) this.slot.querySelector(selector)?.replaceChildren(text);
   }
 
   /** @param {string} path */

@@ -56,7 +56,8 @@ export class Stepper {
     this.enqueue(async () => {
       await this.pause();
       if (this.store.state.past && (await this.move({ to: 'forward' }))) return;
-      await send(this.store, this.live.base, { command: 'next', by_phase: this.store.state.byPhase });
+      const answer = await send(this.store, this.live.base, { command: 'next', by_phase: this.store.state.byPhase });
+      if (answer?.has_stepped === false) this.store.dispatch({ type: 'part', part: { endSeq: answer.seq } });
     });
   }
 

@@ -6,17 +6,31 @@ from scheduler.analysis.causes import Progress
 from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.workload_changes import is_short
-from scheduler.diagnosis.findings import Finding
+from scheduler.diagnosis.findings import Audit, Finding
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
-from scheduler.selectors.problems import get_audit
+from scheduler.selectors.problems import get_audit, get_quick_audit
 
 
 def load_findings(cluster: Cluster, key: ObjectKey) -> list[Finding]:
     """Diagnosing a large cluster takes seconds, so it is skipped during a run and for a healthy workload."""
-    if cluster.wanted == Cluster.Wanted.RUNNING or _is_healthy(cluster, key):
+    return _select_causes(get_audit(cluster), key) if _needs_diagnosis(cluster, key) else []
+
+
+def load_quick_findings(cluster: Cluster, key: ObjectKey) -> list[Finding] | None:
+    """Return `load_findings`, or None if the page is to load them afterwards."""
+    if not _needs_diagnosis(cluster, key):
         return []
-    findings = select_findings(get_audit(cluster), {key})
+    audit = get_quick_audit(cluster)
+    return _select_causes(audit, key) if audit else None
+
+
+def _needs_diagnosis(cluster: Cluster, key: ObjectKey) -> bool:
+    return cluster.wanted != Cluster.Wanted.RUNNING and not _is_healthy(cluster, key)
+
+
+def _select_causes(audit: Audit, key: ObjectKey) -> list[Finding]:
+    findings = select_findings(audit, {key})
     return [finding for finding in findings if finding.cause.progress in (Progress.STUCK, Progress.NOTE)]
 
 

@@ -29,7 +29,7 @@ from scheduler.selectors.edits import list_simulated_pods, load_edits
 from scheduler.selectors.evictions import preview_evictions
 from scheduler.selectors.inventory import get_workloads
 from scheduler.selectors.past import is_past
-from scheduler.selectors.problems import get_audit
+from scheduler.selectors.problems import get_quick_audit
 from scheduler.services.mirrors import get_context
 from scheduler.services.pods import get_pod_key
 
@@ -42,7 +42,7 @@ def read_key(kind: str, namespace: str, name: str) -> ObjectKey:
 
 def get_workload(cluster: Cluster, key: ObjectKey) -> WorkloadSummary:
     """Return the top-level owner with this key. Raises `PageNotFound`."""
-    if workload := get_workloads(cluster).get(key):
+    if workload := get_workloads(cluster, key[1]).get(key):
         return workload
     last_seen = "" if is_past(cluster) else describe_last_seen(cluster, "/".join(key))
     sentence = f"Workload `{'/'.join(filter(None, key))}` not found in cluster `{cluster.name}`. {last_seen}"
@@ -57,7 +57,7 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         owner = find_top_owner(simulation, key)
     if (owner != key or kind == "UnitedDeployment") and (address := get_object_url(cluster, owner)):
         return redirect(address)
-    workload, audit = get_workload(cluster, key), get_audit(cluster)
+    workload, audit = get_workload(cluster, key), get_quick_audit(cluster)
     log = load_edits(cluster.pk, cluster.seq)
     simulated = list_simulated_pods(cluster, log, workload.pods)
     outcome = log.outcome if log.outcome and log.outcome.workload == key else None
@@ -66,7 +66,7 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         related = {key, *workload.members, *(budget.key for budget in availability.budgets)}
         related |= {get_key(AUTOSCALER, autoscaler)} if autoscaler else set()
         related |= {get_key("Pod", pod) for pod in workload.pods}
-        findings = page.select_findings(audit, related)
+        findings = page.select_findings(audit, related) if audit else []
         pods = sorted((is_ready(simulation, pod), pod.key, pod.node_name) for pod in workload.pods)
         stored = find_object(simulation, key)
         context = {
@@ -92,6 +92,7 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         has_budget=bool(availability.budgets),
         drained=survival.choose_drained_node(workload),
         findings=findings,
+        awaits_findings=audit is None,
         rows=present_findings(findings, get_context(cluster.pk)),
         own=related,
         pods=[(get_pod_key(pod), node, ready) for ready, pod, node in pods[:LISTED_PODS]],

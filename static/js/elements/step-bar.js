@@ -18,6 +18,8 @@ const PAGE_WAITS = ['Page', 'Not current. It is updated when the run stops.'];
 function buildQuery(state) {
   const query = describePosition(state);
   if (!document.documentElement.dataset.timeline && !state.command.seq) query.set('quick', '1');
+  const hasEnded = state.endSeq === state.cluster.seq || state.cluster.wanted_reason;
+  if (!hasEnded) query.set('thrifty', '1');
   return query;
 }
 

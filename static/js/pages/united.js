@@ -2,6 +2,7 @@
 // A UnitedDeployment's page. The server previews each edit, and renders the page again when the cluster changes.
 import { startCopying } from '../copy.js';
 import { announce } from '../dom.js';
+import { awaitFindings } from '../findings.js';
 import { IN_BACKGROUND } from '../swap.js';
 import { startTransport } from '../transport.js';
 import { restoreFlow, startFlow } from '../united-flow.js';
@@ -65,6 +66,7 @@ function swapParts(page) {
   }
   refreshForm(page);
   restoreFlow();
+  document.dispatchEvent(new Event('swapped'));
 }
 
 /**
@@ -111,6 +113,7 @@ function followCluster() {
 startForm(preview);
 startFlow(refresh);
 startFolds();
+awaitFindings(refresh);
 startCopying();
 store.addEventListener('change', followCluster);
 store.addEventListener('change', () => showNow(store.state.cluster.now_us));

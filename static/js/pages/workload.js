@@ -1,6 +1,7 @@
 // @ts-check
 // The page of a workload or a pool: it follows the cluster, and loads the replay, the drain and fixes after the rest.
-import { followPage } from '../page-refresh.js';
+import { awaitFindings } from '../findings.js';
+import { followPage, refreshPage } from '../page-refresh.js';
 import { fetchWithRetry } from '../retry.js';
 import './problems.js';
 
@@ -22,3 +23,4 @@ function loadParts() {
 loadParts();
 document.addEventListener('swapped', loadParts);
 followPage();
+awaitFindings(refreshPage);

@@ -16,6 +16,7 @@ from scheduler.engine.simulation.codec.codec import encode_checkpoint
 from scheduler.fixes.search import Search
 from scheduler.manifests.diff import manifest_diff
 from scheduler.models import Cluster, Event
+from scheduler.store.cache import LRUCache
 from tests.dashboard.shapes import faults
 from tests.fixes.fix_cases import CASES as FIX_CASES
 from tests.fixes.test_fix_plans import build_cluster, dump
@@ -50,6 +51,7 @@ def browser():
 def patient(monkeypatch):
     """One request tries all changes, however busy the machine is: the clock that ends it is a test of its own."""
     monkeypatch.setattr(build, "BUDGET_SECONDS", 600.0)
+    monkeypatch.setattr("dashboard.pods.views.fixes._batches", LRUCache(0))
 
 
 def tried(cluster, browser, **query):
@@ -86,6 +88,7 @@ def test_each_fix_comes_with_its_result_and_the_change(cluster, browser):
 def test_a_request_ends_when_its_time_is_over_and_the_next_goes_on(cluster, browser, monkeypatch):
     whole = tried(cluster, browser).json()
     monkeypatch.setattr(build, "BUDGET_SECONDS", 0.0)
+    monkeypatch.setattr("dashboard.pods.views.fixes._batches", LRUCache(0))
     parts, at = [], 0
     while at is not None:
         part = tried(cluster, browser, **{"from": at}).json()

@@ -1,0 +1,78 @@
+"""What a large cluster's pages leave for later, so that an action costs only what it touches."""
+
+import pytest
+
+from dashboard.edits import forecast_progress
+from dashboard.pods.views import fixes
+from scheduler import services
+from scheduler.engine.errors import Refused
+from scheduler.selectors import problems, steps
+from scheduler.selectors.past import as_of
+from tests.agreement.change_cases import build_workload
+from tests.dashboard.edits.forecasting import finish_run, get_last_edit
+from tests.dashboard.edits.test_edits import import_objects
+from tests.scheduler.builders import a_node
+from tests.what_if import manifests as build
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
+
+
+@pytest.fixture
+def cluster(tmp_path, monkeypatch):
+    monkeypatch.setattr(steps, "_MAX_TRIED_PODS", 1)
+    monkeypatch.setattr(problems, "_MAX_QUICK_PODS", 1)
+    monkeypatch.setattr(forecast_progress, "_CHECK_SECONDS", 0)
+    pods = [build.pod(name, nodeName="a1") for name in ("first", "second")]
+    return import_objects(tmp_path, [build.node("a1", "a"), *pods])
+
+
+def test_the_end_is_claimed_only_once_a_step_has_found_it_or_a_caller_waits(cluster, admin_client, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.delattr(steps, "preview_change")
+        step = admin_client.get("/c/test/step.json?thrifty=1").json()
+        assert (step["is_done"], step["next"]) == (False, steps._UNTRIED)
+        assert services.take_step(cluster.pk) is None
+        assert admin_client.get("/c/test/step.json?thrifty=1").json()["is_done"]
+        services.nodes_cordon(cluster.pk, ["a1"])
+        assert not admin_client.get("/c/test/step.json?thrifty=1").json()["is_done"]
+    assert admin_client.get("/c/test/step.json").json()["is_done"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "path"), [("Deployment", "workloads/Deployment"), ("UnitedDeployment", "uniteddeployments")]
+)
+def test_a_workloads_page_says_that_its_findings_are_still_to_come(cluster, admin_client, kind, path):
+    services.objects_apply(cluster.pk, [build_workload(kind, "app", 2, "64")])
+    finish_run(cluster)
+    assert "Not diagnosed yet" in admin_client.get(f"/c/test/{path}/default/app/").text
+    admin_client.get("/c/test/problems/count.json")
+    page = admin_client.get(f"/c/test/{path}/default/app/")
+    assert page.context["findings"]
+    assert "Not diagnosed yet" not in page.text
+
+
+def test_a_pods_fixes_are_simulated_once_for_each_event(cluster, admin_client, monkeypatch):
+    seq = services.objects_apply(cluster.pk, [build.pod("large", "64")]).last_seq
+    first = admin_client.get("/c/test/pods/default/large/fixes.json").json()
+    with monkeypatch.context() as patch:
+        patch.delattr(fixes, "fixes")
+        assert admin_client.get("/c/test/pods/default/large/fixes.json").json() == first
+    services.nodes_cordon(cluster.pk, ["a1"])
+    assert admin_client.get("/c/test/pods/default/large/fixes.json").json()["seq"] > seq
+
+
+@pytest.mark.parametrize("change", [services.undo, lambda pk: services.object_create(pk, a_node("later"))])
+def test_a_forecast_shows_progress_and_gives_way_to_the_next_edit(cluster, admin_client, change):
+    services.nodes_cordon(cluster.pk, ["a1"])
+    cluster.refresh_from_db()
+    present, past = (
+        forecast_progress.ForecastProgress(shown, get_last_edit(cluster))
+        for shown in (cluster, as_of(cluster, cluster.seq))
+    )
+    present("", 0, 0)
+    present("", 0, 0)
+    assert "2 steps simulated" in admin_client.get("/c/test/edits/forecast/").text
+    change(cluster.pk)
+    past("", 0, 0)
+    with pytest.raises(Refused, match="edited again"):
+        present("", 0, 0)
