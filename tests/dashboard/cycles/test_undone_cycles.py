@@ -3,6 +3,7 @@
 import pytest
 from django.test import Client
 
+from scheduler import services
 from scheduler.models import Cluster
 from scheduler.services import cycle_step, undo
 from tests.scheduler.builders import a_cluster
