@@ -5,6 +5,7 @@ import { ROOT } from './site.js';
 const EACH = 6; // hits a group
 
 const listOtherPages = (base) => [
+  { icon: 'right', text: 'Cycles', note: '', href: `${base}cycles/` },
   { icon: 'board', text: 'All clusters', note: '', href: ROOT },
   { icon: 'learn', text: 'Save as lesson: create a question from this state', note: '', href: `${base}case/` },
 ];

@@ -123,9 +123,8 @@ def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
     assert services.take_step(cluster.pk) is None
     services.objects_apply(cluster.pk, [deployment("api", 1)])
     *_, ending = step_to_end(cluster).values()
-    assert (
-        ending.next
-        == "Nothing is left to step. 1 pod on nodes. `default/api` has 1 of 1 pod Ready. Short of pods: `default/stuck`."
+    assert ending.next == (
+        "Nothing is left to step. 1 pod on nodes. `default/api` has 1 of 1 pod Ready. Short of pods: `default/stuck`."
     )
     assert ending.has_problems
 

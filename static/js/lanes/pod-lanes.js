@@ -11,6 +11,7 @@ import { buildFigure, hasRoom, listShades, measureLanes, selectTicks } from './f
 /** @type {Record<string, number>} */
 const LANE_KEYS = { ArrowUp: -1, ArrowDown: 1 };
 
+const identifyLane = (/** @type {Lane} */ lane) => lane.fold ?? lane.title ?? lane.name;
 const placeAt = (/** @type {number} */ x0, x1 = x0) => `--x: ${x0}; --w: ${(x1 - x0).toFixed(4)}`;
 
 /** @param {Picture} picture */
@@ -40,6 +41,8 @@ export class PodLanes extends HTMLElement {
   picture = null;
   width = 0;
   laneIndex = 0;
+  /** @type {string[]} */
+  laneKeys = [];
   drawnFigure = '';
   flags = h('div', { class: 'lanes-flags' });
   plot = h('div', { class: 'lanes-plot', 'aria-hidden': 'true' });
@@ -96,7 +99,10 @@ export class PodLanes extends HTMLElement {
   /** @param {Lane[]} lanes */
   drawRows(lanes) {
     const heights = measureLanes(lanes);
-    const focused = this.listNames().findIndex((name) => name === document.activeElement);
+    const position = this.listNames().findIndex((name) => name === document.activeElement);
+    const moved = lanes.findIndex((lane) => identifyLane(lane) === this.laneKeys[position]);
+    const focused = moved < 0 || this.laneKeys[moved] === this.laneKeys[position] ? position : moved;
+    this.laneKeys = lanes.map(identifyLane);
     this.laneIndex = Math.max(0, Math.min(focused < 0 ? this.laneIndex : focused, lanes.length - 1));
     const rows = lanes.map((lane, index) => {
       const bars = (lane.bars ?? []).map((bar) => h('span', { style: placeAt(bar.x0, bar.x1), title: bar.title }, hasRoom(bar, this.width) ? bar.label : ''));

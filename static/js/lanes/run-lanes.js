@@ -82,11 +82,13 @@ class RunLanes extends HTMLElement {
 
   draw() {
     const { run, forecast } = this;
+    /** @type {Picture | undefined} */
     const picture = forecast?.picture ?? run?.picture;
     this.toggleAttribute('data-failed', this.hasFailed);
     setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : forecast?.caption ?? (run ? describeRun(run) : ''));
     if (!picture || picture === this.shown) return;
     this.shown = picture;
+    this.toggleAttribute('data-opened', picture.lanes.some((lane) => lane.is_open));
     morph(this.querySelector('.run-head .lanes-legend'), ...drawLegend(picture));
     return this.lanes.show(picture);
   }

@@ -1,0 +1,111 @@
+"""The lanes follow the tour's backoff, a rollout and the loss of a zone, and lead to any moment."""
+
+import re
+
+from playwright.sync_api import expect
+
+from scheduler import services
+from scheduler.services.imports import DEMOS
+from tests.browser import looks
+from tests.browser.conftest import elsewhere
+from tests.scheduler.run_stories import begin_rollout, finish, lose_zone
+
+TRACES = "plot => plot.data.map((trace) => trace.name)"
+PAST = re.compile(r"\?at=\d+$")
+
+
+def open_lanes(visit, path):
+    visitor = visit().log_in()
+    visitor.page.set_viewport_size({"width": 1440, "height": 900})
+    page = visitor.open(path)
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
+    page.wait_for_selector("run-lanes[aria-busy=false]")
+    return page
+
+
+def get_lane(page, name):
+    return page.locator(".lanes-row", has=page.locator(".lanes-name", has_text=re.compile(rf"{name}\s*$")))
+
+
+def get_note(page, name):
+    return get_lane(page, name).locator(".lanes-note")
+
+
+def take_steps(cluster, number):
+    elsewhere(lambda: [services.take_step(cluster.pk) for _ in range(number)])
+
+
+def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
+    cluster = elsewhere(DEMOS["tour"])
+    take_steps(cluster, 3)
+    page = open_lanes(visit, "/c/tour/")
+    lane, note = get_lane(page, "report"), get_note(page, "report")
+    expect(note).to_have_text("Unschedulable")
+    page.keyboard.press("s")
+    expect(note).to_have_text("in BackoffQ")
+    expect(page.locator("#step-last")).to_contain_text("a scheduled pod was deleted (shop/batch-1)")
+    elsewhere(finish, cluster)
+    backoffs = lane.get_by_title("in BackoffQ: a scheduled pod was deleted")
+    expect(backoffs).to_have_text(["1s", "2s", "4s", "8s"])
+
+    page.locator(".lanes-flags").get_by_text("batch-3 deleted").click()
+    expect(page.locator("#step-last")).to_contain_text("batch-3")
+    expect(note).to_have_text("in BackoffQ")
+    expect(page.locator(".lanes-now")).to_have_attribute("data-future", "")
+    lane.get_by_role("link").focus()
+    for key, text in (("ArrowLeft", "Unschedulable"), ("ArrowRight", "in BackoffQ"), ("End", "on node-b3")):
+        page.keyboard.press(key)
+        expect(note).to_have_text(text)
+        expect(lane.get_by_role("link")).to_be_focused()
+
+    for is_cancelled in (True, False):
+        expect(page).not_to_have_url(PAST)
+        backoffs.last.hover()
+        page.mouse.down()
+        page.mouse.move(backoffs.first.bounding_box()["x"] + 2, backoffs.first.bounding_box()["y"])
+        expect(page.locator(".lanes-guide")).to_have_text("2s")
+        if is_cancelled:
+            page.keyboard.press("Escape")
+            expect(page.locator(".lanes-guide")).to_be_hidden()
+        page.mouse.up()
+    expect(page.locator("#step-last")).to_contain_text("batch-1")
+
+    page.set_viewport_size({"width": 390, "height": 720})
+    expect(page.locator(".lanes-row")).to_have_count(1)
+    page.locator(".lanes-track").hover()
+    assert page.locator("run-lanes").bounding_box()["height"] == 36
+    assert page.evaluate("document.documentElement.scrollWidth") == 390
+
+
+def test_a_rollout_of_200_replicas_shows_its_versions_its_progress_and_its_end(visit, writer, runner):
+    take_steps(elsewhere(begin_rollout, 200), 3)
+    page = open_lanes(visit, "/c/front/")
+    note, progress = get_note(page, "front ×200"), page.locator("#step-notes")
+    expect(note).to_contain_text(" old, 1 new")
+    expect(progress).to_contain_text("Rollout of default/front: 1 of 200 new pods placed")
+    expect(page.locator(".lanes-flags")).to_have_text("Change containers: default/front")
+    page.keyboard.press("Space")
+    expect(progress).to_contain_text(re.compile(r"Running.*: (?!1 )\d+ of 200 new pods placed"), timeout=30_000)
+    page.locator(".topbar .run-speed").select_option(label="at once")
+    ending = "The rollout of default/front finished: 200 of 200 pods Ready."
+    expect(page.locator("#step-next")).to_contain_text(ending, timeout=60_000)
+    expect(note).to_have_text("200 new")
+    assert {"on a node", "new version", "Terminating"} < set(page.locator(".lanes-plot").evaluate(TRACES))
+
+
+def test_a_lost_zone_is_followed_by_subset_across_a_shortened_wait(visit, writer):
+    cluster = elsewhere(lose_zone)
+    take_steps(cluster, 2)
+    page = open_lanes(visit, "/c/rollout/queue/")
+    expect(get_note(page, "spot-pool")).to_have_text("3 on a lost node")
+    page.keyboard.press("s")
+    expect(page.locator("#step-last")).to_contain_text("2 pods are evicted: b-1 was unreachable for 5m.")
+    expect(page.locator(".lanes-ticks [data-cut]").last).to_have_text("5m")
+    elsewhere(finish, cluster)
+    expect(page.locator(".lanes-note")).to_have_text(["4 placed", "4 placed", "3 Terminating"])
+    page.locator("run-lanes").get_by_role("link", name="Cycles").focus()
+    for key in ("Tab", "ArrowDown", "ArrowDown", "Enter"):
+        page.keyboard.press(key)
+    expect(page.locator("a.lanes-name")).to_have_count(6)
+    expect(page.locator(".lanes-name[tabindex='0']")).to_be_focused()
+    assert looks.violations_in_both(page) == []

@@ -1,0 +1,131 @@
+"""What the lanes draw and the step bar says of a run."""
+
+import random
+from collections import Counter
+
+import pytest
+
+from dashboard.lanes.presenters.axis import Axis
+from scheduler import services, store
+from scheduler.services.commit import write
+from scheduler.services.imports import DEMOS
+from scheduler.services.reruns import edit_at
+from scheduler.services.retention import prune_history
+from scheduler.what_if.analysis import Analysis, Task
+from scheduler.what_if.branch import start_branch
+from scheduler.what_if.question import Question
+from tests.sampling import IS_FULL
+from tests.scheduler.builders import a_cluster, a_node
+from tests.scheduler.mirror.feed import Feed
+from tests.scheduler.mirror.test_recording import change_randomly
+from tests.scheduler.random_life import Life
+from tests.scheduler.run_stories import FRONT, begin_rollout, build_template, change, finish
+from tests.scheduler.test_lives import check_run
+
+pytestmark = pytest.mark.django_db
+QUEUES = ("active", "backoff", "unschedulable", "gated")
+
+
+def get(client, cluster, name="run", **query):
+    return client.get(f"/c/{cluster.name}/{name}.json", query).json()
+
+
+def list_notes(client, cluster, **query):
+    return {lane["name"]: lane["note"] for lane in get(client, cluster, **query)["picture"]["lanes"]}
+
+
+def check_drawn_queues(client, cluster, **query):
+    """At each moment, the bars and the bands together have the pods of each queue."""
+    picture = get(client, cluster, **query)["picture"]
+    cluster.refresh_from_db()
+    ends = [*(seq - 1 for _, seq, _ in picture["stops"][1:]), cluster.seq]
+    moments = {stop[0]: (index, end) for index, (stop, end) in enumerate(zip(picture["stops"], ends, strict=True))}
+    for x, (index, seq) in moments.items():
+        drawn = Counter()
+        for lane in picture["lanes"]:
+            drawn.update(bar["shade"] for bar in lane.get("bars", ()) if bar["x0"] <= x < bar["x1"])
+            drawn.update({band["shade"]: band["counts"][index] for band in lane.get("bands", ())})
+        drawn["unschedulable"] += drawn["nominated"]
+        with store.reading(cluster.pk, seq) as state:
+            queued = Counter(entry.place.removeprefix("error_") for entry in state.queue)
+        assert [drawn[queue] for queue in QUEUES] == [queued[queue] for queue in QUEUES], seq
+
+
+@pytest.mark.parametrize("seed", range(100, 130 if IS_FULL else 101))
+def test_the_picture_has_the_queues_of_each_moment(admin_client, seed):
+    cluster = DEMOS["tour"]()
+    Life(cluster.pk, seed).live(40)
+    check_drawn_queues(admin_client, cluster)
+    check_drawn_queues(admin_client, cluster, strip=1)
+
+
+def test_a_mirror_is_drawn_before_and_after_pruning_and_in_a_branch(admin_client):
+    feed, rng, pods = Feed(), random.Random(1), {}
+    change_randomly(feed, rng, pods, 14)
+    cutoff_us = feed.at * 10**6
+    change_randomly(feed, rng, pods, 5)
+    check_run(feed.cluster)
+    oldest = prune_history(feed.pk, cutoff_us)
+    check_run(feed.cluster)
+    check_drawn_queues(admin_client, feed.cluster)
+    assert get(admin_client, feed.cluster)["picture"]["stops"][0][1] == oldest
+    check_run(finish(services.cluster_branch(feed.pk)))
+
+
+def test_an_edit_in_the_past_replaces_the_lanes_and_the_old_run_keeps_its_own(admin_client):
+    cluster = DEMOS["tour"]()
+    start, end = cluster.seq, finish(cluster).seq
+    old = list_notes(admin_client, cluster)
+    assert list(old) == ["report", "payments", "preview", "web", "6 other pods"]
+    edit_at(cluster.pk, start, end, lambda: services.object_create(cluster.pk, a_node("node-c3")))
+    assert set(list_notes(admin_client, cluster).values()) == {"in ActiveQ"}
+    assert [flag["label"] for flag in get(admin_client, cluster)["picture"]["flags"]] == ["Add: node-c3"]
+    assert (list_notes(admin_client, cluster, at=end), get(admin_client, cluster, at=end)["is_undone"]) == (old, True)
+    services.cluster_reset(cluster.pk, end)
+    assert list_notes(admin_client, cluster) == old
+
+
+@pytest.mark.parametrize("query", [{}, {"strip": 1}, {"at": 1}, {"open": ["rest", "no/such/lane"]}])
+def test_an_empty_cluster_has_no_bars(admin_client, query):
+    lanes = get(admin_client, a_cluster(nodes=0, pods=0, bound=0), **query)["picture"]["lanes"]
+    assert not any(lane.get("bars") or lane.get("bands") for lane in lanes)
+
+
+def test_a_rollout_that_cannot_finish_says_so_and_a_rollback_and_scaling_are_told_apart(admin_client):
+    cluster = finish(begin_rollout(4, cpu="64"))
+    assert "stopped: 0 of 4 new pods placed, 2 Pending, 3 old left." in get(admin_client, cluster, "step")["next"]
+    finish(change(cluster, [FRONT], {"spec": {"template": build_template("10m")}}))
+    assert "finished: 4 of 4 pods Ready." in get(admin_client, cluster, "step")["next"]
+    change(cluster, [FRONT], {"spec": {"replicas": 6}})
+    assert get(admin_client, cluster, "step")["progress"] == "`default/front`: 4 of 6 pods placed."
+    assert "rollout" not in get(admin_client, finish(cluster), "step")["next"]
+
+
+def test_a_replayed_outage_names_the_cause_of_its_evictions_and_one_time_for_each_step(admin_client):
+    cluster = finish(DEMOS["rollout"]())
+    steps = Analysis(store.borrow(cluster.pk)[1], Question("outage", nodes=("b-1", "b-2"))).run(Task(("",))).steps
+    write(cluster.pk, lambda state: start_branch(state, steps, "replay"))
+    announced, step = [], get(admin_client, cluster, "step")
+    while not step["is_done"]:
+        announced.append(step["next"])
+        services.take_step(cluster.pk)
+        step = get(admin_client, cluster, "step")
+        assert announced[-1].startswith("Schedule") or announced[-1].endswith(step["last"])
+    assert "In 4m50s: 2 pods are evicted: `b-1` was unreachable for 5m." in announced
+    services.clock_advance(cluster.pk, store.state_at(cluster.pk).now_us + 60 * 10**6)
+    assert get(admin_client, cluster, "step")["last"].endswith(". Before that, 3 pods become Ready.")
+
+
+@pytest.mark.parametrize(("text", "cycles"), [("WEB-1", 3), ("default/web-1", 1), ("fault/", 12), ("pod", 0), ("%", 0)])
+def test_cycles_are_found_by_a_part_of_a_name(admin_client, text, cycles):
+    cluster = finish(a_cluster(pods=12))
+    assert len(admin_client.get(f"/c/{cluster.name}/cycles/", {"pod": text}).context["rows"]) == cycles
+
+
+def test_only_a_wait_that_would_dwarf_the_rest_is_shortened():
+    axis = Axis([0, 10_000, 20_000, 300_020_000, 300_030_000], 0)
+    assert [tick.label for tick in axis.list_ticks() if tick.is_cut] == ["5m"]
+    assert axis.place(10_000) > 0.1
+    even = Axis(range(0, 30_000_000, 10_000), 0)
+    assert not any(tick.is_cut for tick in even.list_ticks())
+    assert (len(even.stop_us), even.stop_us[-1]) == (120, 29_990_000)
