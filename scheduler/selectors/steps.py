@@ -75,7 +75,7 @@ def summarize_step(
     with_progress: bool = False,
     is_thrifty: bool = False,
 ) -> _StepSummary:
-    """With `is_quick`, the next step of a large cluster is not predicted, which can take seconds.
+    """With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds.
 
     With `is_thrifty`, that holds only if the prediction would have to try all its controllers.
     """
@@ -102,7 +102,7 @@ def summarize_step(
             outlook = _Outlook(_UNTRIED)
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
-    if outlook.is_done or not with_progress or behind is None:
+    if outlook.is_done or not (with_progress and may_predict) or behind is None:
         return _StepSummary(last, *outlook)
     with reading_lives(cluster, position.seq, history.run) as lives:
         return _StepSummary(last, *outlook, describe_progress(lives, history.run.seq))

@@ -101,11 +101,11 @@ export class Live {
     }
   }
 
-  // What a page that is not the board needs of a whole state: the frame, the timeline, the lanes where it shows them, and
+  // What a page that is not the board needs of a whole state: the frame, the lanes where it shows them, and
   // its cycle while that is open.
-  part({ cluster, cycle, lanes, marks }) {
+  part({ cluster, cycle, lanes }) {
     const { state } = this.store;
-    const own = { cluster, ...(state.lanes && { lanes }), ...(state.marks && { marks }) };
+    const own = { cluster, ...(state.lanes && { lanes }) };
     return cycle && cycle.number === state.cycle?.number ? { ...own, cycle } : own;
   }
 }

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import STRANDED, TERMINATING, Family
 from scheduler.analysis.workloads import WorkloadSummary
-from scheduler.engine.formatting import count, format_name
+from scheduler.engine.formatting import count, format_name, join_sentences, list_names
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.state.moves import BOUND, GONE
 
@@ -15,7 +15,7 @@ from scheduler.engine.state.moves import BOUND, GONE
 class _Standing(NamedTuple):
     """A workload's pods. `placed` ones are on working nodes, and `updated` counts those of them that are not `old`."""
 
-    wanted: int
+    wanted: int | None
     placed: int
     updated: int
     old: int
@@ -32,20 +32,31 @@ def describe_progress(lives: Lives, seq: int) -> str:
     standing, name = _measure(family, seq), format_name(family.owner)
     placed = standing.updated if standing.is_rollout else standing.placed
     details = _list_details(standing)
-    if placed == standing.wanted and not details:
+    if standing.wanted in (None, placed) and not details:
         return ""
     noun = "new pod" if standing.is_rollout else "pod"
-    share = f"{placed:,} of {count(standing.wanted, noun)} placed"
-    if placed > standing.wanted or not standing.wanted:
+    if standing.wanted is None:
+        share = f"{count(placed, noun)} placed"
+    elif placed > standing.wanted or not standing.wanted:
         share = f"{count(placed, noun)} placed, {standing.wanted:,} wanted"
+    else:
+        share = f"{placed:,} of {count(standing.wanted, noun)} placed"
     return f"{'Rollout of ' * standing.is_rollout}`{name}`: {', '.join([share, *details])}."
 
 
 def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, WorkloadSummary]) -> str:
-    """Return how the workload that changed last stands at the end of a run, or "" if none has changed."""
-    family = lives.last_changed.get(seq)
-    if family is None or (summary := summaries.get(family.owner)) is None or not summary.desired:
-        return ""
+    """Return how the workload that changed last stands at the end of a run, and which other rollouts have stopped."""
+    last = lives.last_changed.get(seq)
+    summary = summaries.get(last.owner) if last else None
+    rolling = (family for family in lives.families.values() if family is not last and family.is_rolling.get(seq))
+    stopped = [format_name(family.owner) for family in rolling if family.count_old_pods(seq)]
+    return join_sentences(
+        _describe_end(last, seq, summary) if last and summary and summary.desired else "",
+        f"Not fully rolled out: {list_names(stopped)}." if stopped else "",
+    )
+
+
+def _describe_end(family: Family, seq: int, summary: WorkloadSummary) -> str:
     standing, name = _measure(family, seq), format_name(family.owner)
     ready = ", ".join([f"{summary.ready:,} of {count(summary.desired, 'pod')} Ready", *_list_details(standing)])
     if not standing.is_rollout:
@@ -63,9 +74,8 @@ def _measure(family: Family, seq: int) -> _Standing:
     for (place, _), number in counts.items():
         by_place[place] += number
     active = by_place.total() - by_place[GONE] - by_place[TERMINATING]
-    replicas = family.replicas.get(seq)
     return _Standing(
-        wanted=active if replicas is None else replicas,
+        wanted=family.replicas.get(seq),
         placed=by_place[BOUND],
         updated=counts[BOUND, False],
         old=family.count_old_pods(seq),

@@ -61,6 +61,7 @@ export class PodLanes extends HTMLElement {
     const body = h('div', { class: 'lanes-body' }, this.plot, this.overlay, this.rows);
     this.replaceChildren(h('div', { class: 'lanes-top' }, this.flags), body, h('div', { class: 'lanes-bottom' }, this.ticks), this.legend);
     this.onkeydown = (event) => this.moveFocus(event);
+    this.addEventListener('focusin', this.revealFocus);
     this.observer.observe(this.overlay);
     document.addEventListener('themechange', this.redraw);
   }
@@ -123,12 +124,20 @@ export class PodLanes extends HTMLElement {
     return [...this.rows.querySelectorAll('.lanes-name')];
   }
 
+  /** Scroll the lanes alone, and not the page that they stick to. */
+  revealFocus() {
+    const name = this.querySelector('.lanes-name:focus-visible')?.getBoundingClientRect();
+    if (!name) return;
+    const [top, bottom] = [this.flags.getBoundingClientRect().bottom, this.ticks.getBoundingClientRect().top];
+    this.scrollTop += Math.min(0, name.top - top) + Math.max(0, name.bottom - bottom);
+  }
+
   /** @param {KeyboardEvent} event */
   moveFocus(event) {
     if (!(event.key in LANE_KEYS) || !this.picture) return;
     event.preventDefault();
     const names = this.listNames();
-    names[names.findIndex((name) => name === event.target) + LANE_KEYS[event.key]]?.focus();
+    names[names.findIndex((name) => name === event.target) + LANE_KEYS[event.key]]?.focus({ preventScroll: true });
     this.drawRows(this.picture.lanes);
   }
 }

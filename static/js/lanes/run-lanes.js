@@ -11,7 +11,9 @@ import { followPointer } from './pointer.js';
 /** @typedef {import('./types.js').Picture} Picture */
 /** @typedef {{picture: Picture, cycle: number, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
 
-const PICTURE_MS = 120; // the step's own picture and its sentence go first
+const POLL_MS = 50;
+const SENTENCE_MS = 800; // for so long, the step's own picture and its sentence go first
+const STRIP_PX = 36;
 const RUN_MS = 500;
 const REST_FACTOR = 10; // during a run, lanes take at most a tenth of the time
 const RETRY_MS = 5000;
@@ -69,6 +71,7 @@ class RunLanes extends HTMLElement {
     followPointer(this.lanes, (seq, isEnd) => this.forecast || this.stepper.goTo(isEnd ? this.run?.end_seq ?? null : seq));
     this.lanes.addEventListener('keydown', (event) => this.handleKey(event));
     this.addEventListener('click', ({ target }) => this.toggle(/** @type {Element} */ (target).closest('button')));
+    new ResizeObserver(() => document.documentElement.style.setProperty('--lanes-h', `${this.offsetHeight - STRIP_PX}px`)).observe(this);
     smallScreen.addEventListener('change', () => this.update());
   }
 
@@ -127,9 +130,10 @@ class RunLanes extends HTMLElement {
     const findDelay = () => {
       const { state } = this.store;
       if (this.hasFailed) return RETRY_MS;
-      return this.run && (isPlaying(state) || (isMirror() && !state.past)) ? this.restMs : 0;
+      if (this.run && (isPlaying(state) || (isMirror() && !state.past))) return this.restMs;
+      return document.querySelector('step-bar')?.ariaBusy === 'true' ? SENTENCE_MS : 0;
     };
-    do await new Promise((resolve) => setTimeout(resolve, PICTURE_MS));
+    do await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     while (performance.now() - began < findDelay());
   }
 
