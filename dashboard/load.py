@@ -44,6 +44,7 @@ EXPENSIVE_POST_ROUTES = frozenset(
 )
 """The admin's node actions, the results of branches, and changes to instance types: slow POST requests."""
 _UPLOAD_ROUTES = ("time", "profiles", "scenario", "branch")  # they parse uploaded instance types and scenarios
+_FORECAST_PATHS = tuple(f"/edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json"))
 _LARGE_FORM_BYTES = 64 << 10
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
@@ -54,7 +55,7 @@ BUSY = "The server is busy with other simulations. Try again in a few seconds."
 
 
 def _is_forecast(scope: Message) -> bool:
-    return bool(scope["path"].endswith("/edits/forecast/wait/"))
+    return bool(scope["path"].endswith(_FORECAST_PATHS))
 
 
 def is_expensive(scope: Message) -> bool:

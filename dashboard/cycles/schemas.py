@@ -347,6 +347,7 @@ class RowsView(TypedDict):
     attempt: NotRequired[_RowsAttempt]
     scores: NotRequired[MapReduceView]  # of the listed nodes
     preemption: NotRequired[RowsPreemption]
+    differing_nodes: NotRequired[int]  # only in a forecast
     changed_nodes: NotRequired[int]
     changes: NotRequired[list[Change]]
 

@@ -3,7 +3,7 @@
 from functools import partial
 
 from django.contrib import messages
-from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST
@@ -11,19 +11,26 @@ from django.views.decorators.http import require_POST
 from dashboard.board.commands import NO_RUNNER
 from dashboard.common.actions import apply_and_redirect, require_write_access
 from dashboard.common.forecasts import build_forecast_bar
-from dashboard.common.views import cluster_or_404, past_view, read_number, show
+from dashboard.common.views import cluster_or_404, json_response, past_view, read_number, show
 from dashboard.edits.forecast_progress import ForecastProgress, get_played_steps
 from dashboard.edits.views import get_next_url
+from dashboard.lanes.presenters.forecast import present_forecast_lanes
+from dashboard.load import GivingWay
+from dashboard.rows.forecast import present_forecast_rows
+from dashboard.rows.views import read_row_query
 from dashboard.what_if.presenters import PAGE_ROWS, present_answer
-from scheduler import execution
+from scheduler import execution, store
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster
+from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.services import forecasts
 from scheduler.services.access import may_write
 from scheduler.services.draws import use_keyed_draws
+from scheduler.services.edit_wording import describe_edit
 from scheduler.services.runs import run_to_end
+from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.report import complete_result, list_effects
 
 
@@ -43,6 +50,36 @@ def show_bar(request: HttpRequest, cluster: Cluster, waits: bool = False) -> Htt
         bar.played_steps = get_played_steps(cluster, bar.edits[-1])
     here = get_next_url(request, cluster)
     return show(request, "edits/_forecast.html", "", cluster, forecast_bar=bar, here=here, is_in_admin=bool(since))
+
+
+@past_view
+def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return the board's rows for the edit that ends at this event."""
+    _, pair = _get_drawn_pair(cluster)
+    with store.reading(cluster.pk, cluster.seq) as state:
+        return json_response(present_forecast_rows(cluster.pk, state, pair, read_row_query(request)))
+
+
+@past_view
+def get_lanes(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return the lanes of the pods that the edit affects which ends at this event."""
+    edit, pair = _get_drawn_pair(cluster)
+    url = reverse("edit-compare", args=(cluster.name,), query={"since": edit.first_seq})
+    picture = present_forecast_lanes(pair, edit.recorded_seq, describe_edit(cluster, edit).title, url)
+    return json_response({"picture": picture})
+
+
+def _get_drawn_pair(cluster: Cluster) -> tuple[Edit, RunPair]:
+    bar = build_forecast_bar(cluster, load_edits(cluster.pk, cluster.seq))
+    if bar is None or bar.log.is_stepped:
+        raise Http404("No edit with a forecast ends at this event.")
+    try:
+        pair = forecasts.get_pair(cluster, bar.edits, GivingWay())
+    except PodiumError as error:
+        raise Http404(f"No forecast: {error}") from error
+    if pair.is_exhausted:
+        raise Http404("The run is too long to forecast.")
+    return bar.edits[-1], pair
 
 
 @require_POST

@@ -26,6 +26,7 @@ class Lane(Struct, omit_defaults=True):
 
     `tag` follows the name and `note` the lane. A lane without a name is paired with the one above it. A lane with a
     `fold` can be opened by that name. `depth` indents it. The bands of a strip show shares, not numbers.
+    Those of other lanes fill them at their peak, or at `scale` pods.
     """
 
     name: str
@@ -38,6 +39,7 @@ class Lane(Struct, omit_defaults=True):
     is_current: bool = False
     is_strip: bool = False
     depth: int = 0
+    scale: int = 0
     bars: list[Bar] = []
     bands: list[Band] = []
 

@@ -38,10 +38,12 @@ class Forecast(NamedTuple):
     end_us: int | None
     has_keyed_draws: bool
     skipped: Sequence[str]
+    is_drawable: bool
 
 
 _Key = tuple[int, datetime, int, int]
 _forecasts: LRUCache[_Key, Forecast] = LRUCache(256)
+_pairs: LRUCache[_Key, RunPair] = LRUCache(2)
 
 
 def list_edits_since(cluster: Cluster, since: int, seq: int) -> list[Edit]:
@@ -63,7 +65,12 @@ def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
 def get_forecast(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> Forecast:
     """Return the forecast of consecutive edits."""
     key = _build_key(cluster, edits)
-    return _forecasts.get_or_create(key, lambda: summarize_pair(play_edits(cluster, edits, progress), edits[-1]))
+    return _forecasts.get_or_create(key, lambda: summarize_pair(get_pair(cluster, edits, progress), edits[-1]))
+
+
+def get_pair(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> RunPair:
+    """Return the runs of `get_forecast`, for its picture. Do not modify them."""
+    return _pairs.get_or_create(_build_key(cluster, edits), lambda: play_edits(cluster, edits, progress))
 
 
 def save_forecast(edit: Edit, forecast: Forecast) -> None:
@@ -80,6 +87,7 @@ def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
         has_work=run.is_exhausted or run.last_seq > last.recorded_seq,
         end_us=None if run.is_exhausted else run.end_us,
         has_keyed_draws=bool(run.after.settings.keyed_draws),
+        is_drawable=not pair.is_exhausted,
         skipped=list_skipped_edits(last, (event for event in run.events if event.seq > last.last_seq)),
     )
 

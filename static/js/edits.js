@@ -32,6 +32,12 @@ export function startEditMenu(store) {
     if (slot?.firstElementChild || !menu.querySelector('.edit-chip-empty')) await bar?.refresh();
   };
   slot?.addEventListener('forecast', () => document.querySelector('[data-reads-forecast]') && refreshPage());
+  const offerPicture = () => {
+    const forecastSeq = Number(slot?.querySelector('[data-drawn-at]')?.getAttribute('data-drawn-at') ?? 0);
+    if (forecastSeq !== (store.state.forecastSeq ?? 0)) store.dispatch({ type: 'part', part: { forecastSeq } });
+  };
+  slot?.addEventListener('shown', offerPicture);
+  offerPicture();
   bar?.complete();
   follow(store, refresh, getVersion);
 }

@@ -6,6 +6,9 @@ import { fetched, fill } from './swap.js';
 const PROGRESS_MS = 1000;
 const FAILED = 'The forecast could not be loaded. Reload the page to try again.';
 
+/** Whether the page stands just after the latest edit, whose forecast can be drawn. @param {any} state */
+export const hasForecast = ({ forecastSeq, cluster, past }) => Boolean(forecastSeq) && forecastSeq === cluster.seq && !past;
+
 export class ForecastBar {
   #requests = 0;
   /** @type {Map<string | undefined, Promise<HTMLElement | undefined>>} the forecasts under way, by edit */
@@ -60,6 +63,7 @@ export class ForecastBar {
   /** @param {HTMLElement} fresh */
   #show(fresh) {
     if (describeBar(fresh) !== describeBar(this.slot)) fill(this.slot, fresh);
+    this.slot.dispatchEvent(new Event('shown'));
   }
 }
 

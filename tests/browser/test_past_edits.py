@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.models import Event, Node, Pod
 from scheduler.services.imports import DEMOS
+from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.pages import press_and_wait
 from tests.browser.test_drawer import choose_on_board, create_users, find_field, find_save
@@ -60,6 +61,11 @@ def test_a_node_that_is_added_after_back_saves_preview(visit, writer):
     find_field(page, "name").fill("node-c3")
     click_and_load(find_save(page))
     expect(page.locator(".forecast-heading")).to_have_text("With node-c3, shop/preview is no longer preempted.")
+    page.set_viewport_size({"width": 1440, "height": 900})
+    expect(page.locator("[data-node=node-c2] .rows-difference")).to_have_text("+preview, −payments")
+    expect(page.locator("run-lanes [data-paired] .lanes-note").first).to_have_text("preempted")
+    assert looks.violations_in_both(page) == []
     press_and_wait(page, "s")
     expect(page.locator("#step-last")).to_contain_text(re.compile("payments.*node-c3"))
+    expect(page.locator(".rows-difference, [data-paired]")).to_have_count(0)
     assert "deletionTimestamp" not in elsewhere(lambda: Pod.objects.get(name="preview").manifest["metadata"])

@@ -3,7 +3,6 @@
 import pytest
 
 from dashboard.edits import forecast_progress
-from dashboard.pods.views import fixes
 from scheduler import services
 from scheduler.engine.errors import Refused
 from scheduler.selectors import problems, steps
@@ -55,7 +54,7 @@ def test_a_pods_fixes_are_simulated_once_for_each_event(cluster, admin_client, m
     seq = services.objects_apply(cluster.pk, [build.pod("large", "64")]).last_seq
     first = admin_client.get("/c/test/pods/default/large/fixes.json").json()
     with monkeypatch.context() as patch:
-        patch.delattr(fixes, "fixes")
+        patch.delattr("dashboard.pods.views.fixes.fixes")
         assert admin_client.get("/c/test/pods/default/large/fixes.json").json() == first
     services.nodes_cordon(cluster.pk, ["a1"])
     assert admin_client.get("/c/test/pods/default/large/fixes.json").json()["seq"] > seq

@@ -73,6 +73,10 @@ class Lives:
         """Return the pods that have had this `namespace/name` up to an event, oldest first."""
         return [life for life in self.by_pod.get(pod, ()) if life.stretches[0].seq <= seq]
 
+    def list_groups(self, owner: ObjectKey) -> list[Group]:
+        """Return the groups of a workload, even if nothing has happened to it."""
+        return list(self._all_families.get(owner, Family(owner)).groups.values())
+
     def find_stretch(self, pod: str, seq: int) -> Stretch | None:
         lives = self.list_lives(pod, seq)
         return lives[-1].find_stretch(seq) if lives else None

@@ -101,6 +101,10 @@ class RunPair:
     def has_keyed_draws(self) -> bool:
         return all(run.after.settings.keyed_draws for run in (self.without, self.edited))
 
+    @property
+    def is_exhausted(self) -> bool:
+        return self.edited.is_exhausted or self.without.is_exhausted
+
     def count_launches(self) -> tuple[int, int]:
         """Return how many nodes the autoscalers have added without the edit, and with it."""
         source = self.edited.source

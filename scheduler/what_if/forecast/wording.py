@@ -98,7 +98,7 @@ def word_as_played(heading: str) -> str:
 
 def select_effects(pair: RunPair) -> list[Effect]:
     """Return the effects to report. Without keyed draws, only counts are more than chance."""
-    if pair.edited.is_exhausted or pair.without.is_exhausted:
+    if pair.is_exhausted:
         return []
     return [effect for effect in pair.differences.effects if pair.has_keyed_draws or effect.fate < Fate.ELSEWHERE]
 

@@ -2,6 +2,7 @@
 // One row per node, from its pods to its score. This element decides which view is shown, and answers clicks; rows/picture.js draws it.
 import { isMirror, send } from '../commands.js';
 import { h, reducedMotion, sentence, setProps } from '../dom.js';
+import { hasForecast } from '../forecast.js';
 import { count } from '../format.js';
 import { lostTasks } from '../lost-tasks.js';
 import { morph } from '../morph.js';
@@ -71,7 +72,7 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, this.fields?.version];
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, state.forecastSeq, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -111,8 +112,12 @@ export class NodeRows extends HTMLElement {
     const of = !stepRows || getShownCycle(this.state) ? 'cycle' : 'nodes';
     const own = of === 'cycle' ? cycle.node_rows : stepRows;
     const preview = own.is_grouped && this.store && getPreview(this.state);
-    const asked = Object.entries({ pod: ui.picked, q: own.is_grouped && ui.find?.trim(), group, version: isToday && 'today' }).filter(([, value]) => value);
+    const asked = Object.entries({ pod: ui.picked, q: (own.is_grouped || hasForecast(this.state)) && ui.find?.trim(), group, version: isToday && 'today' }).filter(([, value]) => value);
     if (preview) asked.push(...listLeading(preview, own.nodes.length + (group ? PAGE_ROWS : 0)).map((name) => /** @type {[string, string]} */ (['node', name])));
+    if (of === 'nodes' && !ui.picked && hasForecast(this.state)) {
+      const query = new URLSearchParams([...asked, ['limit', limit], ['at', cluster.seq]]);
+      return this.loader.get(`${this.base}edits/forecast/rows.json?${query}`, `forecast ${cluster.seq}`) ?? own;
+    }
     if (!asked.length || !this.base) {
       this.loader.answer = null;
       return own;

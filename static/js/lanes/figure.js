@@ -68,11 +68,11 @@ function outlineBars({ bars = [] }, top, bottom, width) {
 }
 
 /** @param {Lane} lane @param {number} top @param {number} bottom @param {number[]} edges @returns {Shape[]} */
-function outlineBands({ bands = [], is_strip: isStrip }, top, bottom, edges) {
+function outlineBands({ bands = [], is_strip: isStrip, scale: peak = 1 }, top, bottom, edges) {
   const columns = edges.slice(1).map((_, index) => bands.map(({ counts }) => counts[index]));
   const sum = (/** @type {number[]} */ numbers) => numbers.reduce((total, number) => total + number, 0);
   const room = bottom - top;
-  const scale = isStrip ? room : room / Math.max(1, ...columns.map(sum));
+  const scale = isStrip ? room : room / Math.max(peak, ...columns.map(sum));
   const levels = columns.map((counts) => {
     const heights = counts.map((count) => count && Math.max(LEAST, count * scale));
     const squeeze = Math.min(1, room / sum(heights));

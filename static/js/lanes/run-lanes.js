@@ -2,6 +2,7 @@
 // The lanes of the whole run, below the page. They follow the store, and selecting a moment goes there. See lanes/_run.html.
 import { isMirror } from '../commands.js';
 import { setProps, setText } from '../dom.js';
+import { hasForecast } from '../forecast.js';
 import { morph } from '../morph.js';
 import { fetchWithRetry } from '../retry.js';
 import { isPlaying } from '../swap.js';
@@ -19,6 +20,7 @@ const REST_FACTOR = 10; // during a run, lanes take at most a tenth of the time
 const RETRY_MS = 5000;
 const CHOICE = 'podium-lanes';
 const FAILED = 'Not current: the server did not answer.';
+const FORECAST = 'Forecast, from the edit to the end. Back shows what came before.';
 const smallScreen = matchMedia('(max-height: 799px), (max-width: 600px)');
 
 /** @param {Run} run */
@@ -43,6 +45,8 @@ class RunLanes extends HTMLElement {
   run = null;
   /** @type {Picture | null} */
   shown = null;
+  /** @type {{seq: number, picture?: Picture} | null} */
+  paired = null;
   /** @type {Set<string>} */
   opened = new Set();
   base = '';
@@ -60,9 +64,13 @@ class RunLanes extends HTMLElement {
     return this.choice ? this.choice === 'strip' : smallScreen.matches;
   }
 
-  /** A forecast's `{picture, caption}` takes the place of the run, unless that is one strip. */
+  get wantsForecast() {
+    return !this.isStrip && hasForecast(this.store.state);
+  }
+
+  /** The pods that the latest edit affects take the place of the run, unless that is one strip. */
   get forecast() {
-    return this.isStrip ? null : this.store.state.forecast_lanes;
+    return this.wantsForecast && this.paired?.seq === this.store.state.cluster.seq ? this.paired?.picture : null;
   }
 
   /** @param {import('../store.js').Store} store @param {{base: string, stepper: unknown}} room */
@@ -80,15 +88,16 @@ class RunLanes extends HTMLElement {
     setProps(this, { 'aria-busy': String(isStale), 'data-strip': this.isStrip, 'data-forecast': Boolean(this.forecast) });
     setProps(this.querySelector('.run-toggle'), { 'aria-expanded': String(!this.isStrip) });
     if (isStale && !this.isLoading) this.load();
+    if (this.wantsForecast && this.paired?.seq !== this.store.state.cluster.seq) this.loadForecast();
     this.draw();
   }
 
   draw() {
     const { run, forecast } = this;
-    /** @type {Picture | undefined} */
-    const picture = forecast?.picture ?? run?.picture;
+    const picture = forecast ?? run?.picture;
+    const caption = forecast ? FORECAST : run && describeRun(run);
     this.toggleAttribute('data-failed', this.hasFailed);
-    setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : forecast?.caption ?? (run ? describeRun(run) : ''));
+    setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : caption ?? '');
     if (!picture || picture === this.shown) return;
     this.shown = picture;
     this.toggleAttribute('data-opened', picture.lanes.some((lane) => lane.is_open));
@@ -121,6 +130,14 @@ class RunLanes extends HTMLElement {
     this.isLoading = false;
     const progress = run?.progress ?? '';
     if (progress !== (this.store.state.progress_line ?? '')) this.store.dispatch({ type: 'part', part: { progress_line: progress } });
+    this.update();
+  }
+
+  async loadForecast() {
+    const paired = { seq: this.store.state.cluster.seq };
+    this.paired = paired;
+    const response = await fetchWithRetry(`${this.base}edits/forecast/lanes.json?at=${paired.seq}`).catch(() => null);
+    if (response?.ok) Object.assign(paired, await response.json().catch(() => null));
     this.update();
   }
 

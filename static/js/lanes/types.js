@@ -8,7 +8,7 @@
 /** @typedef {{x: number, label: string, is_cut?: boolean}} Tick */
 /**
  * @typedef {{name: string, title?: string, tag?: string, note?: string, href?: string, fold?: string, is_open?: boolean,
- *   is_current?: boolean, is_strip?: boolean, depth?: number, bars?: Bar[], bands?: Band[]}} Lane
+ *   is_current?: boolean, is_strip?: boolean, depth?: number, scale?: number, bars?: Bar[], bands?: Band[]}} Lane
  */
 /** @typedef {{lanes: Lane[], stops: Stop[], ticks: Tick[], flags: Flag[], now: number, has_future: boolean}} Picture */
 

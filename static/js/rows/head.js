@@ -4,6 +4,7 @@ import { h, worded } from '../dom.js';
 import { count, plural, splitKey } from '../format.js';
 import { PHASE_SENTENCES } from '../phase-sentences.js';
 import { buildHeading, buildHiddenText } from './cells.js';
+import { buildForecastHeadings } from './forecast.js';
 import { TOTALS, describeTasks, describeTotals, getListKey, getReduceKey } from './parts.js';
 import { buildPreemptionHeadings } from './preemption.js';
 import { hasTask } from './score-cells.js';
@@ -29,6 +30,7 @@ export function buildPhases(scene) {
   const { view, layout: { mode }, chosen } = scene;
   const { attempt, scores, preemption, changes, changed_nodes: changed } = view;
   if (mode === 'compact' || !view.nodes.length) return [];
+  if (mode === 'forecast') return [buildPhase('Forecast: when the run ends', view.differing_nodes ? plural(view.differing_nodes, 'node differs', 'nodes differ') : 'each node has the same pods either way', false, 3)];
   if (!attempt) return [changes ? buildPhase('This step', changed ? `changed ${plural(changed, 'node')}` : '', true) : buildPhase('No step yet', 'A cycle schedules one pod, from left to right.', false)];
   const { passed, number, note } = attempt;
   if (mode === 'no-fit') return [buildPhase('Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(preemption) : [])];
@@ -64,7 +66,7 @@ export function buildHeadings(scene, buildWeight) {
 
 /** @param {import('./types.js').RowsView} view */
 function buildLegend({ attempt, nodes }) {
-  if (!attempt) return 'requests, by pod';
+  if (!attempt) return nodes[0]?.forecast ? 'requests now, by pod' : 'requests, by pod';
   const { owner } = attempt.pod;
   const hasSiblings = nodes.some(({ bar }) => bar.pods.some((pod) => pod.owner === owner));
   const siblings = hasSiblings && [h('i', { 'data-marked': true }), h('span', { class: 'clip', title: owner }, splitKey(owner)[1])];
@@ -74,6 +76,8 @@ function buildLegend({ attempt, nodes }) {
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
 function buildResultHeadings({ view: { scores, preemption, nodes }, layout: { mode, columns } }, buildWeight) {
   const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
+  if (mode === 'forecast') return buildForecastHeadings();
+  if (nodes[0]?.forecast) return [buildPlain('Difference', 'forecast')];
   if (mode === 'compact' || mode === 'step') return [buildPlain('Result', scores && 'total')];
   if (mode === 'no-fit') return [buildPlain('Filter', nodes.some(({ verdict }) => verdict?.is_short) ? 'hatched: what is missing' : ''), ...(preemption ? buildPreemptionHeadings(preemption) : [])];
   if (!scores) return ['Filter', 'Scores', 'Total'].map((name) => buildPlain(name));

@@ -10,6 +10,8 @@ import { listColumns } from './parts.js';
 
 export const FIRST_SCORE = 4; // the index of its column, after node, bar, filter and map
 export const [CELL_INSET, RAW_SHARE] = [3, 0.38]; // of a column that has a task of its own
+const END_GAP = 16; // before each bar of a forecast, as in node-rows.css
+const DIFFERENCE = 184;
 const COMPACT_BELOW = 600;
 const [MIN_ROW, MAX_ROW, GROUP_ROW, REDUCE_ROW, HEATMAP_ROW] = [36, 50, 24, 32, 168];
 const AROUND_ROWS = 268; // headings, reduce tasks, the tie-break and the foot
@@ -36,9 +38,9 @@ export function computeLayout(view, { width, height }, hasAllScores) {
 }
 
 /** @param {RowsView} view @param {number} width @returns {Mode} */
-function chooseMode({ attempt, scores }, width) {
+function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
   if (width < COMPACT_BELOW) return 'compact';
-  if (!attempt) return 'step';
+  if (!attempt) return differing === undefined ? 'step' : 'forecast';
   if (scores) return 'scores';
   return attempt.passed === 0 ? 'no-fit' : 'unscored';
 }
@@ -53,10 +55,17 @@ function computeWidths(view, mode, columns, width) {
   const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);
   const rest = width - name - bar;
   if (mode === 'step') return [name, bar, rest];
+  if (mode === 'forecast') return [name, ...divideForecast(bar, width - name)];
   if (mode === 'unscored') return [name, bar, FILTER, rest - FILTER - TOTAL, TOTAL];
   if (mode === 'no-fit') return [name, bar, ...divideNoFit(view, rest)];
   const stretch = Math.max(1, (rest - FILTER - MAP - TOTAL) / sum(least));
   return [name, bar, FILTER, MAP, ...least.map((px) => Math.floor(px * stretch)), TOTAL];
+}
+
+/** The widths of three bars to one scale, and of their difference. @param {number} widest @param {number} width */
+function divideForecast(widest, width) {
+  const bar = clamp(MIN_BAR, (width - DIFFERENCE - 2 * END_GAP) / 3, widest);
+  return [bar, bar + END_GAP, bar + END_GAP, width - 3 * bar - 2 * END_GAP];
 }
 
 /** The widths of Filter and of the preemption's columns. @param {RowsView} view @param {number} width */

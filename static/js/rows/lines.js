@@ -3,6 +3,7 @@
 import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { buildCell, buildHiddenText, spanColumns } from './cells.js';
+import { buildForecastCells } from './forecast.js';
 import { FIRST_SCORE, shortenName, toRem } from './layout.js';
 import { buildPodBar } from './pod-bar.js';
 import { buildPreemptionCells } from './preemption.js';
@@ -23,7 +24,7 @@ export function buildLine(scene, line) {
   const props = { role: 'row', class: `rows-line rows-line-${line.kind}`, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
-    const state = scores?.leaders?.includes(node.name) ? 'preview' : node.name === chosen && 'win';
+    const state = scores?.leaders?.includes(node.name) ? 'preview' : (node.name === chosen || node.forecast?.is_edited) && 'win';
     const marks = { 'data-node': node.name, 'data-state': state, 'data-verdict': node.verdict?.state, 'data-starts-zone': line.startsZone };
     return h('div', { ...props, ...marks }, buildName(scene, node), buildBar(scene, node), buildResults(scene, node));
   }
@@ -56,12 +57,12 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
 }
 
 /** A node's state stands beside a short name, and else before its labels. @param {Scene} scene @param {NodeRow} node */
-function buildName({ view, layout: { widths } }, { name, facts, flags, taints }) {
+function buildName({ view, layout: { widths } }, { name, facts, flags, taints, forecast }) {
   const [short, state] = [shortenName(view, name), flags.join(', ')];
   const flag = state && h('small', { class: 'rows-flag' }, state);
   const isBeside = short.length * 7.4 + state.length * 5.8 + 10 < widths[0];
   return buildCell(
-    { role: 'rowheader', class: 'rows-node', 'data-action': 'node', title: [name, ...flags, ...facts, ...taints].join('\n') },
+    { role: 'rowheader', class: 'rows-node', 'data-action': forecast?.exists !== false && 'node', title: [name, ...flags, ...facts, ...taints].join('\n') },
     h('span', { class: 'clip' }, h('span', { class: 'rows-name' }, short), ' ', isBeside && flag),
     ' ',
     h('small', { class: 'clip' }, !isBeside && flag && [flag, ' '], facts.join(' · ')),
@@ -69,7 +70,8 @@ function buildName({ view, layout: { widths } }, { name, facts, flags, taints })
 }
 
 /** @param {Scene} scene @param {NodeRow} node */
-function buildBar({ view, layout: { mode, widths }, chosen }, { name, bar, verdict }) {
+function buildBar({ view, layout: { mode, widths }, chosen }, { name, bar, verdict, forecast }) {
+  if (forecast?.exists === false) return buildCell({ class: 'dim' }, 'no such node');
   const { attempt, preemption } = view;
   const isPlaced = name === chosen && !preemption && attempt?.phase === 'Bind';
   const hatched = { 'no-fit': widths[2] - 8, compact: 6 }[/** @type {string} */ (mode)] ?? NARROW_OVERFLOW;
@@ -91,6 +93,7 @@ function buildBar({ view, layout: { mode, widths }, chosen }, { name, bar, verdi
 function buildResults(scene, node) {
   const { view: { attempt, scores, preemption }, layout: { mode, widths }, chosen } = scene;
   const { verdict, change = '', name } = node;
+  if (node.forecast) return buildForecastCells(scene.layout, node.forecast);
   if (!attempt) return [buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null }, change && h('span', {}, sentence(change)))];
   if (!verdict) return [buildCell(spanColumns(widths.length - 2), buildHiddenText('no verdict'))];
   const isPassed = verdict.state === 'passed';

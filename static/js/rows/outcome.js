@@ -14,7 +14,7 @@ export function buildOutcome({ view: { attempt, scores, preemption }, parts }) {
 
 /** @param {import('./types.js').RowsView} view */
 export function buildSummary({ attempt, changes, nodes }) {
-  if (attempt || !nodes.length) return [];
+  if (attempt || !nodes.length || nodes[0].forecast) return [];
   const entries = changes ?? MAIN_PHASES.map((name) => ({ subject: name, text: PHASE_SENTENCES[name] }));
   return entries.flatMap(({ subject, text }) => [h('dt', {}, sentence(subject)), h('dd', {}, sentence(text))]);
 }

@@ -5,15 +5,16 @@
  * @typedef {{key: string, owner: string, colour: number, priority: number, amounts: number[], requests: string, state: string}} BarPod
  * @typedef {{allocatable: number[], usage: string, pods: BarPod[]}} PodBar
  * @typedef {{state: string, text: string, filter: string, is_short: boolean}} Verdict
+ * @typedef {{exists: boolean, is_edited: boolean, ends: (PodBar | null)[], difference: string, chance: string}} RowForecast
  * @typedef {{name: string, zone: string, facts: string[], flags: string[], taints: string[], bar: PodBar, verdict?: Verdict,
- *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string}} NodeRow
+ *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string, forecast?: RowForecast}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
  * @typedef {{summary: string, nominated: string, ending: string, rules: {heading: string, title: string, result: string, left: number}[]}} Preemption
  * @typedef {{number: number, phase: string, pod: BarPod, passed: number | null, winner: string, note: string, error: string}} Attempt
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
  * @typedef {{title: string, is_grouped: boolean, prefix: string, suffix: string, resources: string[], version: string, is_classic: boolean,
- *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, scores?: Scores, preemption?: Preemption, changed_nodes?: number,
+ *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, scores?: Scores, preemption?: Preemption, changed_nodes?: number, differing_nodes?: number,
  *   changes?: {subject: string, text: string}[]}} RowsView
  * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, chosen: string}} Scene
  *   what is drawn: `parts` are those of the scores that have appeared, and `chosen` is the node to outline
@@ -24,7 +25,7 @@
  * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'}
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
- * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step'} Mode
+ * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'forecast'} Mode
  * @typedef {{mode: Mode, widths: number[], columns: Column[], lines: Line[]}} Layout
  */
 export {};

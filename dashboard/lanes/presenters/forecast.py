@@ -1,0 +1,58 @@
+"""The lanes of a forecast: each workload that the edit affects, with the edit and without it."""
+
+from dashboard.lanes.presenters.axis import Axis
+from dashboard.lanes.presenters.drawing import Painter
+from dashboard.lanes.presenters.picture import frame_lanes
+from dashboard.lanes.schemas import Lane, Picture
+from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.records import Mark
+from scheduler.engine.formatting import count, format_name
+from scheduler.engine.objects import ObjectKey, api_kind
+from scheduler.what_if.forecast.differences import Fate
+from scheduler.what_if.forecast.node_ends import find_redrawn_owners
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.forecast.wording import select_effects
+
+_MAX_OWNERS = 12
+
+
+def present_forecast_lanes(pair: RunPair, seq: int, title: str, compare_url: str) -> Picture | None:
+    """Draw the runs that follow the edit `title`, which ends at event `seq`. Return None if it affects no pod."""
+    effects = select_effects(pair)
+    if not effects:
+        return None
+    edited, without = (Lives(run.source, run.events) for run in (pair.edited, pair.without))
+    axis, redrawn = Axis.span_runs(edited, without), find_redrawn_owners(pair)
+    owners, lanes = list(dict.fromkeys(effect.owner for effect in effects)), []
+    for owner in owners[:_MAX_OWNERS]:
+        lane, twin = (_draw_owner(lives, axis, owner) for lives in (edited, without))
+        own = [effect for effect in effects if effect.owner == owner]
+        if lane.bands and all(effect.fate is Fate.ELSEWHERE for effect in own):  # two stacks would look alike
+            lane.tag = "by chance" if owner in redrawn else ""
+            lane.note = f"{count(sum(effect.pods for effect in own), 'pod goes', 'pods go')} elsewhere"
+            lanes.append(lane)
+            continue
+        lane.tag, twin.tag, twin.name = "with the edit", "without", ""
+        lane.scale = twin.scale = max(map(_count_most_pods, (lane, twin)))
+        lanes += [lane, twin]
+    if rest := owners[_MAX_OWNERS:]:
+        lanes.append(Lane(count(len(rest), "more workload"), "Compare", note="not drawn", href=compare_url))
+    picture = frame_lanes(lanes, edited, axis, seq, [Mark(seq, edited.clock.get(seq), "edit", title)])
+    picture.has_future = True
+    return picture
+
+
+def _draw_owner(lives: Lives, axis: Axis, owner: ObjectKey) -> Lane:
+    painter = Painter(lives, axis, lives.seq)
+    if owner[0] != "Pod":
+        lane = painter.draw_groups(owner[2], lives.list_groups(owner))
+    elif namesakes := lives.by_pod.get("/".join(owner[1:])):
+        lane = painter.draw_pod(*namesakes)
+    else:
+        lane = Lane(owner[2], note="not created")
+    lane.title = f"{api_kind(owner[0])} {format_name(owner)}"
+    return lane
+
+
+def _count_most_pods(lane: Lane) -> int:
+    return max(map(sum, zip(*(band.counts for band in lane.bands), strict=True)), default=0)

@@ -1,0 +1,83 @@
+"""Compares what each node holds at the ends of the two runs. Pods count by workload, as their names may differ."""
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterator
+from itertools import zip_longest
+from typing import NamedTuple
+
+from scheduler.analysis.workloads import find_top_owner
+from scheduler.engine.cluster.node_info import NodeInfo
+from scheduler.engine.events import CycleFinished
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.what_if.forecast.differences import Fate
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.forecast.runs import ForecastRun
+from scheduler.what_if.shared_launches import align_launches
+
+
+class NodeEnd(NamedTuple):
+    """A node `without` the edit and with it (`edited`), or None where a run ends without it.
+
+    The counts are by top-level owner. A pod of another size or image is both `lost` and `gained`.
+    """
+
+    without: NodeInfo | None
+    edited: NodeInfo | None
+    lost: Counter[ObjectKey]
+    gained: Counter[ObjectKey]
+
+    @property
+    def differs(self) -> bool:
+        return bool(self.lost or self.gained) or (self.without is None) != (self.edited is None)
+
+
+def compare_node_ends(pair: RunPair) -> dict[str, NodeEnd]:
+    old, new = fork(pair.without.after), pair.edited.after
+    align_launches(old, new)
+    without, edited = ({info.name: info for info in state.cluster} for state in (old, new))
+    ends = {}
+    for name in without | edited:
+        was, now = without.get(name), edited.get(name)
+        end = ends[name] = NodeEnd(was, now, Counter(), Counter())
+        if was is not now:
+            before, after = Counter(_identify_pods(old, was)), Counter(_identify_pods(new, now))
+            end.lost.update(owner for owner, _ in (before - after).elements())
+            end.gained.update(owner for owner, _ in (after - before).elements())
+    return ends
+
+
+def _identify_pods(state: Simulation, node: NodeInfo | None) -> Iterator[tuple[ObjectKey, Hashable]]:
+    for info in node.pods if node else ():
+        images = tuple(container.image for container in info.pod.spec.containers or ())
+        yield find_top_owner(state, get_key("Pod", info.pod)), (tuple(info.requested), images, info.pod.is_terminating)
+
+
+def find_redrawn_owners(pair: RunPair) -> set[ObjectKey]:
+    """Return the workloads whose pods go elsewhere only because a tie with their old node is drawn differently."""
+    effects = pair.differences.effects
+    moved = {effect.owner for effect in effects} - {effect.owner for effect in effects if effect.fate != Fate.ELSEWHERE}
+    old, new = _list_bindings(pair.without), _list_bindings(pair.edited)
+    return {owner for owner in moved if _is_redrawn(old[owner], new[owner])}
+
+
+class _Binding(NamedTuple):
+    node: str = ""
+    tied: tuple[str, ...] = ()
+
+
+def _is_redrawn(old: list[_Binding], new: list[_Binding]) -> bool:
+    pairs = [(was, now) for was, now in zip_longest(old, new, fillvalue=_Binding()) if was.node != now.node]
+    return bool(pairs) and all(was.node in now.tied for was, now in pairs)
+
+
+def _list_bindings(run: ForecastRun) -> defaultdict[ObjectKey, list[_Binding]]:
+    bindings = defaultdict(list)
+    for event in run.events:
+        cycle = event.happening
+        if isinstance(cycle, CycleFinished) and cycle.decision["outcome"] == "bound":
+            for life in run.lives.by_name[cycle.pod][-1:]:
+                bindings[life.owner].append(_Binding(cycle.decision["node"], tuple(cycle.decision.get("tied", ()))))
+    return bindings
