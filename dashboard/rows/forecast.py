@@ -63,7 +63,7 @@ def _select_differing(nodes: list[NodeInfo], ends: dict[str, NodeEnd], edited: s
     rest = order[_LEADING_ROWS:]
     groups = [
         Group("differing", "", [row for row in rest if ends[nodes[row].name].differs], "more with a difference"),
-        Group("rest", "", [row for row in rest if not ends[nodes[row].name].differs], "more with the same pods"),
+        Group("rest", "", [row for row in rest if not ends[nodes[row].name].differs], "more with no difference"),
     ]
     return Selection(f"{_LEADING_ROWS} of {count(len(nodes), 'node')}", order[:_LEADING_ROWS], groups)
 

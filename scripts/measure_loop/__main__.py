@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from statistics import median
 
-from scripts.measure_loop.client import Board, Server, run_server, wait_until
+from scripts.measure_loop.client import FRAME, Board, Server, run_server, wait_until
 from scripts.measure_loop.clusters import make_cluster, make_history
 from scripts.temporary import ROOT
 
@@ -37,11 +37,11 @@ _MAX_STEPS = {"cluster": {"Pending pod, again": 2}, "history": {}}
 _PAGES = {
     "Nodes": ["nodes/"],
     "Pods": ["pods/"],
-    "Queue": ["queue/", "marks.json", "step.json"],
+    "Queue": ["queue/", *FRAME],
     "Running pod": ["pods/shop/front-abc-3/", "pods/shop/front-abc-3/again/"],
     "Node": ["nodes/node-0007/", "nodes/node-0007/lately/?whole=1"],
-    "Deployment": ["workloads/Deployment/shop/front/", "step.json"],
-    "UnitedDeployment": ["uniteddeployments/shop/cart/", "marks.json", "step.json"],
+    "Deployment": ["workloads/Deployment/shop/front/", "step.json?quick=1"],
+    "UnitedDeployment": ["uniteddeployments/shop/cart/", *FRAME],
 }
 
 
@@ -58,8 +58,8 @@ def _measure_action(boards: list[Board], label: str, action: _Action, *arguments
 
 def _play_loop(measure: _Action) -> None:
     """Take the actions that both comparisons share. Pages are opened after a Step, as a user opens them."""
-    measure("Board, first", Board.open, "", "step.json")
-    measure("Board", Board.open, "", "step.json", times=3)
+    measure("Board, first", Board.open, "", *FRAME)
+    measure("Board", Board.open, "", *FRAME, times=3)
     measure("Step, first", Board.change, "next")
     measure("Step", Board.change, "next", times=9)
     measure("Back", Board.move, "back", times=7)
@@ -72,7 +72,8 @@ def _play_loop(measure: _Action) -> None:
         measure("", Board.change, "next")
         for label, paths in _PAGES.items():
             measure(label, Board.open, *paths)
-        measure("", Board.change, "next")  # or Problems would reuse the UnitedDeployment's diagnosis
+        measure("Findings, after their page", Board.open, "problems/count.json")
+        measure("", Board.change, "next")  # or Problems would reuse that diagnosis
         measure("Problems, without fixes", Board.open, "problems/")
 
 
@@ -86,6 +87,8 @@ def _play_to_end(measure: _Action) -> None:
     measure("Step that starts controllers", Board.change, "next")
     measure("Run to the end", Board.run)
     measure("Back after Run", Board.move, "back", times=7)
+    measure("", Board.edit_node, "")
+    measure("Forecast, first", Board.open, *(f"edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json")))
 
 
 def _load_cluster(server: Server, nodes: int) -> Board:

@@ -23,6 +23,8 @@ from websockets.sync.client import connect
 
 from scripts.team import find_free_port
 
+FRAME = ("step.json?thrifty=1", "run.json")
+"""What a stepping page asks for after each change."""
 _PENDING_POD = "pods/shop/render-abc-0/"
 _PATIENCE_SECONDS = 600
 
@@ -159,6 +161,8 @@ class Board:
             yield
 
     def get(self, path: str, **query: object) -> requests.Response:
+        if path.startswith(("run.json", "edits/forecast/")) and not (self.server.checkout / "dashboard/lanes").is_dir():
+            path = "marks.json"  # an older baseline has only its timeline
         return self.server.request("GET", self.base + path, params=query)
 
     def open(self, *paths: str) -> None:
@@ -176,7 +180,7 @@ class Board:
         if answer.get("has_stepped") is False:
             raise RuntimeError("Nothing was left to step.")
         wait_until(lambda: self.seen["seq"] >= answer["seq"])
-        self.open("step.json")
+        self.open(*FRAME)
 
     def apply_weight(self) -> None:
         self.weight += 1
@@ -185,12 +189,12 @@ class Board:
     def run(self, until: str = "done") -> None:
         seq = self.send("run", speed=0, until=until)["seq"]
         wait_until(lambda: self.seen["seq"] > seq and self.seen["wanted"] == "paused")
-        self.open("step.json")
+        self.open("step.json", "run.json")
 
     def move(self, to: str) -> None:
         self.at = self.get("position.json", to=to, at=self.at).json()["at"]
-        self.get("state.json", at=self.at)
-        self.get("step.json", at=self.at)
+        for path in ("state.json", *FRAME):
+            self.get(path, at=self.at)
 
     def open_pending_pod(self) -> None:
         self.open(_PENDING_POD, f"{_PENDING_POD}nodes.json")

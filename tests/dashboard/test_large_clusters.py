@@ -51,7 +51,7 @@ def test_a_workloads_page_says_that_its_findings_are_still_to_come(cluster, admi
 
 
 def test_a_pods_fixes_are_simulated_once_for_each_event(cluster, admin_client, monkeypatch):
-    seq = services.objects_apply(cluster.pk, [build.pod("large", "64")]).last_seq
+    seq = services.objects_apply(cluster.pk, [build.pod("large", cpu="64")]).last_seq
     first = admin_client.get("/c/test/pods/default/large/fixes.json").json()
     with monkeypatch.context() as patch:
         patch.delattr("dashboard.pods.views.fixes.fixes")

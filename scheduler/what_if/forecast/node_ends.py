@@ -5,6 +5,7 @@ from collections.abc import Hashable, Iterator
 from itertools import zip_longest
 from typing import NamedTuple
 
+from scheduler.analysis.lives.ownership import read_version
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.events import CycleFinished
@@ -21,7 +22,7 @@ from scheduler.what_if.shared_launches import align_launches
 class NodeEnd(NamedTuple):
     """A node `without` the edit and with it (`edited`), or None where a run ends without it.
 
-    The counts are by top-level owner. A pod of another size or image is both `lost` and `gained`.
+    The counts are by top-level owner. A pod of another size or version is both `lost` and `gained`.
     """
 
     without: NodeInfo | None
@@ -51,8 +52,10 @@ def compare_node_ends(pair: RunPair) -> dict[str, NodeEnd]:
 
 def _identify_pods(state: Simulation, node: NodeInfo | None) -> Iterator[tuple[ObjectKey, Hashable]]:
     for info in node.pods if node else ():
-        images = tuple(container.image for container in info.pod.spec.containers or ())
-        yield find_top_owner(state, get_key("Pod", info.pod)), (tuple(info.requested), images, info.pod.is_terminating)
+        pod = info.pod
+        images = tuple(container.image for container in pod.spec.containers or ())
+        revision = read_version(pod).rpartition("-")[2]  # without the name of a generated workload
+        yield find_top_owner(state, get_key("Pod", pod)), (tuple(info.requested), images, revision, pod.is_terminating)
 
 
 def find_redrawn_owners(pair: RunPair) -> set[ObjectKey]:

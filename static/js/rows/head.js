@@ -30,7 +30,7 @@ export function buildPhases(scene) {
   const { view, layout: { mode }, chosen } = scene;
   const { attempt, scores, preemption, changes, changed_nodes: changed } = view;
   if (mode === 'compact' || !view.nodes.length) return [];
-  if (mode === 'forecast') return [buildPhase('Forecast: when the run ends', view.differing_nodes ? plural(view.differing_nodes, 'node differs', 'nodes differ') : 'each node has the same pods either way', false, 3)];
+  if (mode === 'forecast') return [buildPhase('Forecast: when the run ends', view.differing_nodes ? plural(view.differing_nodes, 'node differs', 'nodes differ') : 'no node differs', false, 3)];
   if (!attempt) return [changes ? buildPhase('This step', changed ? `changed ${plural(changed, 'node')}` : '', true) : buildPhase('No step yet', 'A cycle schedules one pod, from left to right.', false)];
   const { passed, number, note } = attempt;
   if (mode === 'no-fit') return [buildPhase('Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(preemption) : [])];

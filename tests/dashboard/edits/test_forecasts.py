@@ -210,7 +210,9 @@ def test_a_forecast_shows_no_masked_value_and_still_sees_that_one_has_changed(re
         ):
             edit()
             seen.append((read_bar(administrator, "demo").split(".")[0], read_bar(reader, "demo")))
-            pages = "".join(reader.get(f"/c/demo/{page}").text for page in ("edits/compare/", "problems/"))
+            paths = ("edits/compare/", "edits/forecast/rows.json", "edits/forecast/lanes.json", "problems/")
+            pages = "".join(reader.get(f"/c/demo/{path}").text for path in paths)
+            assert "+2 `web`" in pages or "3 pods of `web` changed" in pages
             assert twins.FIRST not in pages
             assert twins.SECOND not in pages
             finish_run(cluster)
