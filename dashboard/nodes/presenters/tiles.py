@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from dashboard.common.colours import Squares
 from dashboard.nodes.presenters.rows import CACHED_CLUSTERS, NodeRows
 from dashboard.nodes.schemas import Tile
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -57,7 +58,8 @@ def build_tiles(used: Usage, nodes: NodeRows, cluster_id: int, extra: str, marks
     if old is not None and _has_same_layout(old, new):
         new.tiles.extend(old.tiles)
         for at in _find_changed_rows(old, new):
-            new.tiles[at] = _build_tile(new, at)
+            squares = old.tiles[at]["pods"] if old.pods[at] == new.pods[at] else None
+            new.tiles[at] = _build_tile(new, at, squares)
     else:
         new.tiles.extend(_build_tile(new, at) for at in range(len(nodes.names)))
     return list(_cache.put(cluster_id, new).tiles)
@@ -103,7 +105,7 @@ def _find_changed_rows(old: Shown, new: Shown) -> list[int]:
     return rows
 
 
-def _build_tile(shown: Shown, at: int) -> Tile:
+def _build_tile(shown: Shown, at: int, squares: Squares | None = None) -> Tile:
     nodes, name, pods = shown.nodes, shown.nodes.names[at], shown.pods[at]
     offers, verdict, mark = shown.share[at] != NONE, shown.verdicts[at], shown.marks[at]
     tile: Tile = {
@@ -113,7 +115,7 @@ def _build_tile(shown: Shown, at: int) -> Tile:
         "memory": float(shown.memory[at]),
         "extra": float(shown.share[at]) if offers else None,
         "extra_name": shown.extra if offers else "",
-        "pods": nodes.looks.squares(pods),
+        "pods": squares or nodes.looks.squares(pods),
         "pod_count": len(pods),
         "state": nodes.facts[at].state,
         "taints": nodes.facts[at].taints,
