@@ -80,7 +80,7 @@ def check_browser(team: Team) -> None:
         wait_for("the websocket opens", lambda: page.wait_for_timeout(50) or bool(frames))
         with page.expect_response("**/commands/") as step:
             page.keyboard.press("s")
-        expect(page.locator(".js-plotly-plot").first).to_be_visible(timeout=60_000)
+        expect(page.locator("node-rows .js-plotly-plot").first).to_be_visible(timeout=60_000)
         for path in (
             "c/demo/problems/",
             "c/demo/nodes/",

@@ -4,6 +4,9 @@
 Starts `manage.py up` in a temporary directory (web, runner, worker, broker) with SQLite or a temporary PostgreSQL, and
 opens the board in headless Chromium. The run is timed from its start to the last binding in the database. The script
 then times random cycle and pod pages, and the board as it was 10,000 events earlier.
+
+`frames` counts the updates that each browser took. `frame_ms` has the mean, p95 and longest time between the first
+browser's animation frames. To compare two versions, run it again with `--checkout DIR`.
 """
 
 import argparse
@@ -23,8 +26,9 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
-from statistics import quantiles
+from statistics import mean, quantiles
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -37,6 +41,11 @@ COUNT_FRAMES = """
     constructor(...given) { super(...given); this.addEventListener('message', () => { window.framesSeen += 1; }); }
   };
 """
+TIME_FRAMES = """() => {
+  window.frameTimes = [];
+  const note = (time) => { frameTimes.push(time); requestAnimationFrame(note); };
+  requestAnimationFrame(note);
+}"""
 
 
 def main() -> None:
@@ -47,8 +56,8 @@ def main() -> None:
             os.environ.pop(f"PODIUM_{name}", None)
         os.environ |= {"PODIUM_HOME": home, "PODIUM_ADMIN_PASSWORD": PASSWORD, "PORT": str(free_port())}
         os.environ |= {"DJANGO_SETTINGS_MODULE": "config.settings", "SECRET_KEY": "measure", **address}
-        with podium(Path(home)) as (process, site):
-            sys.path.insert(0, str(ROOT))
+        with podium(Path(home), options.checkout) as (process, site):
+            sys.path.insert(0, str(options.checkout.resolve()))
             given = {"database": options.database, "load": round(os.getloadavg()[0], 1)}  # of others, before it begins
             result = given | measured(options, process, site)
     print(json.dumps(result))
@@ -63,6 +72,9 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--database", choices=("sqlite", "postgres"), default="sqlite")
     parser.add_argument("--pages", type=int, default=30, help="of cycles, and of pods, to open afterwards")
     parser.add_argument("--watchers", type=int, default=1, help="browsers on the board (0 = none)")
+    parser.add_argument("--speed", type=float, default=0, help="virtual seconds a second (0 = full speed)")
+    parser.add_argument("--checkout", type=Path, default=ROOT, metavar="DIR", help="measure another checkout")
+    parser.add_argument("--run-only", action="store_true", help="open no pages afterwards")
     return parser.parse_args()
 
 
@@ -97,12 +109,12 @@ def free_port() -> int:
 
 
 @contextmanager
-def podium(home: Path) -> Iterator[tuple[int, str]]:
+def podium(home: Path, checkout: Path = ROOT) -> Iterator[tuple[int, str]]:
     """Run `manage.py up` for the duration of the block, and yield its process id and the site's URL."""
     site = f"http://127.0.0.1:{os.environ['PORT']}"
     log = home / "up.log"
     with log.open("w") as said:
-        up = subprocess.Popen([sys.executable, "manage.py", "up"], cwd=ROOT, stdout=said, stderr=said)
+        up = subprocess.Popen([sys.executable, "manage.py", "up"], cwd=checkout, stdout=said, stderr=said)
     try:
         wait_for(site + "/healthz")
         yield up.pid, site
@@ -140,13 +152,14 @@ def measured(options: argparse.Namespace, up: int, site: str) -> dict[str, Any]:
         browser = launch()
         pages = [watch(browser, site) for _ in range(options.watchers)]
         before = cpu_seconds(up)
-        result = run(cluster_id, pages)
+        result = run(cluster_id, pages, options.speed)
         used = {name: round(seconds - before[name], 1) for name, seconds in cpu_seconds(up).items()}
         result |= {"cpu_seconds": used, "rss_mib": memory(up)}
-        context = pages[0].context if pages else browser.new_context(viewport={"width": 1440, "height": 900})
-        result |= opened(context.new_page(), site, cluster_id, options.pages)
-        result |= first_cycle_page(launch, site, cluster_id)
-        result |= {"rss_mib_after_pages": memory(up)}
+        if not options.run_only:
+            context = pages[0].context if pages else browser.new_context(viewport={"width": 1440, "height": 900})
+            result |= opened(context.new_page(), site, cluster_id, options.pages)
+            result |= first_cycle_page(launch, site, cluster_id)
+            result |= {"rss_mib_after_pages": memory(up)}
         browser.close()
     return result
 
@@ -185,16 +198,19 @@ def watch(browser: Any, site: str, script: str = "") -> Any:
     return page
 
 
-def run(cluster_id: int, pages: list[Any]) -> dict[str, Any]:
-    """Run the cluster at full speed and return its figures, timed to the last stored event to within `LOOK_MS`."""
+def run(cluster_id: int, pages: list[Any], speed: float) -> dict[str, Any]:
+    """Run the cluster and return its figures, timed to the last stored event to within `LOOK_MS`."""
     from scheduler.models import Cluster, Event, Pod
     from scheduler.services import run_start
 
     row = Cluster.objects.filter(pk=cluster_id)
     frames = [page.evaluate("window.framesSeen") for page in pages]
+    if pages:
+        pages[0].wait_for_function("() => window.Plotly !== undefined")
+        pages[0].evaluate(TIME_FRAMES)
     first, began = row.values_list("seq", flat=True).get(), time.monotonic()
     last, changed, running = first, began, True
-    run_start(cluster_id, 0)
+    run_start(cluster_id, speed)
     while running:
         pages[0].wait_for_timeout(LOOK_MS) if pages else time.sleep(LOOK_MS / 1000)
         seq, wanted = row.values_list("seq", "wanted").get()
@@ -216,13 +232,19 @@ def run(cluster_id: int, pages: list[Any]) -> dict[str, Any]:
         "pods_per_second": round(bound / seconds),
         "frames": [page.evaluate("window.framesSeen") - before for page, before in zip(pages, frames, strict=True)],
         "painted_after_ms": round((painted - changed) * 1000) if pages else None,
+        "frame_ms": summarize_frames(pages[0].evaluate("frameTimes")) if pages else None,
     }
+
+
+def summarize_frames(times: list[float]) -> dict[str, float]:
+    gaps = sorted(later - earlier for earlier, later in pairwise(times))
+    return {"mean": round(mean(gaps), 1), "p95": round(gaps[len(gaps) * 95 // 100], 1), "max": round(gaps[-1], 1)}
 
 
 # Nothing of what it shows is in the browser's caches yet, Plotly's code is not compiled.
 FIRST_PICTURE = """
   const look = () => requestAnimationFrame(() => {
-    const there = document.querySelector('canvas.plot-sketch, .js-plotly-plot');
+    const there = document.querySelector('.rows-score, .mr-score, canvas.plot-sketch'); // the last two in older checkouts
     if (there) requestAnimationFrame(() => { window.firstPictureMs = performance.now(); });
     else look();
   });

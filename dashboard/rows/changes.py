@@ -85,9 +85,10 @@ def _compare_nodes(old: object, new: object) -> Iterator[str]:
     if not isinstance(old, Node) or not isinstance(new, Node):
         yield "added" if new else "removed"
         return
-    if list_flags(old) != list_flags(new):
-        yield " → ".join(", ".join(list_flags(node)) or "Ready" for node in (old, new))
-    elif old.taints != new.taints:
+    was, now = list_flags(old), list_flags(new)
+    yield from (f"new: {flag}" for flag in now if flag not in was)
+    yield from (f"no longer: {flag}" for flag in was if flag not in now)
+    if was == now and old.taints != new.taints:
         yield "taints changed"
     if old.labels != new.labels:
         yield "labels changed"

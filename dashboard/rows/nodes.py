@@ -129,7 +129,7 @@ def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_clas
         "name": info.name,
         "zone": zone_of(node),
         "facts": _list_facts(node, _list_label_keys(pod) if pod else []),
-        "flags": list_flags(node) + (["avoids the pod"] if is_classic and pod and _is_avoided(node, pod) else []),
+        "flags": list_flags(node) + (["avoid pod"] if is_classic and pod and _is_avoided(node, pod) else []),
         "taints": [
             f"{taint.key}{'=' if taint.value else ''}{taint.value or ''}:{taint.effect}" for taint in node.taints
         ],

@@ -74,7 +74,7 @@ def _format_measure(attempt: Attempt, record: Preemption, index: int, node: str)
     if index == _START:
         return f"{age(max(0, attempt.record.popped_us - value))} ago"
     if index == _SUM:  # each victim adds 2³¹, so their number counts first
-        return f"{count(len(victims), 'victim')} ({sum(pod.priority for pod in victims):,})"
+        return f"{count(len(victims), 'victim')} (sum {sum(pod.priority for pod in victims):,})"
     return f"{value:,}"
 
 

@@ -66,7 +66,7 @@ CACHE_COLORS = """() => {
 
 # Whether all elements have drawn themselves, and what moves has come to rest.
 READY = """() => document.readyState === 'complete' && !document.querySelector(':not(:defined)')
-  && [...document.querySelectorAll('.matrix-plot')].every((one) => !one.drawing)"""
+  && !document.querySelector('node-rows[data-loading]')"""
 
 # Whatever can have the focus, given it: what is covered by something else, off the screen, or looks as it did before.
 OBSCURED = """() => {
@@ -114,7 +114,7 @@ WIDE = """() => Math.max(document.documentElement.scrollWidth, document.querySel
 HEADS = """() => [...document.querySelectorAll('h1, h2, h3, h4, h5, h6')].filter((one) => one.checkVisibility())
   .map((one) => Number(one.tagName[1]))"""
 
-ON_PAPER = """() => [...document.querySelectorAll('.topbar, .rail, .foot, .transport, .score-matrix-tools, .button')]
+ON_PAPER = """() => [...document.querySelectorAll('.topbar, .rail, .foot, .transport, .button')]
   .filter((one) => one.checkVisibility()).map((one) => `on paper: ${one.outerHTML.slice(0, 80)}`)"""
 
 

@@ -35,7 +35,7 @@ def find_save(page: Page) -> Locator:
 
 
 def choose_on_board(page: Page, action: str) -> None:
-    page.get_by_label("Add or edit").click()
+    page.locator("#board-edit > summary").click()
     page.locator("#board-edit").get_by_text(action).click()
 
 
@@ -82,7 +82,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     click_and_load(find_save(page))
     expect(page.locator("[data-node=zz-new][data-edited]")).to_be_in_viewport()
     expect(page.locator(".forecast-note")).to_contain_text("Add zz-new")
-    expect(page.get_by_label("Add or edit")).to_be_focused()
+    expect(page.locator("#board-edit > summary")).to_be_focused()
 
     choose_on_board(page, "Add a pod")
     typed = {"name": "probe", "labels-key": "app", "labels-value": "probe", "node_selector-key": ZONE}
@@ -126,12 +126,11 @@ def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(v
     page = visitor.open("/c/demo/")
     drawer, tile, taint = (
         page.locator("#edit-drawer"),
-        page.locator("[data-node=node-1]"),
+        page.locator("[data-node=node-1] > .rows-node"),
         find_field(page, "taints-key"),
     )
-    choose_on_board(page, "Edit a node")
-    expect(drawer).to_contain_text("Select a node")
     tile.click()
+    page.locator(".rows-menu").get_by_role("link", name="Edit").click()
     taint.press("Escape")
     expect(drawer).to_be_hidden()
     expect(tile).to_be_focused()

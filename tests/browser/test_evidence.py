@@ -1,5 +1,6 @@
-"""What a person does with the evidence: layers, table, explanations, keys, the past."""
+"""What a person does with the evidence: table, explanations, keys, the past."""
 
+import re
 from typing import Any
 
 import pytest
@@ -8,10 +9,11 @@ from playwright.sync_api import Page, expect
 from scheduler import services
 from scheduler.models import Cluster
 from tests.browser.conftest import elsewhere
+from tests.browser.looks import violations
 from tests.scheduler.builders import a_cluster, a_pod
 
-PAINTED = "score-matrix .heatmaplayer image"
-CYCLE = "/c/demo/cycles/1/"
+PAINTED = "[data-plot=rows] .heatmaplayer image"
+CYCLE = "/c/demo/cycles/1/#h-timings"
 
 
 @pytest.fixture
@@ -23,7 +25,7 @@ def cluster(site: Any) -> Cluster:
 
 def opened(visitor: Any, path: str = "/c/demo/") -> Page:
     page = visitor.open(path)
-    expect(page.locator(".mr-table" if path.startswith(CYCLE) else PAINTED).first).to_be_visible()
+    expect(page.locator("task-gantt" if path.startswith(CYCLE) else PAINTED).first).to_be_visible()
     return page
 
 
@@ -35,15 +37,15 @@ def data(page: Page, site: Any) -> Any:
     return page.request.get(f"{site.url}/c/demo/cycles/1.json").json()
 
 
-def test_the_table_holds_every_figure_of_each_layer(visit, cluster, site):
+def test_the_table_holds_every_figure(visit, cluster, site):
     page = opened(visit())
-    page.locator("[data-view=table]").click()
+    page.locator("[data-opens]").click()
     rows = data(page, site)["rows"]
-    expect(page.locator(".matrix-twin tbody th")).to_have_text(rows["names"])
-    for layer in ("raw", "normalized", "weighted"):
-        page.locator(f"[data-layer={layer}]").click()
-        lines = zip(rows["totals"], *filter(None, rows[layer]), strict=True)
-        expect(page.locator(".matrix-twin td")).to_have_text([str(figure) for line in lines for figure in line])
+    expect(page.locator("score-table tbody th")).to_contain_text(rows["names"])
+    lines = zip(*filter(None, rows["normalized"]), rows["totals"], strict=True)
+    figures = [re.compile(f"(^|→ ){figure}$") for line in lines for figure in line]
+    expect(page.locator("score-table td")).to_have_text(figures)
+    assert violations(page) == []
 
 
 def test_the_heatmap_can_be_downloaded_as_svg_and_png(visit, cluster, site):
@@ -60,7 +62,7 @@ def test_the_heatmap_can_be_downloaded_as_svg_and_png(visit, cluster, site):
 def test_the_table_of_timings_has_every_task_and_says_whose_time_it_is(visit, cluster, site):
     page = opened(visit(), CYCLE)
     tasks = data(page, site)["tasks"]
-    page.get_by_role("heading", name="Timings").click()
+    expect(page.get_by_role("heading", name="Timings")).to_be_in_viewport()
     page.locator("task-gantt summary").click()
     table = page.locator("task-gantt table")
     assert tasks
@@ -70,35 +72,11 @@ def test_the_table_of_timings_has_every_task_and_says_whose_time_it_is(visit, cl
     expect(page.locator(".gantt-note")).to_contain_text("not kube-scheduler")
 
 
-PLACE = """() => {
-  const { top } = document.querySelector(':target').getBoundingClientRect();
-  const bar = document.querySelector('.topbar').getBoundingClientRect().bottom;
-  const left = document.documentElement.scrollHeight - innerHeight - scrollY;
-  return top >= bar && (top < bar + 24 || left < 2);
-}"""
-
-
-def test_a_link_to_a_part_leads_there_though_what_is_above_comes_later(visit, cluster):
-    page = opened(visit(), f"{CYCLE}#h-timings")
-    expect(page.locator("task-gantt summary")).to_be_in_viewport()
-    page.wait_for_function(PLACE)
-
-
-def test_totals_are_drawn_as_their_parts(visit, cluster, site):
-    page = opened(visit())
-    page.locator("[data-layer=total]").click()
-    scored = [column for column in data(page, site)["rows"]["weighted"] if column]
-    expect(page.locator("score-matrix .barlayer .trace.bars")).to_have_count(len(scored))
-
-
 def test_a_cell_is_explained_by_keyboard_down_to_its_score(visit, cluster, site):
     page = opened(visit())
     cycle = data(page, site)
     fit = [one["name"] for one in cycle["algorithms"]].index("NodeResourcesFit")
-    skipped = sum(one["state"] == "skip" for one in cycle["algorithms"][:fit])
-    page.locator(".matrix-cursor").focus()
-    for key in (*["ArrowRight"] * (fit - skipped), "Enter"):
-        page.keyboard.press(key)
+    page.get_by_label(f"{cycle['winner']}, NodeResourcesFit").press("Enter")
     card = page.locator("explain-card")
     expect(card).to_contain_text("NodeResourcesFit")
     expect(card).to_contain_text(cycle["rows"]["names"][0])
@@ -108,19 +86,6 @@ def test_a_cell_is_explained_by_keyboard_down_to_its_score(visit, cluster, site)
         expect(section.locator("header b")).to_have_text(number)
         expect(section.locator(".formula-step").last.locator("> :last-child")).to_have_text(number)
     expect(card).to_contain_text("passed")
-
-
-def test_a_click_on_the_board_opens_the_explanation(visit, cluster):
-    page = opened(visit())
-    plot = page.locator(".matrix-plot")
-    box = plot.bounding_box()
-    assert box
-    columns = int(page.locator("score-matrix").evaluate("element => element.style.getPropertyValue('--n')"))
-    fit = page.locator(".matrix-head-name").all_inner_texts().index("Fit")
-    plot.click(position={"x": box["width"] * (fit + 0.5) / columns, "y": 12})
-    expect(page.locator("#explain")).to_contain_text("NodeResourcesFit")
-    page.keyboard.press("Escape")
-    expect(page.locator("#explain")).to_be_hidden()
 
 
 def test_single_letters_can_be_switched_off(visit, cluster):
@@ -192,22 +157,13 @@ def test_a_long_lane_shows_its_first_cards_and_then_the_next(visit, site):
     expect(page.locator("[data-lane=active] .queue-lane-count")).to_have_text("11 of 130")
 
 
-def test_nodes_are_shown_as_a_map_too(visit, cluster):
-    page = opened(visit())
-    page.get_by_role("button", name="Map", exact=True).click()
-    expect(page.locator("node-grid .node-map-group svg").first).to_be_visible()
-    expect(page.locator("node-grid .node-tile")).to_have_count(0)
-    page.get_by_role("button", name="Tiles", exact=True).click()
-    expect(page.locator("node-grid .node-tile")).to_have_count(6)
-
-
 def test_where_nothing_was_scored_one_sentence_says_what_to_do_next(visit, site):
     cluster = elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo", more=[a_pod("big", cpu="99")]))
     elsewhere(services.cycle_step, cluster.pk)
-    page = visit().open(CYCLE)
-    expect(page.locator(".mr-status")).to_contain_text("See suggested fixes")
+    page = visit().open("/c/demo/")
+    expect(page.locator(".rows-notes")).to_contain_text("See suggested fixes")
     expect(page.locator("weight-preview")).to_be_hidden()
-    expect(page.locator(".funnel-step > :first-child")).to_have_text(["NodeResourcesFit", "feasible"])
+    page.locator("[data-opens]").click()
     page.locator(".refused-reasons a").click()
     expect(page.get_by_label("Filter rejected nodes")).to_have_value("Insufficient cpu")
     expect(page.locator("refused-nodes tr[data-node]")).to_have_count(2)

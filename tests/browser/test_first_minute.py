@@ -27,11 +27,11 @@ def test_the_login_link_and_one_key_lead_to_a_heatmap_with_folded_timings(visit,
     page = visitor.open(f"/login/link/?token={elsewhere(create_token, writer)}")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("s")
-    for name in ("NodeAff", "Spread", "PodAff"):
-        expect(page.locator(".matrix-head-name", has_text=name)).to_be_in_viewport(ratio=1)
-    expect(page.get_by_text("+ payments-hotfix")).to_be_in_viewport(ratio=1)
+    for name in ("node affinity", "topology spread", "pod affinity"):
+        expect(page.locator(".rows-plugin", has_text=name)).to_be_in_viewport(ratio=1)
+    expect(page.locator("[data-state=placed][data-pod$=payments-hotfix]").first).to_be_in_viewport(ratio=1)
     keep(page, "first-minute")
-    page.get_by_role("link", name="Timings").click()
+    page.get_by_role("button", name="Details").click()
     expect(page.locator("task-gantt")).to_be_visible()
 
 

@@ -31,31 +31,24 @@ def seek(page: Page, words: str) -> None:
         assert len(seen) < 150, f"{words} cannot be reached by Tab: {seen}"
 
 
-def test_a_step_its_arithmetic_and_a_moment_of_the_past_by_keys_alone(visit, cluster):
+def test_a_step_and_its_arithmetic_by_keys_alone(visit, cluster):
     page = visit().log_in().open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("s")
-    expect(page.locator(".cyc-say")).to_contain_text("was scheduled to")
-    words = page.locator(".cyc-say").inner_text()
+    expect(page.locator("#step-last")).to_contain_text("goes to")
+    words = page.locator("#step-last").inner_text()
     expect(page.locator("#live")).to_contain_text(words)
     assert page.evaluate(TOLD).count(words) == 1
 
-    expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible()
-    page.locator(".matrix-cursor").focus()
+    expect(page.locator("[data-plot=rows] .heatmaplayer image").first).to_be_visible()
+    page.locator(".rows-cell").first.focus()
     cell = page.evaluate(FOCUS)
     page.keyboard.press("Enter")
-    expect(page.locator("#explain")).to_be_visible()
+    expect(page.get_by_role("dialog", name="Calculation")).to_be_visible()
     assert page.evaluate(FOCUS) == "Close"
     page.keyboard.press("Escape")
-    expect(page.locator("#explain")).to_be_hidden()
+    expect(page.get_by_role("dialog", name="Calculation")).to_be_hidden()
     assert page.evaluate(FOCUS) == cell
-
-    seek(page, "Cycle 1: ")
-    page.keyboard.press("ArrowLeft")
-    mark = page.evaluate(FOCUS)
-    page.keyboard.press("Enter")
-    page.wait_for_url("**/?at=*")
-    expect(page.locator("event-timeline a:focus")).to_have_attribute("aria-label", mark)
 
     page.set_viewport_size(PHONE)
     page.goto(page.url.partition("?")[0])

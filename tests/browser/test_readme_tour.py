@@ -8,7 +8,6 @@ from playwright.sync_api import expect
 from scheduler.execution import alive
 from scheduler.management.bootstrap import create_demo
 from tests.browser.conftest import click_and_load, elsewhere
-from tests.browser.looks import violations
 from tests.scheduler.running import Started
 from tests.services import wait_until
 
@@ -45,28 +44,16 @@ def test_the_tour(demo, visit):
 
     # 2. Step: Celery workers score the nodes.
     page.keyboard.press("s")
-    expect(page.locator("cycle-says")).to_contain_text(
-        re.compile(r"was scheduled to .*Map: .* on \d Celery workers?", re.S)
-    )
+    expect(page.locator(".rows-phases")).to_contain_text(re.compile(r"on \d Celery workers?"))
     expect(active).to_have_text("16")
 
     # 3. Click a cell of the heatmap.
-    expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible()
-    plot = page.locator(".matrix-plot")
-    column = page.locator(".matrix-head-name", has_text="Fit").bounding_box()
-    plot.click(position={"x": column["x"] + column["width"] / 2 - plot.bounding_box()["x"], "y": 10})
+    expect(page.locator("[data-plot=rows] .heatmaplayer image").first).to_be_visible()
+    page.locator("[data-plugin=NodeResourcesFit]").first.click()
     expect(page.locator("explain-card")).to_contain_text("NodeResourcesFit")
     expect(page.locator("explain-card .explain-part").first).to_contain_text("cpu")
     page.keyboard.press("Escape")
-
-    # The same cycle as Map and Reduce: each row is a task of a real worker, and the queues return afterwards.
-    page.get_by_role("button", name="Map and reduce").click()
-    expect(page.locator(".mr-map [title^='Worker w']")).to_have_count(12)
-    expect(page.locator(".mr-table [data-state=win] .mr-total")).to_have_text("935 chosen")
-    expect(page.locator(".mr-foot")).to_be_in_viewport()
-    expect(active).to_be_hidden()
-    assert violations(page) == []
-    page.get_by_role("button", name="Map and reduce").click()
+    expect(page.locator(".rows-line[data-state=win] .rows-total")).to_have_text("935 chosen")
 
     # 4. Step until a pod moves from ActiveQ to Unschedulable, then open it and a scheduled one.
     def find_card(lane):
@@ -75,7 +62,7 @@ def test_the_tour(demo, visit):
     expect(find_card("active")).to_be_visible()
     for number in range(2, 7):
         page.keyboard.press("s")
-        expect(page.locator("cycle-head")).to_contain_text(re.compile(f"Cycle {number}(scheduled|unschedulable)"))
+        expect(page.locator(f"node-rows[data-cycle='{number}']")).to_have_attribute("data-phase", "Bind")
     expect(find_card("unschedulable")).to_be_visible()
     visitor.open(f"/c/demo/pods/{WAITING}/")
     expect(page.get_by_role("heading", level=1)).to_contain_text("taint")

@@ -10,11 +10,10 @@ from scheduler.engine.commands import Schedule
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import settle
 from tests.browser.test_board import PAINTED, board, lane
-from tests.scheduler.builders import a_cluster
+from tests.scheduler.builders import a_cluster, a_node
 
 PODS = 130
-SKETCH = "score-matrix canvas"
-PARTS = "[data-lane=active], cycle-head, cycle-says, phase-strip, .score-matrix-heads, .plot-figures, refusal-foot"
+PARTS = "[data-lane=active], .rows-top, .rows-headings, .rows-body, .rows-outcome"
 TOLD = """(parts) => parts.map((part) => [part.textContent, ...[...part.querySelectorAll('*')].map(
   (one) => [one.localName, ...[...one.attributes].map(({ name, value }) => `${name}=${value}`).sort()].join(' '))])"""
 
@@ -36,7 +35,7 @@ def schedule(page: Page, cluster: Any, cycles: int) -> None:
     waiting = int(lane(page, "active").inner_text())
     elsewhere(services.execute, cluster.pk, *[Schedule()] * cycles)
     expect(lane(page, "active")).to_have_text(str(waiting - cycles))
-    expect(page.locator(f"event-timeline a[aria-label^='Cycle {PODS - waiting + cycles}:']")).to_be_attached()
+    expect(page.locator("node-rows")).to_have_attribute("data-cycle", str(PODS - waiting + cycles))
 
 
 def test_after_a_storm_and_a_step_the_board_is_as_one_just_opened(visit, cluster):
@@ -49,59 +48,25 @@ def test_after_a_storm_and_a_step_the_board_is_as_one_just_opened(visit, cluster
     assert before != after == told(page)
 
 
-def test_the_focus_stays_with_its_pod_and_its_node_when_their_places_change(visit, cluster):
+def test_the_focus_stays_with_its_node_when_its_place_changes(visit, cluster):
     page = board(visit())
-    name = page.locator(".matrix-labels a").first.inner_text()
-    for held in (f".matrix-labels [data-node='{name}'] a", ".pod-card[data-key='default/web-70']"):
-        page.locator(held).focus()
-        schedule(page, cluster, 25)
-        expect(page.locator(held)).to_be_focused()
+    name = page.locator(".rows-name").nth(1).inner_text()
+    held = page.locator(f"[data-node='{name}'] > .rows-node")
+    held.focus()
+    elsewhere(services.objects_apply, cluster.pk, [a_node(name, cpu="64")])
+    expect(page.locator(".rows-name").first).to_have_text(name)
+    expect(held).to_be_focused()
 
 
-def test_cells_of_a_run_are_sketched_and_open_all_the_same(visit, cluster):
+def test_the_heatmap_lies_under_its_figures_and_a_run_does_without_it(visit, cluster):
     page = board(visit())
     expect(page.locator(PAINTED).first).to_be_visible()
+    cell, heatmap = page.locator(".rows-cell").last.bounding_box(), page.locator(PAINTED).bounding_box()
+    for start, size in (("x", "width"), ("y", "height")):
+        assert heatmap[start] + heatmap[size] == pytest.approx(cell[start] + cell[size], abs=1)
     elsewhere(services.run_start, cluster.pk, 1)
-    expect(page.locator(SKETCH)).to_be_visible()
     expect(page.locator(PAINTED).first).to_be_hidden()
-    row = page.locator(".matrix-labels a").nth(2)
-    head = page.locator(".matrix-head[title^=NodeResourcesFit]").bounding_box()
-    page.mouse.click(head["x"] + head["width"] / 2, row.bounding_box()["y"] + 5)
-    expect(page.locator("explain-card")).to_contain_text(row.inner_text())
+    page.locator("[data-plugin=NodeResourcesFit]").first.click()
     expect(page.locator("explain-card")).to_contain_text("NodeResourcesFit")
     elsewhere(services.run_pause, cluster.pk)
     expect(page.locator(PAINTED).first).to_be_visible()
-    expect(page.locator(SKETCH)).to_have_count(0)
-
-
-def test_a_matrix_drawn_behind_a_tab_has_its_names_when_that_is_opened(visit, cluster):
-    page = board(visit())
-    page.set_viewport_size({"width": 700, "height": 900})
-    page.locator("board-tabs").get_by_text("Queues").click()
-    for _ in range(2):
-        schedule(page, cluster, 1)
-    page.locator("board-tabs").get_by_text("Cycle").click()
-    expect(page.locator(".matrix-labels > [aria-posinset='15']")).to_be_in_viewport()
-
-
-def test_keys_reach_totals_beyond_the_rows_kept_ready(visit, cluster):
-    page = board(visit())
-    page.locator(".matrix-cursor").focus()
-    for key in ("End", "ArrowRight", *["PageDown"] * 7):
-        page.keyboard.press(key)
-    expect(page.locator(".matrix-totals > [aria-posinset='71'] button")).to_be_focused()
-
-
-def test_on_paper_of_another_width_cells_stand_under_their_heads(visit, cluster):
-    page = board(visit())
-    page.emulate_media(media="print")
-    told(page)
-    # In one task, as when printing: nothing can be drawn anew.
-    heads, cells = page.evaluate(
-        """(parts) => {
-          document.querySelector('score-matrix').style.width = '700px';
-          return parts.map((part) => document.querySelector(part).getBoundingClientRect().right);
-        }""",
-        [".matrix-cols", PAINTED],
-    )
-    assert cells == pytest.approx(heads, abs=2)

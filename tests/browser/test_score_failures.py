@@ -28,32 +28,23 @@ def page(visit: Any, site: Any, monkeypatch: Any) -> Any:
     cluster = elsewhere(lambda: a_cluster(**options, configuration=CONFIGURATION, settings=CLASSIC))
     elsewhere(services.cycle_step, cluster.pk)
     page = visit().open("/c/demo/")
-    expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible()
+    expect(page.locator("[data-plot=rows] .heatmaplayer image").first).to_be_visible()
     return page
 
 
 def test_the_cell_that_failed_says_why(page):
-    marks = page.locator("score-matrix .plot-figures text", has_text="✕")
-    expect(marks).to_have_count(1)
-    marks.evaluate("mark => mark.scrollIntoView({block: 'center'})")
-    box = marks.bounding_box()
-    page.mouse.move(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2, steps=3)
-    expect(page.locator(".matrix-tip")).to_contain_text(TOLD)
-    page.mouse.down()
-    page.mouse.up()
+    cell = page.locator(".rows-cell", has_text="✕")
+    expect(cell).to_have_attribute("aria-label", TOLD)
+    cell.click()
     expect(page.locator("explain-card [role=alert]")).to_contain_text("Fragile failed in Map on glass")
-    expect(page.locator("score-matrix .matrix-note")).to_contain_text(
-        "1 score failed (Fragile). The other plugins finished"
-    )
+    expect(page.locator(".rows-error")).to_contain_text("1 score failed (Fragile), so there are no totals.")
     expect(page.locator("weight-preview")).to_be_hidden()
-    page.goto(f"{page.url}cycles/1/")
+    page.locator("[data-opens]").click()
     expect(page.locator("scheduler-message")).to_contain_text("Fragile.score raised LookupError: crack")
 
 
 def test_a_whole_list_is_named_and_the_table_marks_the_same_cell(page):
-    expect(page.locator(".matrix-head[title*='whole list'] .matrix-head-name")).to_have_text(["CpuPlace"])
-    page.locator("[data-view=table]").click()
-    failed = page.locator(".matrix-twin tr[data-node=glass] td.no")
-    expect(failed).to_have_text("failed")
-    expect(failed).to_have_attribute("title", re.compile("LookupError: crack"))
-    expect(page.locator(".matrix-twin td.no")).to_have_count(1)
+    expect(page.locator(".rows-phases")).to_contain_text("Whole list")
+    expect(page.locator(".rows-plugin").last).to_have_text("CpuPlace")
+    page.locator("[data-opens]").click()
+    expect(page.locator("score-table tr", has_text="failed").locator("th")).to_have_text(["glass"])

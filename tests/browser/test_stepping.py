@@ -106,14 +106,14 @@ def test_restart_deletes_nothing_and_run_goes_on_from_the_end_of_the_history(vis
     cluster = elsewhere(lambda: a_cluster(3, 3, 0, name="demo"))
     page = visit(reduced_motion="reduce").log_in().open("/c/demo/")
     press_and_wait(page, "s", "s")
-    expect(page.locator("cycle-says")).to_contain_text("Celery worker")
+    expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
     log = elsewhere(read_log, cluster)
     page.get_by_role("button", name="Restart").click()
-    expect(page.locator("first-cycle")).to_be_visible()
+    expect(page.get_by_text("No step yet")).to_be_visible()
     page.get_by_role("switch", name="by phase").check()
     press_and_wait(page, "s", "s")
-    expect(page.locator("filter-funnel")).to_contain_text("feasible")
-    expect(page.locator("score-matrix")).to_be_hidden()
+    expect(page.locator(".rows-phases")).to_contain_text("3 pass")
+    expect(page.locator(".rows-cell")).to_have_count(0)
     assert settle(page) + violations(page) == []
     assert elsewhere(read_log, cluster) == log
     page.get_by_role("switch", name="by phase").uncheck()

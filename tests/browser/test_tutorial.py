@@ -57,9 +57,9 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_and_to_kubernetes
         elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
     page, phrases = open_demos(visit, "tour", "classic").page, read_bold_phrases(SCHEDULING)
     page.get_by_role("button", name=next(phrases), exact=True).click()
-    expect(page.locator("cycle-says")).to_contain_text(next(phrases))
+    expect(page.locator("#step-last")).to_contain_text(next(phrases))
     save_picture(page, "board")
-    page.get_by_role("spinbutton", name=next(phrases)).fill("2")
+    page.get_by_role("columnheader", name=next(phrases)).get_by_role("spinbutton").fill("2")
     expect(page.locator("weight-preview")).to_contain_text(next(phrases))
     page.get_by_role("button", name=next(phrases)).click()
 
@@ -72,14 +72,13 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_and_to_kubernetes
 
     open_section(page, next(phrases))
     press_and_wait(page, *"s" * 7)
-    expect(page.locator("cycle-says")).to_contain_text(next(phrases))
+    expect(page.locator("#step-last")).to_contain_text(next(phrases))
     for _ in range(3):
         expect(page.get_by_role("button", name=next(phrases), exact=True)).to_be_enabled()
 
     page.get_by_role("banner").locator("summary").first.click()
     click_and_load(page.get_by_role("banner").get_by_role("link", name=next(phrases)))
     press_and_wait(page, "s")
-    page.get_by_role("button", name=next(phrases)).click()
     expect(page.get_by_role("main")).to_contain_text(next(phrases))
     save_picture(page, "map-reduce")
     assert next(phrases, None) is None
@@ -185,7 +184,7 @@ def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, st
     page.get_by_role("switch", name="by phase").check()
     with animation.record(page):
         play(len(MAIN_PHASES), 700)
-        expect(page.locator("cycle-says")).to_contain_text(re.compile(r"was scheduled.* on \d Celery workers?", re.S))
+        expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
         page.wait_for_timeout(1_200)
         page.get_by_role("spinbutton", name="Fit").fill("2")
         page.wait_for_timeout(800)
@@ -198,6 +197,6 @@ def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, st
     play(9, 100)
     with animation.record(page):
         play(1, 800)
-        expect(page.locator("cycle-says")).to_contain_text("evicts")
+        expect(page.locator("#step-last")).to_contain_text("preempts")
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES

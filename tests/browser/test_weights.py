@@ -21,9 +21,9 @@ def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, wri
     seq = load_cluster("tour").seq
     visitor = visit().log_in()
     page = visitor.open("/c/tour/")
-    line, first = page.locator("weight-preview"), page.locator(".matrix-labels a").first
+    line, first = page.locator("weight-preview"), page.locator(".rows-line[data-state] .rows-name")
     field = page.get_by_role("spinbutton", name="Weight of NodeResourcesFit")
-    expect(line).to_contain_text("with Fit ×2, another node would win")
+    expect(line).to_contain_text("With resource fit ×2, another node would win")
     field.press("ArrowUp")
     expect(line).to_contain_text("Preview: node-b1 would win")
     expect(first).to_have_text("node-b1")
@@ -32,26 +32,24 @@ def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, wri
     expect(first).to_have_text("node-a1")
     expect(field).to_have_value("1")
 
-    page.locator("score-matrix").get_by_role("button", name="Table").click()
-    expect(page.locator(".matrix-twin")).to_be_visible()
     field.focus()
     page.keyboard.type("12", delay=50)
-    expect(page.locator(".matrix-twin tbody tr").first).to_have_attribute("data-state", "preview")
+    expect(page.locator(".rows-line[data-state=preview]")).to_contain_text("would win")
     page.keyboard.press("Enter")
     expect(line.get_by_role("button", name="Rerun")).to_be_focused()
     expect(line.get_by_role("button")).to_have_text(["Rerun", "Discard"])
     assert load_cluster("tour").seq == seq
     page.keyboard.press("Enter")
-    expect(page.locator(".matrix-twin [data-state=win] th")).to_have_text("node-b1")
-    expect(page.locator("#step-last")).to_contain_text("went back to just before this step")
+    expect(page.locator(".rows-line[data-state=win] .rows-name")).to_have_text("node-b1")
+    expect(page.locator("step-bar")).to_contain_text("went back to just before this step")
 
     visitor.open(f"/c/tour/?at={seq}")  # the old run
-    expect(page.locator("cycle-says")).to_contain_text("shop/checkout was scheduled to node-a1")
-    expect(line).to_contain_text("was changed to Fit ×12")
+    expect(page.locator("#step-last")).to_contain_text("shop/checkout goes to node-a1")
+    expect(line).to_contain_text("was changed to resource fit ×12")
     field.fill("3")
     expect(line).to_have_attribute("data-state", "preview")
     line.get_by_role("button", name="Rerun").click()
-    expect(page.locator("cycle-says")).to_contain_text("shop/checkout was scheduled to node-b1")
+    expect(page.locator("#step-last")).to_contain_text("shop/checkout goes to node-b1")
     assert page.url.endswith("/c/tour/")
     field.fill("7")
     page.keyboard.press("s")  # the next cycle has the saved weight, and the preview ends
@@ -70,11 +68,9 @@ def test_anybody_can_preview_a_winner_that_had_no_row(visit):
     assert "largest" not in page.request.get(f"{page.url}cycles/1.json").json()["rows"]["names"]
     line = page.locator("weight-preview")
     page.get_by_role("spinbutton", name="TaintToleration").fill("0")
-    expect(page.locator(".matrix-labels [data-state=preview] a")).to_have_text("largest")
+    expect(page.locator(".rows-line[data-state=preview]")).to_contain_text("largest 1 soft taint")
     expect(line).to_contain_text("Log in to rerun it.")
     expect(line.get_by_role("button")).to_have_text(["Discard"])
-    page.get_by_role("button", name="Map and reduce").click()
-    expect(page.locator(".mr-table [data-state=preview] .mr-node")).to_have_text("largest")
     page.get_by_role("spinbutton", name="TaintToleration").fill("2")
     expect(line).to_contain_text("510 nodes would tie")
     assert too_wide(page, (390,)) == []

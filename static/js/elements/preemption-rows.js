@@ -92,6 +92,6 @@ const started = (startedUs, nowUs) => (startedUs === null ? 'no start time' : `r
 // Each victim adds 2³¹ to the sum, so their number counts first.
 function measure(at, value, victims, nowUs) {
   if (at === START) return value === null ? 'counts as now' : `${age(nowUs - value)} ago`;
-  if (at === SUM) return `${plural(victims, 'victim')} (${count(value - victims * SHIFT)})`;
+  if (at === SUM) return `${plural(victims, 'victim')} (sum ${count(value - victims * SHIFT)})`;
   return count(value);
 }

@@ -31,6 +31,12 @@ export class GridCursor {
     return cell;
   }
 
+  /** Stay with a node whose row has moved. @param {string} node */
+  followNode(node) {
+    const names = [...this.body.children].map((row) => row.getAttribute('data-node'));
+    if (names[this.row] !== node && names.includes(node)) this.row = names.indexOf(node);
+  }
+
   /** @param {HTMLElement} cell */
   followFocus(cell) {
     if (cell.tabIndex === 0 || !cell.parentElement) return;

@@ -61,12 +61,13 @@ export class RowsPicture {
     const layout = computeLayout(view, this.room, Boolean(getAllScores));
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
     const scene = { view, layout, parts, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
-    const hadFocus = this.body.contains(document.activeElement);
+    const focusedRow = this.body.querySelector(':scope > :focus-within');
+    const focusedNode = focusedRow?.dataset.node;
     // Plotly goes first: it measures the page, which is cheap only before the rows change.
     this.plots[0].show(isPassing ? null : buildRowsFigure(scene, look()));
     this.plots[1].show(getAllScores && buildAllScoresFigure(scene, getAllScores(), look()));
     const style = `--columns: ${layout.widths.map(toRem).join(' ')}; --left: ${toRem(sum(layout.widths.slice(0, 2)))};`;
-    setProps(this.sheet, { style, 'data-mode': layout.mode, 'data-grouped': view.is_grouped });
+    setProps(this.sheet, { style, 'data-mode': layout.mode });
     setProps(this.grid, { hidden: !view.nodes.length && !view.is_grouped });
     setProps(this.summary, { 'data-beside': layout.mode === 'step' && !view.nodes.some(({ change }) => change) });
     morph(this.title, ...buildTitle(view));
@@ -75,8 +76,9 @@ export class RowsPicture {
     morph(this.body, ...layout.lines.map((line) => buildLine(scene, line)));
     morph(this.summary, ...buildSummary(view));
     morph(this.outcome, ...buildOutcome(scene));
+    if (focusedNode) this.cursor.followNode(focusedNode);
     const cell = this.cursor.placeTabStop();
-    if (hadFocus) cell?.focus({ preventScroll: true });
+    if (focusedRow) cell?.focus({ preventScroll: true });
     return scene;
   }
 

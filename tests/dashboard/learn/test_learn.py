@@ -116,8 +116,8 @@ def test_a_lesson_without_a_pod_has_no_journey(browser):
 
 
 def test_the_raw_scores_are_shown_before_the_guess_and_mislead(browser):
-    view = browser.get("/learn/map-reduce-select/").context["map_reduce"]
+    view = browser.get("/learn/map-reduce-select/").context["map_reduce"]["scores"]
     assert (view["winner"], view["rows"]["totals"], any(view["rows"]["normalized"])) == ("", None, False)
     sums = [sum(row) for row in zip(*view["rows"]["raw"], strict=True)]
     assert view["rows"]["names"][sums.index(max(sums))] == "a-1"
-    assert browser.get("/learn/map-reduce-select/", {"guess": "a-1"}).context["map_reduce"]["winner"] == "c-1"
+    assert browser.get("/learn/map-reduce-select/", {"guess": "a-1"}).context["map_reduce"]["scores"]["winner"] == "c-1"

@@ -1,0 +1,186 @@
+"""The board's rows, with real Celery workers: their numbers, their phases, their size and their keys."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from dashboard.cycles.presenters.explain import explain_cell, explain_node
+from dashboard.cycles.presenters.loading import open_attempt
+from dashboard.cycles.presenters.node_results import list_node_results
+from scheduler import services
+from scheduler.selectors.cycles import cycle_record
+from scheduler.services.imports import DEMOS
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.looks import PHONE, too_wide, violations, violations_in_both
+from tests.browser.pages import press_and_wait
+from tests.scheduler.builders import a_cluster, a_node
+
+CHOSEN = ".rows-line[data-state=win] .rows-name"
+READ_ROWS = """(host) => {
+  const read = (parent, selector) => [...parent.querySelectorAll(selector)];
+  const toNumber = (part) => Number(part.textContent.replaceAll(',', ''));
+  const readScores = (cell) => [cell.dataset.plugin, [cell.firstChild, cell.lastChild].map(toNumber)];
+  const readRow = (row) => ({
+    verdict: row.dataset.verdict,
+    lacks: row.textContent.match(/(?<=lacks |and )\\d\\S* (cpu|memory)/g) ?? [],
+    scores: Object.fromEntries(read(row, '.rows-cell').map(readScores)),
+    total: read(row, '.rows-total > b').map(toNumber)[0] ?? 0,
+  });
+  return {
+    nodes: Object.fromEntries(read(host, '.rows-line-node').map((row) => [row.dataset.node, readRow(row)])),
+    weights: Object.fromEntries(read(host, '[data-weight]').map((field) => [field.dataset.weight, +field.value])),
+  };
+}"""
+FIND_SCROLLING = """() => [...document.querySelectorAll('html, .rows-scroll, .rows-plugin, #queues, #queues *')]
+  .filter((part) => part.matches('html, .rows-plugin') || getComputedStyle(part).overflowY === 'auto')
+  .filter((part) => part.scrollHeight > part.clientHeight + 1 || part.scrollWidth > part.clientWidth + 1)
+  .map((part) => `${part.localName}.${part.className}`)"""
+VERDICTS = {"feasible": "passed", "refused": "rejected", "not_reached": "unexamined"}
+
+
+def open_board(visit, name):
+    visitor = visit(reduced_motion="reduce").log_in()
+    visitor.page.set_viewport_size({"width": 1280, "height": 720})
+    page = visitor.open(f"/c/{name}/")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
+    return page
+
+
+def explain_cycle(cluster, number):
+    """Return what READ_ROWS should find, from the explanations of each node and score."""
+    cluster.refresh_from_db()
+    nodes, weights = {}, {}
+    with open_attempt(cluster, cycle_record(cluster.pk, number, cluster.seq)) as attempt:
+        for result in list_node_results(attempt):
+            name = result["node"]
+            verdict = VERDICTS[explain_node(attempt, name)["verdict"]]
+            plugins = attempt.raw if verdict == "passed" else ()
+            cells = [explain_cell(attempt, name, plugin, with_filters=False) for plugin in plugins]
+            missing = " ".join(result["failures"][0]["missing"]) if verdict == "rejected" else ""
+            weights |= {cell["algorithm"]: cell["weight"] for cell in cells}
+            nodes[name] = {
+                "verdict": verdict,
+                "lacks": [" ".join(amount) for amount in re.findall(r"needs (\S+) more (\w+)", missing)],
+                "scores": {cell["algorithm"]: [cell["raw"], cell["normalized"]] for cell in cells},
+                "total": sum(cell["weighted"] for cell in cells),
+            }
+    return {"nodes": nodes, "weights": weights}
+
+
+@pytest.mark.parametrize(("name", "cycles"), [("tour", 15), ("classic", 3)])
+def test_every_number_equals_its_explanation_and_every_step_fits(visit, writer, shared_worker, name, cycles):
+    cluster = elsewhere(DEMOS[name])
+    page = open_board(visit, name)
+    rows, checked = page.locator("node-rows"), []
+    for step in range(1, 41):
+        press_and_wait(page, "s")
+        assert page.evaluate(FIND_SCROLLING) == [], step
+        if number := rows.get_attribute("data-cycle"):
+            assert rows.evaluate(READ_ROWS) == elsewhere(explain_cycle, cluster, int(number)), number
+            checked.append(int(number))
+        if len(checked) == cycles:
+            break
+    assert checked == list(range(1, cycles + 1))
+    expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
+
+
+def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, shared_worker):
+    elsewhere(DEMOS["classic"])
+    page = open_board(visit, "classic")
+    page.get_by_role("switch", name="by phase").check()
+    rows, last_bar = page.locator("node-rows"), page.locator("[data-node=node-c2] .pod-bar")
+    parts = (".rows-verdict", ".rows-score:not(:empty)", ".rows-total > b", CHOSEN, "[data-state=placed]")
+    place, texts = last_bar.bounding_box(), {}
+    for phase, counts in {
+        "Pop": [0, 0, 0, 0, 0],
+        "Filter": [8, 0, 0, 0, 0],
+        "Map": [8, 40, 0, 0, 0],
+        "Reduce": [8, 64, 0, 0, 0],
+        "Sum": [8, 64, 8, 0, 0],
+        "Select": [8, 64, 8, 1, 0],
+        "Bind": [8, 64, 8, 1, 2],
+    }.items():
+        press_and_wait(page, "s")
+        expect(rows).to_have_attribute("data-phase", phase)
+        assert ([rows.locator(part).count() for part in parts], last_bar.bounding_box()) == (counts, place), phase
+        texts[phase] = rows.inner_text()
+    for keys, phase in (("bbb", "Reduce"), ("sss", "Bind")):
+        press_and_wait(page, *keys)
+        expect(rows).to_have_text(texts[phase], use_inner_text=True)
+
+    tasks = [*(f"map {index}" for index in (0, 3, 6, 1, 4, 7, 2, 5)), "reduce 0", "reduce 1", "reduce 2", "function"]
+    expect(page.locator(".rows-task[title^='Worker w']")).to_have_text(tasks)
+    draws = ["first with the top total", "rand.Intn(2) = 0 takes the lead", "rand.Intn(3) = 2 node-b1 stays"]
+    expect(page.locator(".rows-draw")).to_have_text(draws)
+    card = page.get_by_role("dialog", name="Calculation")
+    page.get_by_label("node-a1, Filter").click()
+    expect(card).to_contain_text("PodFitsResources")
+    page.get_by_role("button", name="See this cycle in 1.34").click()
+    expect(page.locator(CHOSEN)).to_have_text("node-b3")
+    page.get_by_label("node-b3, NodeResourcesFit").click()
+    expect(card).to_contain_text("cpu")
+    page.get_by_role("button", name="Back to 1.16").click()
+    expect(page.locator(CHOSEN)).to_have_text("node-b1")
+    assert violations_in_both(page) == []
+
+    page.set_viewport_size(PHONE)
+    expect(page.locator(".rows-cell")).to_have_count(0)
+    assert too_wide(page, (390,)) + violations(page) == []
+    page.get_by_label("node-b1, total: 100,043").click()
+    expect(card).to_contain_text("10 × 10000")
+
+
+def test_the_keyboard_reaches_every_cell_and_the_actions_of_a_node_and_a_pod(visit, writer):
+    cluster = elsewhere(lambda: a_cluster(2, 1, 2, "demo", more=[a_node("small", cpu="10m")]))
+    elsewhere(services.take_step, cluster.pk)
+    page = open_board(visit, "demo")
+    page.evaluate("window.visited = new Set(); addEventListener('focusin', ({ target }) => visited.add(target))")
+    page.locator("[data-weight]").last.press("Tab")
+    for index, row in enumerate(page.locator(".rows-body > *").all()):
+        for _ in range(row.locator("> *").count()):
+            page.keyboard.press("ArrowLeft" if index % 2 else "ArrowRight")
+        page.keyboard.press("ArrowDown")
+    cells = page.locator(".rows-body > * > *")
+    assert cells.evaluate_all("cells => cells.filter((cell) => !visited.has(cell)).map((cell) => cell.outerHTML)") == []
+    page.keyboard.press("Tab")
+    expect(page.locator(".rows-body :focus")).to_have_count(0)
+
+    row, menu = page.locator(".rows-line[data-node=node-0]"), page.locator(".rows-menu")
+    row.get_by_role("rowheader").press("Enter")
+    assert violations(page) == []
+    for key in ("ArrowDown", "ArrowDown", "Enter"):
+        page.keyboard.press(key)
+    expect(row.locator(".rows-flag")).to_have_text("cordoned")
+    expect(row.get_by_role("rowheader")).to_be_focused()
+    page.keyboard.press("Enter")
+    expect(menu.get_by_role("button")).to_have_text(["Uncordon"])
+    for key in ("Escape", "ArrowRight", "Enter"):
+        page.keyboard.press(key)
+    expect(menu).to_contain_text("default/")
+    page.keyboard.press("Escape")
+    pod = page.locator(".rows-bar [data-pod='default/web-0']")
+    pod.first.click()
+    click_and_load(menu.get_by_role("link", name="Delete"))
+    click_and_load(page.locator("#content form").get_by_role("button", name="Delete"))
+    expect(page.locator(".rows-bar")).to_have_count(3)
+    expect(pod).to_have_count(0)
+
+
+def test_a_large_cluster_opens_its_groups_and_finds_a_node(visit, writer):
+    cluster = elsewhere(lambda: a_cluster(130, 1, 0, "demo", more=[a_node("a-small", cpu="10m", zone="other")]))
+    elsewhere(services.take_step, cluster.pk)
+    page = open_board(visit, "demo")
+    names, groups = page.locator(".rows-name"), page.locator("[data-group]")
+    expect(groups).to_have_text(["94 more pass", "1 rejected: too little cpu", "30 not examined"])
+    expect(names).to_have_count(6)
+    groups.first.press("Enter")
+    expect(page.locator("[data-plot=all] image")).to_be_visible()
+    assert page.locator("[data-plot=all]").evaluate("plot => plot.data[0].z.length") == 100
+    page.get_by_text("Show more (70 left)").click()
+    expect(page.locator(".rows-total > b")).to_have_count(54)
+    groups.nth(1).click()
+    expect(page.locator(".rows-band")).to_contain_text("lacks 490m cpu")
+    assert violations_in_both(page) == []
+    page.get_by_placeholder("Find a node").fill("node-129")
+    expect(names).to_have_text(["node-129"])

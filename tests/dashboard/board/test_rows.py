@@ -1,0 +1,106 @@
+"""The board's rows: which nodes have one, and what each says after a cycle or another step."""
+
+import pytest
+from django.test import Client
+
+from dashboard.cycles.schemas import RowsView
+from scheduler import services
+from scheduler.services.imports import DEMOS
+from tests.dashboard.shapes import faults
+from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.mirror.feed import Feed
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+GPU = "nvidia.com/gpu"
+
+
+def get_json(cluster, path="node-rows.json", **query):
+    return Client(SERVER_NAME="localhost").get(f"/c/{cluster.name}/{path}", query).json()
+
+
+def load_rows(cluster, **query):
+    state = get_json(cluster, "state.json", **query)
+    view = state["step_rows"] or state["cycle"]["node_rows"]
+    assert faults(view, RowsView) == []
+    return view
+
+
+def step_once(*manifests):
+    cluster = a_cluster(0, 0, 0, more=list(manifests))
+    services.take_step(cluster.pk)
+    return cluster
+
+
+def list_names(view):
+    return [row["name"] for row in view["nodes"]]
+
+
+def create_nodes(size):
+    return [a_node(f"n{index}", cpu=str(index + 1)) for index in range(size)]
+
+
+def test_a_large_cluster_is_ranked_only_at_sum_and_its_groups_hold_the_other_nodes():
+    cluster = step_once(*create_nodes(30), a_pod("web", cpu="2500m"))
+    popped = get_json(cluster, "cycles/1.json")["popped_seq"]
+    reduced, summed = (load_rows(cluster, at=popped, upto=phase) for phase in ("Reduce", "Sum"))
+    assert (reduced["title"], [row["place"] for row in reduced["nodes"]]) == ("The first 6 of 28", list(range(6)))
+    assert (summed["title"], summed["attempt"]["winner"]) == ("The best 6 of 28", "")
+    assert "n29" in list_names(summed)
+    assert [(group["count"], group["note"]) for group in summed["groups"]] == [
+        (22, ""),
+        (2, "`n1` lacks the least: 500m cpu."),
+    ]
+    opened = get_json(cluster, of="cycle", group="passed")
+    assert len({*list_names(opened), *list_names(opened["groups"][0])}) == 28
+    assert list_names(get_json(cluster, of="cycle", q="N2"))[:2] == ["n2", "n20"]
+
+
+@pytest.mark.parametrize(("cpu", "resources"), [("1", ["gpu", "cpu"]), ("9", ["cpu", "memory"])])
+def test_the_thick_bar_is_what_is_lacking_or_else_a_requested_gpu(cpu, resources):
+    node, pod = a_node("a"), a_pod("train", cpu=cpu)
+    node["status"]["allocatable"][GPU] = "2"
+    pod["spec"]["containers"][0]["resources"] = {"requests": {"cpu": cpu, GPU: "1"}, "limits": {GPU: "1"}}
+    assert load_rows(step_once(node, pod))["resources"] == resources
+
+
+def test_a_shortage_counts_the_room_that_is_kept_for_a_nominated_pod():
+    pods = [a_pod("old", cpu="2", nodeName="a"), a_pod("high", cpu="3", priority=9), a_pod("late", cpu="1")]
+    cluster = step_once(a_node("a"), *pods)
+    services.take_step(cluster.pk)
+    [row] = load_rows(cluster)["nodes"]
+    assert row["verdict"]["text"] == "lacks 2 cpu, counting 1 nominated pod"
+    assert [pod["state"] for pod in row["bar"]["pods"]] == ["terminating", "nominated"]
+
+
+def test_the_sum_of_priorities_is_told_as_victims():
+    pods = [a_pod("x", cpu="4", nodeName="a"), *(a_pod(name, cpu="2", nodeName="b") for name in "yz")]
+    view = load_rows(step_once(a_node("a"), a_node("b"), *pods, a_pod("high", cpu="4", priority=9)))
+    assert view["preemption"]["rules"][-1]["result"] == "1 victim (sum 0) against 2 victims (sum 0)"
+
+
+def test_a_reconcile_says_what_changed_in_each_subset():
+    cluster = DEMOS["rollout"]()
+    for text in ("created with 4 replicas", "4 pods created"):
+        services.take_step(cluster.pk)
+        assert {"subject": "Subset `default-pool`", "text": text} in load_rows(cluster)["changes"]
+
+
+def test_a_changed_node_comes_first_and_shows_a_taint_that_has_rejected_nobody():
+    cluster = step_once(*create_nodes(30), a_pod("web"))
+    tainted = a_node("n9", cpu="10") | {"spec": {"taints": [{"key": "example.org/spot", "effect": "NoSchedule"}]}}
+    services.objects_apply(cluster.pk, [tainted])
+    row = load_rows(cluster)["nodes"][0]
+    assert (row["name"], row["flags"], row["change"]) == ("n9", ["taint spot"], "new: taint spot")
+
+
+def test_a_pod_without_nodes_has_no_rows():
+    assert load_rows(step_once(a_pod("web")))["nodes"] == []
+
+
+@pytest.mark.parametrize(("node", "verdict"), [("n1", "passed"), ("n0", "rejected")])
+def test_a_real_schedulers_choice_has_a_row_wherever_it_ranks(node, verdict):
+    feed = Feed(nodes=create_nodes(30))
+    feed.schedule("web", node, cpu="2")
+    view = get_json(feed.cluster, of="cycle")
+    assert (view["attempt"]["winner"], list_names(view)[-1]) == (node, node)
+    assert view["nodes"][-1]["verdict"]["state"] == verdict
