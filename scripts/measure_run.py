@@ -244,7 +244,7 @@ def summarize_frames(times: list[float]) -> dict[str, float]:
 # Nothing of what it shows is in the browser's caches yet, Plotly's code is not compiled.
 FIRST_PICTURE = """
   const look = () => requestAnimationFrame(() => {
-    const there = document.querySelector('.rows-score, .mr-score, canvas.plot-sketch'); // the last two in older checkouts
+    const there = document.querySelector('.rows-score, .mr-score, canvas.plot-sketch'); // also of older checkouts
     if (there) requestAnimationFrame(() => { window.firstPictureMs = performance.now(); });
     else look();
   });

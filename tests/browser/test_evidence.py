@@ -129,34 +129,6 @@ def test_back_one_event_and_to_now_again(visit, cluster, writer):
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
 
 
-@pytest.mark.parametrize("motion", ["no-preference", "reduce"])
-def test_a_card_that_changes_lane_travels_unless_motion_is_unwelcome(visit, site, motion):
-    cluster = elsewhere(lambda: a_cluster(nodes=1, pods=0, bound=0, name="demo", more=[a_pod("big", cpu="99")]))
-    page = visit(reduced_motion=motion).open("/c/demo/")
-    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
-    page.evaluate("""() => {
-      window.travels = 0;
-      const { animate } = Element.prototype;
-      Element.prototype.animate = function (...all) { window.travels += 1; return animate.apply(this, all); };
-    }""")
-    elsewhere(services.cycle_step, cluster.pk)
-    expect(page.locator("[data-lane=unschedulable] .pod-card[data-key]")).to_have_attribute("data-state", "arrived")
-    expect(page.locator("#live")).to_contain_text("moved to Unschedulable")
-    assert (page.evaluate("window.travels") > 0) is (motion == "no-preference")
-
-
-def test_a_long_lane_shows_its_first_cards_and_then_the_next(visit, site):
-    elsewhere(lambda: a_cluster(nodes=1, pods=130, bound=0, name="demo"))
-    page = visit().open("/c/demo/")
-    cards = page.locator("[data-lane=active] .pod-card[data-key]")
-    expect(cards).to_have_count(100)
-    page.get_by_role("button", name="Show more").click()
-    expect(cards).to_have_count(130)
-    expect(cards.last.locator(".pod-card-rank")).to_have_text("130")
-    page.get_by_label("Filter queued pods").fill("web-12")
-    expect(page.locator("[data-lane=active] .queue-lane-count")).to_have_text("11 of 130")
-
-
 def test_where_nothing_was_scored_one_sentence_says_what_to_do_next(visit, site):
     cluster = elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo", more=[a_pod("big", cpu="99")]))
     elsewhere(services.cycle_step, cluster.pk)

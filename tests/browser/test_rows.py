@@ -28,7 +28,7 @@ READ_ROWS = """(host) => {
     total: read(row, '.rows-total > b').map(toNumber)[0] ?? 0,
   });
   return {
-    nodes: Object.fromEntries(read(host, '.rows-line-node').map((row) => [row.dataset.node, readRow(row)])),
+    nodes: Object.fromEntries(read(host, '[data-kind=node]').map((row) => [row.dataset.node, readRow(row)])),
     weights: Object.fromEntries(read(host, '[data-weight]').map((field) => [field.dataset.weight, +field.value])),
   };
 }"""

@@ -21,7 +21,7 @@ const SIGNS = { passed: '✓', rejected: '✕', unexamined: '–' };
 /** @param {Scene} scene @param {import('./types.js').Line} line */
 export function buildLine(scene, line) {
   const { view: { scores }, layout: { widths }, chosen } = scene;
-  const props = { role: 'row', class: `rows-line rows-line-${line.kind}`, style: `height:${toRem(line.height)}` };
+  const props = { role: 'row', class: 'rows-line', 'data-kind': line.kind, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
     const state = scores?.leaders?.includes(node.name) ? 'preview' : (node.name === chosen || node.forecast?.is_edited) && 'win';

@@ -98,9 +98,9 @@ def test_a_pod_without_nodes_has_no_rows():
 
 
 @pytest.mark.parametrize(("node", "verdict"), [("n1", "passed"), ("n0", "rejected")])
-def test_a_real_schedulers_choice_has_a_row_wherever_it_ranks(node, verdict):
+def test_a_real_schedulers_choice_has_a_row_wherever_it_ranks(admin_client, node, verdict):
     feed = Feed(nodes=create_nodes(30))
     feed.schedule("web", node, cpu="2")
-    view = get_json(feed.cluster, of="cycle")
+    view = admin_client.get("/c/prod/node-rows.json?of=cycle", SERVER_NAME="localhost").json()
     assert (view["attempt"]["winner"], list_names(view)[-1]) == (node, node)
     assert view["nodes"][-1]["verdict"]["state"] == verdict
