@@ -32,7 +32,7 @@ def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, wri
     expect(first).to_have_text("node-a1")
     expect(field).to_have_value("1")
 
-    field.focus()
+    field.select_text()
     page.keyboard.type("12", delay=50)
     expect(page.locator(".rows-line[data-state=preview]")).to_contain_text("would win")
     page.keyboard.press("Enter")

@@ -1,5 +1,11 @@
 // @ts-check
-// The dialog with a cycle's table of scores, rejected nodes, timings and downloads. Its code loads when it first opens.
+// The dialog with a cycle's table of scores, rejected nodes, timings and downloads.
+import { savePicture } from '../charts/picture.js';
+import './refused-nodes.js';
+import './scheduler-message.js';
+import './score-table.js';
+import './task-gantt.js';
+import './topology-tables.js';
 
 const SECTIONS = 'score-table, refused-nodes, task-gantt, scheduler-message, topology-tables';
 
@@ -14,17 +20,16 @@ class CycleDetails extends HTMLElement {
     this.addEventListener('click', ({ target }) => {
       const { opens, picture } = /** @type {HTMLElement} */ (target).dataset;
       if (opens) this.open(opens);
-      if (picture) import('../charts/picture.js').then(({ savePicture }) => savePicture(this.state.cluster.name, this.state.cycle, picture));
+      if (picture) savePicture(this.state.cluster.name, this.state.cycle, picture);
     });
     addEventListener('hashchange', () => this.open(location.hash.slice(1)));
     this.open(location.hash.slice(1));
   }
 
   /** @param {string} id of the part to scroll to */
-  async open(id) {
+  open(id) {
     const part = id ? document.getElementById(id) : null;
     if (!part || !this.dialog.contains(part) || !this.state.cycle) return;
-    await import('./cycle-sections.js');
     this.dialog.showModal();
     this.update(this.state);
     part.scrollIntoView();

@@ -24,6 +24,7 @@ def told(state, news):
         new["lanes"] = [lane if old["name"] == lane["name"] else old for old in new["lanes"]]
     new["marks"] = [*new["marks"], *change.get("marks", [])][-400:]
     new["cycle"] = change.get("cycle", new["cycle"])
+    new["step_rows"] = change.get("step_rows", new["step_rows"])
     if "map" in change:
         new["map"] = redrawn(new["map"], change["map"])
     return new
