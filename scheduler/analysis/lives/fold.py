@@ -120,8 +120,8 @@ class Lives:
         for key in self._ownership.workloads:
             self._note_goal(key)
         queues = {queued.key: queued.place for queued in (*state.queue.in_flight.pods.values(), *state.queue)}
-        for key, pod in self._pods.items():
-            place = self._find_place(pod, _merge_backoff(queues.get(key, UNQUEUED)))
+        for pod in self._pods.values():
+            place = self._find_place(pod, _merge_backoff(queues.get(pod.key, UNQUEUED)))
             ending = _name_ending(pod.annotations.get(DELETION_CAUSE, "")) if place == TERMINATING else ""
             life = self._begin_life(pod, place, "", ending)
             life.is_resting = True
