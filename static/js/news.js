@@ -1,5 +1,4 @@
-// What a `news` message changes of a state: whole lanes, the whole cycle, single tiles, new marks. Pure.
-const MARK_LIMIT = 400;
+// What a `news` message changes of a state: whole lanes, the whole cycle, single tiles. Pure.
 
 export function news(state, message) {
   if (message.seq < state.cluster.seq) return state; // old news, already known from a fetch
@@ -26,7 +25,6 @@ export function news(state, message) {
   if (part.cycle !== undefined && follows(state, part.cycle) && !behind) next.cycle = part.cycle;
   if (part.step_rows !== undefined) next.step_rows = part.step_rows;
   if (part.map && state.map) next.map = changedMap(state.map, part.map);
-  if (part.marks && state.marks) next.marks = joinedMarks(state.marks, part.marks);
   if (state.progress && part.cycle && part.cycle.number >= state.progress.cycle && !behind) next.progress = null;
   return next;
 }
@@ -70,9 +68,4 @@ function judged(tile, { verdict, mark }) {
   if (verdict !== null) node.verdict = verdict;
   if (mark) node[mark] = true;
   return node;
-}
-
-function joinedMarks(marks, fresh) {
-  const last = marks.length ? marks[marks.length - 1].seq : 0;
-  return [...marks, ...fresh.filter((mark) => mark.seq > last)].slice(-MARK_LIMIT);
 }

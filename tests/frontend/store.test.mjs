@@ -98,15 +98,6 @@ test('groups that bring tiles replace the nodes', () => {
   assert.equal(next.map.groups[0].tiles.length, 1);
 });
 
-test('marks are joined once and the oldest go', () => {
-  const state = start();
-  const last = state.marks.at(-1);
-  const fresh = Array.from({ length: 500 }, (_, at) => ({ ...last, seq: last.seq + at }));
-  const next = tell(state, { marks: fresh });
-  assert.equal(next.marks.length, 400);
-  assert.equal(new Set(next.marks.map((mark) => mark.seq)).size, 400);
-});
-
 const progress = (more) => ({
   type: 'progress',
   cycle: 9,

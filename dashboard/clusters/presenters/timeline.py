@@ -1,4 +1,4 @@
-"""Converts log events to marks on the timeline's three tracks: events, cycles and queue moves."""
+"""Converts log events to the `marks` of the board's JSON, on three tracks: events, cycles and queue moves."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence

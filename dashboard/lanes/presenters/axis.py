@@ -12,7 +12,7 @@ from scheduler.analysis.lives.fold import Lives
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age
 
-_MAX_STOPS, _MAX_CUTS, _TICKS = 120, 16, 8
+_MAX_STOPS, _MAX_CUTS, _TICKS = 120, 30, 8
 _MILLISECOND_US, _MINUTE_US = 1_000, 60 * SECOND_US
 _LONG_WAIT = 20  # times the usual one
 _CUT_WIDTH, _CUT_SHARE = 4, 0.06  # a shortened wait is as wide as 4 usual ones, or as this share of the short ones

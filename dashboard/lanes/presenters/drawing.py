@@ -20,7 +20,7 @@ _WORDS = {
     BOUND: "placed",
     _OLD: "old",
     _NEW: "new",
-    STRANDED: "on a lost node",
+    STRANDED: "on an unready node",
     TERMINATING: "Terminating",
     UNQUEUED: "in no queue",
     GATED: "gated",
@@ -108,7 +108,12 @@ class Painter:
 def _label_stretch(stretch: Stretch) -> tuple[str, str]:
     if stretch.place == UNSCHEDULABLE and stretch.node:
         return "nominated", "nominated"
-    labels = {BOUND: stretch.node, STRANDED: f"{stretch.node} is down", TERMINATING: stretch.ending, GATED: "gated"}
+    labels = {
+        BOUND: stretch.node,
+        STRANDED: f"{stretch.node} is not ready",
+        TERMINATING: stretch.ending,
+        GATED: "gated",
+    }
     return stretch.place, labels.get(stretch.place, "")
 
 
@@ -118,7 +123,7 @@ def _describe_state(stretch: Stretch) -> str:
     if stretch.place == BOUND:
         return f"on {stretch.node}"
     if stretch.place == STRANDED:
-        return f"on {stretch.node}, which is down"
+        return f"on {stretch.node}, which is not ready"
     if stretch.place == TERMINATING:
         return f"{PLACE_NAMES[TERMINATING]} on {stretch.node}"
     return _WORDS[stretch.place] + (f", nominated to {stretch.node}" if stretch.node else "")

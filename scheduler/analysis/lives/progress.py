@@ -45,14 +45,17 @@ def describe_progress(lives: Lives, seq: int) -> str:
 
 
 def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, WorkloadSummary]) -> str:
-    """Return how the workload that changed last stands at the end of a run, and which other rollouts have stopped."""
+    """Return how the workload that changed last stands at the end of a run, and which others fell short."""
     last = lives.last_changed.get(seq)
     summary = summaries.get(last.owner) if last else None
     rolling = (family for family in lives.families.values() if family is not last and family.is_rolling.get(seq))
     stopped = [format_name(family.owner) for family in rolling if family.count_old_pods(seq)]
+    others = (summaries[owner] for owner in lives.families if owner in summaries and summaries[owner] is not summary)
+    unready = [format_name(other.key) for other in others if other.ready < other.scheduled]
     return join_sentences(
         _describe_end(last, seq, summary) if last and summary and summary.desired else "",
         f"Not fully rolled out: {list_names(stopped)}." if stopped else "",
+        f"Placed but not all Ready: {list_names(unready)}." if unready else "",
     )
 
 
@@ -90,7 +93,7 @@ def _list_details(standing: _Standing) -> list[str]:
     details = {
         "Pending": standing.pending,
         "old left": standing.old if standing.is_rollout else 0,
-        "on a lost node": standing.stranded,
+        "on an unready node": standing.stranded,
         "Terminating": standing.terminating,
     }
     return [f"{number:,} {words}" for words, number in details.items() if number]

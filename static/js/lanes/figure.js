@@ -19,7 +19,7 @@ const SHADES = {
   bound: PLACED,
   old: PLACED,
   new: { name: 'new version', fill: '--part-3', line: '--own-3' },
-  stranded: { name: 'node is down', fill: '--part-6', line: '--own-6' },
+  stranded: { name: 'node is not ready', fill: '--part-6', line: '--own-6' },
   terminating: { name: 'Terminating', fill: '--no-tint', line: '--no-mark' },
   unqueued: { name: 'in no queue', fill: '--surface', line: '--control' },
   gated: { name: 'gated', fill: '--part-4', line: '--own-4' },
