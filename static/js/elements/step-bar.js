@@ -29,13 +29,16 @@ const identifyPosition = (state) => `${state.cluster.seq} ${state.link.since} ${
 /** On the board, the sentence on a cycle arrives with its picture. @param {any} state */
 function getHeadline(state) {
   const cycle = getShownCycle(state);
-  return cycle ? cycle.headline || cycle.sentence : '';
+  if (!cycle) return '';
+  const text = cycle.headline || cycle.sentence;
+  return state.step_rows ? `Earlier, in cycle ${cycle.number}: ${text}` : text;
 }
 
 /** Return what a step did besides the cycle that has the headline. @param {any} state @param {string} last */
 function describeRest(state, last) {
   const cycle = getShownCycle(state);
   if (!cycle) return '';
+  if (state.step_rows) return last && `Last: ${last}`;
   const sentences = last.split(/(?<=\.) /);
   const told = sentences.findIndex((text) => text.includes(`\`${cycle.pod}\``));
   return sentences.filter((_, index) => index !== told).join(' ');

@@ -28,9 +28,9 @@ function describeWait(card, { lane, nowUs }) {
   const facts = card.attempts && !card.backoff ? [`tried ${count(card.attempts)}×`] : [];
   if (card.backoff && card.release_us) facts.push(`leaves in ${card.may_pop_early ? '≤ ' : ''}${formatWait(card.release_us - nowUs)}`);
   if (card.flush_us && !card.waits_for) facts.push(`retry in ≤ ${formatWait(card.flush_us - nowUs)}`);
-  if (card.nominated_node) facts.push(`nominated to ${card.nominated_node}`);
+  const nomination = card.nominated_node && `nominated to ${card.nominated_node}`;
   const reason = lane === 'unschedulable' ? card.reason : card.backoff;
-  return [facts.join(', '), card.waits_for ? `waits for ${listPods(card.waits_for)} to stop` : reason].filter(Boolean);
+  return [facts.join(', '), nomination, card.waits_for ? `waits for ${listPods(card.waits_for)} to stop` : reason].filter(Boolean);
 }
 
 /** @param {any} card @param {Context} context @param {string[]} lines */
