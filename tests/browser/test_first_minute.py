@@ -46,7 +46,7 @@ def test_a_run_ends_with_a_summary_and_can_keep_retrying(visit, writer, runner):
     assert violations(page) == []
     keep(page, "settled")
     bar.get_by_role("button", name="Wait for the next timer").click()
-    expect(bar).to_contain_text("default/huge moves to ActiveQ for the periodic retry")
+    expect(bar).to_contain_text("default/huge moves to ActiveQ: max time")
 
 
 def test_every_page_has_the_same_frame_and_it_fits(visit, writer):
@@ -57,9 +57,9 @@ def test_every_page_has_the_same_frame_and_it_fits(visit, writer):
     for path in ("", "problems/"):
         page = visitor.open(f"/c/{name}/{path}")
         expect(page.locator("connection-chip")).to_contain_text("Simulating")
-        for width in (1280, 1440, 1700, 1900):
+        for width, rail in ((1280, 64), (1440, 184), (1700, 184), (1900, 184)):
             page.set_viewport_size({"width": width, "height": 900})
-            assert (page.locator(".rail").bounding_box()["width"], page.evaluate(OUTSIDE_THE_BAR)) == (184, 0), (
+            assert (page.locator(".rail").bounding_box()["width"], page.evaluate(OUTSIDE_THE_BAR)) == (rail, 0), (
                 path,
                 width,
             )

@@ -40,7 +40,7 @@ def test_the_tour(demo, visit):
     wait_until_live(page)
     active = page.locator("[data-lane=active] .queue-lane-count")
     expect(active).to_have_text("17")
-    expect(page.locator("[data-lane=gated] .queue-lane-count")).to_have_text("1")
+    expect(page.locator(".queue-notes")).to_contain_text("1 gated")
 
     # 2. Step: Celery workers score the nodes.
     page.keyboard.press("s")

@@ -50,10 +50,13 @@ def test_a_pod_goes_in_a_run_to_the_end_and_returns_with_restart(visit, writer, 
     page.evaluate(ADD_RUN_BUTTON)
     page.get_by_role("button", name="Go", exact=True).click()
     expect(page.locator("#step-next")).to_contain_text("Nothing is left to step")
-    expect(page.locator("h1:visible")).to_have_text("Not available at this step")
+    expect(page.locator("h1:visible")).to_contain_text("no longer exists: preempted by shop/payments")
     expect(page.locator(".topbar .run-speed")).to_have_value("3")
     page.get_by_role("button", name="Restart").click()
-    expect(page.locator("h1:visible")).to_contain_text("preview")
+    expect(page.locator("h1:visible")).to_contain_text("node-c2")
+    visitor.open("/c/tour/pods/shop/payments/")
+    page.get_by_role("button", name="Restart").click()
+    expect(page.locator("h1:visible")).to_have_text("Not available at this step")
     visitor.complaints[:] = [text for text in visitor.complaints if not text.startswith("404")]
 
 

@@ -65,7 +65,7 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_and_to_kubernetes
 
     open_section(page, next(phrases))
     press_and_wait(page, *"s" * 3)
-    expect(page.locator("h1")).to_contain_text(next(phrases))
+    expect(page.locator("#step-last")).to_contain_text(next(phrases))
     press_and_wait(page, *"s" * 6)
     expect(page.locator("queue-diagram")).to_contain_text(next(phrases))
     save_picture(page, "queue")

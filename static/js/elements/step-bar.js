@@ -31,7 +31,7 @@ function getHeadline(state) {
   const cycle = getShownCycle(state);
   if (!cycle) return '';
   const text = cycle.headline || cycle.sentence;
-  return state.step_rows ? `Earlier, in cycle ${cycle.number}: ${text}` : text;
+  return state.step_rows && !isPlaying(state) ? `Earlier, in cycle ${cycle.number}: ${text}` : text;
 }
 
 /** Return what a step did besides the cycle that has the headline. @param {any} state @param {string} last */
@@ -121,7 +121,8 @@ class StepBar extends HTMLElement {
     const step = response?.ok ? await response.json().catch(() => UNKNOWN) : UNKNOWN;
     this.isLoading = false;
     const isFollowing = state.isReplaying || (!state.past && isMirror());
-    if (state.step && (state.step.last !== step.last || state.step.next !== step.next) && !isFollowing) announce(`${getHeadline(state) || step.last} ${describeRest(state, step.last)} Next: ${step.next}`.replaceAll('`', ''));
+    const isNews = state.step ? state.step.last !== step.last || state.step.next !== step.next : state.command.seq > 0;
+    if (isNews && !isFollowing) announce(`${getHeadline(state) || step.last} ${describeRest(state, step.last)} Next: ${step.next}`.replaceAll('`', ''));
     this.store.dispatch({ type: 'part', part: { step: { ...step, position: identifyPosition(state) } } });
   }
 }
