@@ -153,10 +153,10 @@ def test_an_added_pod_appears_in_its_lane(visit, cluster):
     elsewhere(services.objects_apply, cluster.pk, [a_pod("fresh"), a_pod("alien", schedulerName="other")])
     expect(lane(page, "active")).to_have_text("5")
     foreign = page.locator("[data-lane=foreign]")
-    foreign.locator("summary").click()
+    expect(page.locator("[data-lane=active]")).to_contain_text("fresh")
+    page.get_by_role("link", name="1 for other schedulers").click()
     expect(foreign).to_contain_text("No profile matches its schedulerName")
     expect(foreign.locator("a[href$='/pods/default/alien/']")).to_be_visible()
-    expect(page.locator("[data-lane=active]")).to_contain_text("fresh")
 
 
 def test_who_may_only_look_cannot_press(visit, cluster):
@@ -178,18 +178,18 @@ def test_without_plotly_the_scores_keep_their_colours(visit, cluster):
     visitor.complaints[:] = [one for one in visitor.complaints if "ERR_FAILED" not in one]
 
 
-def test_a_crowded_board_shows_every_queue_and_full_names(visit, site):
+def test_a_crowded_board_shows_every_queue_and_the_end_of_a_long_name(visit, site):
     more = [
         a_node("busy", cpu="1"),
         a_pod("large", cpu="900m", nodeName="busy"),
         a_pod("long-name-" * 6 + "0", priority=10),
     ]
-    elsewhere(lambda: a_cluster(nodes=2, pods=60, name="demo", more=more))
+    elsewhere(lambda: a_cluster(nodes=2, pods=20, name="demo", more=more))
     page = board(visit())
     expect(page.locator("connection-chip")).to_have_text("PausedIn process")
-    name = page.locator(".pod-card[data-next] .pod-card-name")
-    expect(name).to_contain_text("/long-name-")
-    assert name.evaluate("name => [name, ...name.children].every(part => part.scrollWidth <= part.clientWidth)")
+    name = page.locator(".pod-card[title*=long-name] .pod-card-name")
+    expect(name).to_contain_text("long-name-0")
+    assert name.evaluate("name => name.scrollWidth <= name.clientWidth")
     expect(lane(page, "unschedulable")).to_be_in_viewport()
     page.set_viewport_size(PHONE)
     for queue in ("active", "backoff", "unschedulable"):

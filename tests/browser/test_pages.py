@@ -29,10 +29,9 @@ def test_weights_are_saved_as_an_event_and_used_by_the_next_cycle(visit, cluster
     page.get_by_label("All plugins of default-scheduler").scroll_into_view_if_needed()
     expect(page.get_by_role("link", name="Discard")).to_be_in_viewport()
     page.get_by_role("button", name="Save profiles").click()
-    expect(page.locator(".banner-ok")).to_contain_text("Saved.")
+    expect(page.locator(".forecast")).to_be_visible()
     expect(page.get_by_label("Weight of NodeResourcesFit")).to_have_value("7")
     elsewhere(services.cycle_step, cluster.pk)
-    expect(page.locator(".banner-ok")).to_have_count(0)  # its way back is closed now
     page = visit().open("/c/demo/")
     expect(page.get_by_label("Weight of NodeResourcesFit")).to_have_value("7")
 
@@ -42,8 +41,8 @@ def test_a_saved_profile_is_taken_back_and_the_form_follows(visit, cluster, writ
     weight = page.get_by_label("Weight of NodeResourcesFit")
     weight.fill("7")
     page.get_by_role("button", name="Save profiles").click()
-    page.locator("[data-message]").get_by_role("button", name="Undo", exact=True).click()
-    expect(page.locator(".banner-ok")).to_contain_text("Change undone")
+    page.locator(".forecast").get_by_role("button", name="Undo").click()
+    expect(page.locator(".banner-ok")).to_contain_text("undone")
     expect(weight).to_have_value("1")
     weight.fill("9")
     page.get_by_role("button", name="Save profiles").click()

@@ -114,7 +114,6 @@ def test_the_screen_alone_tells_why_a_pod_was_not_retried(visit, cluster):
     story.get_by_role("button", name="Node worker-4 added").click()
     expect(story).to_contain_text("NodeResourcesFit returned Queue, so it was requeued to BackoffQ")
     expect(page).to_have_url(re.compile("event=[0-9]+#story"))
-    page.click("#hints summary")
     story.get_by_role("button", name="Node worker-3 added").click()
     expect(story).to_contain_text("Not retried")
 

@@ -102,7 +102,6 @@ def test_the_tour(demo, visit):
     # 7. Plan a UnitedDeployment with the slider, apply the plan, and run.
     visitor.open("/c/rollout/")
     open_section(page, "UnitedDeployments")
-    click_and_load(page.locator("main").get_by_role("link", name="storefront").first)
     page.locator("main input[type=range]").fill("5")
     expect(page.locator("[data-subset=spot-pool] > .num")).to_have_text("1")
     click_and_load(page.get_by_role("button", name="Apply plan").first)

@@ -107,7 +107,7 @@ class PodPage:
     def detail(self) -> str:
         text = self.found.cause.detail if self.found is not None and self.found.cause is not None else ""
         if self.outlook.lead and self.chosen is not None and self.found is not None:
-            return f"{describe_past_attempt('it', self.chosen, self.found)} {text}".strip()
+            return f"{describe_past_attempt('It', self.chosen, self.found)} {text}".strip()
         decision = self.chosen.decision if self.chosen is not None and not self.is_last else None
         return f"{text}{describe_victims(decision)}".strip() if decision is not None else text
 

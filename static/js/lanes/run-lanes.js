@@ -21,7 +21,8 @@ const RETRY_MS = 5000;
 const CHOICE = 'podium-lanes';
 const FAILED = 'Not current: the server did not answer.';
 const FORECAST = 'Forecast, from the edit to the end. Back shows what came before.';
-const smallScreen = matchMedia('(max-height: 799px), (max-width: 600px)');
+const LEAST_HEIGHT = document.documentElement.dataset.page === 'queue' ? 1000 : 800; // the queue diagram cannot shrink
+const smallScreen = matchMedia(`(height < ${LEAST_HEIGHT}px), (max-width: 600px)`);
 
 /** @param {Run} run */
 function describeRun({ picture, cycle, is_whole: isWhole, is_undone: isUndone }) {

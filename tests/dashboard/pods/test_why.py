@@ -446,7 +446,7 @@ def test_what_an_attempt_would_find_now_is_told(browser, cluster):
     told = data(browser)
     assert told["now"] == "It now fits on `large`."
     assert told["sentence"].startswith(f"`{told['pod']}` now fits on `large`, but it is still ")
-    assert told["detail"].startswith("it was unschedulable at attempt 2. ")
+    assert told["detail"].startswith("It was unschedulable at attempt 2. ")
     assert data(browser, f"?at={cluster.seq}")["now"] == ""
     assert data(browser, "?attempt=1")["now"] == ""
     more = [a_pod("gated", schedulingGates=[{"name": "example.com/wait"}]), a_pod("vast", cpu="900")]
