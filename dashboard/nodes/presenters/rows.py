@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from dashboard.common.colours import OwnerStyles
-from dashboard.common.subset_colours import find_subset_styles
+from dashboard.uniteddeployments.presenters.colours import find_subset_styles
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects import Node

@@ -16,7 +16,6 @@ import { walkCards } from './walk.js';
 /** @typedef {{key: string, parts: Element[]}} Entry */
 
 const EXITS = { active: 'Pop', backoff: 'backoff ends', unschedulable: 'the cluster changes' };
-const [USUAL_ENTRIES, MAX_GROWTH] = [2, 4]; // a queue with more entries takes room from the others
 const MAX_ANIMATED_EVENTS = 40; // about ten cycles: nobody can follow more
 
 /** @param {string} text */
@@ -67,11 +66,10 @@ class QueueColumn extends HTMLElement {
     const byName = Object.fromEntries(lanes.map((/** @type {any} */ lane) => [lane.name, lane]));
     const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked };
     this.drawCycle(cycle);
-    for (const { name, size, list, root } of this.boxes) {
+    this.style.setProperty('--filled', String(this.boxes.filter(({ name }) => byName[name].count).length || 1));
+    for (const { name, size, list } of this.boxes) {
       setText(size, count(byName[name].count));
       const entries = listEntries(byName[name], { ...context, lane: name }, ui.openWorkload);
-      const hasOpenWorkload = entries.some((entry) => entry.parts.length > 1);
-      root.style.flexGrow = String(hasOpenWorkload ? MAX_GROWTH : Math.min(MAX_GROWTH, Math.max(1, entries.length / USUAL_ENTRIES)));
       keyed(list, entries, (/** @type {Entry} */ entry) => entry.key, () => h('li'), (/** @type {Element} */ item, /** @type {Entry} */ entry) => morph(item, ...entry.parts));
     }
     morph(this.notes, ...listNotes(byName.gated.count, cluster.pods_foreign, context));
