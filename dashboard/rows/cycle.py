@@ -28,6 +28,7 @@ from dashboard.rows.verdicts import choose_resources, group_rejected, group_unex
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.explain.pending.nodes import measure_distances
 from scheduler.engine.explain.placement import describe_score_errors
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, uses_described
 from scheduler.engine.formatting import count
 from scheduler.engine.runtime.filtering import list_nominated_infos
 from scheduler.selectors.attempts import Attempt
@@ -71,6 +72,10 @@ def _describe_error(attempt: Attempt) -> str:
         return f"This cycle can no longer be recomputed: {attempt.lost}"
     if attempt.errors:
         return f"{describe_score_errors(attempt.errors)}, so there are no totals."
+    if attempt.shows("Filter") and attempt.cycle.unsupported_feature:
+        return f"No node was examined: Podium does not simulate {attempt.cycle.unsupported_feature}."
+    if has_verdicts(attempt) and not attempt.cycle.error and uses_described(attempt.cycle):
+        return f"These results may be wrong, because {DESCRIBE_OMITS}."
     return attempt.cycle.error
 
 

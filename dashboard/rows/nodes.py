@@ -166,11 +166,13 @@ def _list_label_keys(pod: Pod) -> list[str]:
 
 def _list_facts(node: Node, keys: Sequence[str]) -> list[str]:
     zone = zone_of(node)
-    facts = [_format_label(key, node.labels) for key in keys if key in node.labels and shorten_key(key) != "zone"]
-    if not keys:
+    if keys:
+        facts = [_format_label(key, node.labels) for key in keys if key in node.labels and shorten_key(key) != "zone"]
+        facts.append(zone)
+    else:
         offered = node_allocatable(node)
-        facts = [f"{describe_amount(CPU, offered.get(CPU, 0))}, {format_memory(offered.get(MEMORY, 0))}"]
-    return [*facts, zone] if zone else facts
+        facts = [zone, f"{describe_amount(CPU, offered.get(CPU, 0))}, {format_memory(offered.get(MEMORY, 0))}"]
+    return list(filter(None, facts))
 
 
 def _format_label(key: str, labels: Mapping[str, str]) -> str:

@@ -2,7 +2,7 @@
 
 from dashboard.rows.bars import describe_amount, get_request
 from dashboard.rows.schemas import PreemptionRule, RowPreemption, RowsPreemption
-from dashboard.rows.verdicts import summarize_status
+from dashboard.rows.verdicts import has_verdicts, summarize_status
 from scheduler.engine.explain.preemption import describe_nomination
 from scheduler.engine.formatting import age, capitalize, count, list_some
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
@@ -24,7 +24,7 @@ _SUM, _START = 2, 4
 def find_preemption(attempt: Attempt) -> Preemption | None:
     """Return the record of PostFilter. What a real scheduler tried is not known."""
     result = attempt.cycle.post_filter_result
-    if result is None or attempt.record.observation or not attempt.shows("Bind"):
+    if result is None or attempt.record.observation or not attempt.shows("Bind") or not has_verdicts(attempt):
         return None
     return result.details if isinstance(result.details, Preemption) else None
 
@@ -82,11 +82,12 @@ def present_victims(attempt: Attempt, record: Preemption, node: str, resource: s
     if node not in record.candidates:
         return {"victims": [], "text": _explain_no_victims(attempt, record, node), "measures": []}
     victims = record.candidates[node].pods
-    freed = describe_amount(resource, sum(get_request(pod, resource) for pod in victims))
+    freed = sum(get_request(pod, resource) for pod in victims)
+    verb = "will" if node == record.nominated else "would"
     compared = [index for index, comparison in enumerate(record.comparisons) if node in comparison.values]
     return {
         "victims": [pod.key for pod in victims],
-        "text": f"{'will' if node == record.nominated else 'would'} free {freed}",
+        "text": f"{verb} free {describe_amount(resource, freed)}" if freed else "",
         "measures": [_format_measure(attempt, record, index, node) for index in compared],
     }
 

@@ -21,8 +21,11 @@ _MAX_REASONS = 5
 
 
 def has_verdicts(attempt: Attempt) -> bool:
-    is_broken = bool(attempt.cycle.error) and not len(attempt.cycle.feasible)
-    return attempt.shows("Filter") and not attempt.lost and not is_broken
+    """Return whether Filter's results are known."""
+    cycle = attempt.cycle
+    if not attempt.shows("Filter") or attempt.lost or cycle.unsupported_feature:
+        return False
+    return not cycle.error or len(cycle.feasible) > 0
 
 
 def choose_resources(attempt: Attempt) -> Resources:

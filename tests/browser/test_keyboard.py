@@ -84,9 +84,9 @@ def test_a_case_from_its_question_to_the_next_case_by_keys_alone(visit, site):
     seek(page, "Next: Score")
     page.keyboard.press("Enter")
     expect(page.get_by_role("region", name="Score", exact=True)).to_be_focused()
-    seek(page, "50")
-    page.keyboard.press("Enter")
-    expect(page.get_by_role("group", name="NodeResourcesFit on small")).to_be_focused()
+    page.get_by_label("small, NodeResourcesFit: 50").press("Enter")
+    expect(page.get_by_role("dialog", name="Calculation")).to_contain_text("50 × 1")
+    page.keyboard.press("Escape")
     for stage in ("Select", "Answer"):
         page.keyboard.press("]")
         expect(page.get_by_role("region", name=stage, exact=True)).to_be_focused()

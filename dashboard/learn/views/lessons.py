@@ -100,6 +100,8 @@ def lesson_page(request: HttpRequest, slug: str) -> HttpResponse:
     if guess or context["present"]:
         context |= _build_result_context(request, lesson, guess)
     context |= _build_picture(lesson, is_revealed="played" in context)
+    if context.get("last"):
+        context["stage_rows"] = _build_stage_rows(context["last"].made)
     return show(request, "learn/lesson.html", "learn", **context)
 
 
@@ -108,7 +110,7 @@ def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
     if lesson.head.picture == "queues" and (frames := load_journey(lesson)):
         return {"journey": frames[: None if is_revealed else 1], "last": None}
     if lesson.head.picture == "map-reduce" and (last := load_outcome(lesson).decisive):
-        view = _build_rows(last.made, RowQuery(), is_revealed=is_revealed)
+        view = _build_rows(last.made, "Bind" if is_revealed else "Map")
         if "scores" in view:
             return {"map_reduce": view, "last": None}
     if lesson.head.picture == "reconcile" and is_revealed:
@@ -116,18 +118,31 @@ def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
     return {}
 
 
-def _build_rows(attempt: Attempt, query: RowQuery, *, is_revealed: bool) -> RowsView:
-    shown = attempt if is_revealed else replace(attempt, reached=PHASES.index("Map"))
+def _build_stage_rows(attempt: Attempt) -> dict[str, RowsView]:
+    """Return the rows of each stage that has something to add."""
+    stages = {"filter": _build_rows(attempt, "Filter")}
+    if attempt.scores is not None:
+        stages["score"] = _build_rows(attempt, "Sum")
+    elif attempt.record.decision and attempt.record.decision.victims:
+        stages["pick"] = _build_rows(attempt, "Bind")
+    return stages
+
+
+def _build_rows(attempt: Attempt, phase: str, query: RowQuery | None = None) -> RowsView:
+    shown = replace(attempt, reached=min(attempt.reached, PHASES.index(phase)))
     return build_cycle_rows(shown, OwnerStyles(attempt.cycle.snapshot.infos), query, _IN_PROCESS)
 
 
 @require_safe
 def get_rows(request: HttpRequest, slug: str) -> HttpResponse:
-    """Return a lesson's rows as JSON: `?upto=Map` before the answer, `?version=today` for the default version."""
+    """Return a lesson's rows as JSON after the phase `?upto=`. `?version=today` asks for the default version."""
     attempt = _get_attempt_or_404(request, slug)
     if request.GET.get("version") == "today":
         attempt = recompute_today(attempt)
-    return json_response(_build_rows(attempt, read_row_query(request), is_revealed=request.GET.get("upto") != "Map"))
+    phase = request.GET.get("upto", "Bind")
+    if phase not in PHASES:
+        raise Http404(f"`upto` must be one of {', '.join(PHASES)}.")
+    return json_response(_build_rows(attempt, phase, read_row_query(request)))
 
 
 @require_safe

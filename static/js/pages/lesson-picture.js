@@ -1,5 +1,5 @@
 // @ts-check
-// A lesson's picture: its pod on the queue diagram, or its scores in the board's rows.
+// A lesson's picture: its pod on the queue diagram, or its cycle in the board's rows.
 import { sentence } from '../dom.js';
 import { NodeRows } from '../elements/node-rows.js';
 import { QueueDiagram } from '../elements/queue-diagram.js';
@@ -9,8 +9,10 @@ import { SECOND } from '../format.js';
 
 const TICK_MS = 100;
 const data = JSON.parse(document.getElementById('picture')?.textContent ?? 'null');
-const picture = document.querySelector('node-rows, queue-diagram');
-if (picture instanceof NodeRows) picture.show(data, location.pathname);
+const picture = document.querySelector('queue-diagram');
+for (const rows of document.querySelectorAll('node-rows')) {
+  if (rows instanceof NodeRows) rows.show(JSON.parse(rows.querySelector('script')?.textContent ?? ''), location.pathname);
+}
 if (picture instanceof QueueDiagram) playJourney(picture, data);
 
 /** Show one frame at a time. A backoff counts down in real time, and the pod then moves on by itself.

@@ -2,7 +2,7 @@
 // Makes a grid one stop of Tab: arrows move by cell, and Enter presses the cell.
 
 /** @type {Record<string, number[]>} */
-const MOVES = { ArrowLeft: [0, -1], ArrowRight: [0, 1], ArrowUp: [-1, 0], ArrowDown: [1, 0], PageUp: [-10, 0], PageDown: [10, 0] };
+const MOVES = { ArrowLeft: [0, -1], ArrowRight: [0, 1], ArrowUp: [-1, 0], ArrowDown: [1, 0] };
 
 /** @param {number} index @param {{length: number}} items */
 const limitIndex = (index, items) => Math.max(0, Math.min(index, items.length - 1));

@@ -36,7 +36,7 @@ export function buildPhases(scene) {
   if (mode === 'no-fit') return [buildPhase('Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(preemption) : [])];
   const filter = buildPhase('Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
   if (scores) return [filter, ...buildScoringPhases(scene, scores)];
-  if (!number) return [filter, buildPhase('Preview', 'only the filters are run', false, 2)];
+  if (!number) return [filter, buildPhase('Preview', `the filters for ${attempt.pod.key}, now`, false, 2)];
   return [filter, buildPhase('Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase('Sum, Select', '', Boolean(chosen))];
 }
 
@@ -60,7 +60,7 @@ function buildScoringPhases({ layout: { columns }, parts }, scores) {
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
 export function buildHeadings(scene, buildWeight) {
-  const bar = buildHeading({}, scene.view.resources.join(' and '), ' ', h('small', { class: 'rows-legend' }, buildLegend(scene.view)));
+  const bar = buildHeading({}, scene.view.resources.join(' and '), scene.view.preemption && scene.layout.mode !== 'compact' && ', with priority', ' ', h('small', { class: 'rows-legend' }, buildLegend(scene.view)));
   return [buildHeading({}, buildHiddenText('Node')), bar, ...buildResultHeadings(scene, buildWeight)];
 }
 
