@@ -40,7 +40,7 @@ def test_long_queues_and_many_nodes_stay_in_view(visit, site):
     expect(page.locator("[data-lane=active] .queue-more")).to_have_text(["3 more", "4 more"])
     page.keyboard.press("ArrowDown")
     expect(page.locator("[data-key='default/etl-0']")).to_be_focused()
-    expect(page.locator("[data-lane=unschedulable] [data-key='default/huge']")).to_be_in_viewport()
+    expect(page.locator("[data-lane=unschedulable] [data-key='default/vast']")).to_be_in_viewport()
 
     page.locator(".overview-stage").click(position={"x": 5, "y": 5})
     expect(page.get_by_placeholder("Find a node")).to_have_value("node-0")

@@ -8,6 +8,7 @@ import { morph } from '../morph.js';
 import { drawCyclePod } from '../queue/cycle-pod.js';
 import { drawPod, drawWorkload, linkToTable } from '../queue/pod-card.js';
 import { getShownCycle } from '../shown-cycle.js';
+import { isPlaying } from '../swap.js';
 import { Arrivals } from './lane-arrivals.js';
 import { WORDS } from './queue-words.js';
 import { walkCards } from './walk.js';
@@ -73,7 +74,15 @@ class QueueColumn extends HTMLElement {
       keyed(list, entries, (/** @type {Entry} */ entry) => entry.key, () => h('li'), (/** @type {Element} */ item, /** @type {Entry} */ entry) => morph(item, ...entry.parts));
     }
     morph(this.notes, ...listNotes(byName.gated.count, cluster.pods_foreign, context));
+    if (moved.length && !isPlaying(state)) this.reveal(moved[0]);
     travel(this, places);
+  }
+
+  /** Scroll a pod's queue to it, but not the page. @param {string} key */
+  reveal(key) {
+    const card = this.querySelector(`[data-key="${CSS.escape(key)}"]`);
+    const list = card?.closest('ul');
+    if (card && list) list.scrollTop += card.getBoundingClientRect().bottom - list.getBoundingClientRect().bottom;
   }
 
   /** @param {any} cycle */

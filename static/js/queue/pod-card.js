@@ -15,7 +15,7 @@ export function drawName(key) {
 }
 
 /** @param {number} us */
-const formatWait = (us) => (us < 10 * SECOND ? `${Math.max(0, Math.ceil(us / (SECOND / 10))) / 10}s` : age(us));
+const formatWait = (us) => (us < 10 * SECOND ? `${Math.max(0, Math.ceil(us / (SECOND / 10))) / 10}s` : age(Math.ceil(us / SECOND) * SECOND));
 
 /** @param {string[]} keys */
 function listPods(keys) {
