@@ -7,3 +7,6 @@ ONLY_ONE = "scoring skipped: only one feasible node"
 
 def plain(sentence: str) -> str:
     return strip_markup(sentence)
+
+
+_MILLI_US = 1_000

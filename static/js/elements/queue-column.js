@@ -78,9 +78,9 @@ class QueueColumn extends HTMLElement {
     travel(this, places);
   }
 
-  /** Scroll a pod's queue to it, but not the page. @param {string} key */
+  /** Scroll a pod's queue to it, but not the page. ActiveQ keeps its next pod in view. @param {string} key */
   reveal(key) {
-    const card = this.querySelector(`[data-key="${CSS.escape(key)}"]`);
+    const card = this.querySelector(`[data-lane]:not([data-lane=active]) [data-key="${CSS.escape(key)}"]`);
     const list = card?.closest('ul');
     if (card && list) list.scrollTop += card.getBoundingClientRect().bottom - list.getBoundingClientRect().bottom;
   }
