@@ -9,10 +9,10 @@ from dashboard.lanes.presenters.axis import format_duration
 from dashboard.lanes.presenters.picture import present_pod_lane
 from dashboard.lanes.schemas import Picture
 from dashboard.pods.presenters.history import load_notes
-from scheduler.analysis.lives.records import PLACE_NAMES, STRANDED, TERMINATING, UNQUEUED, Stretch
+from scheduler.analysis.lives.records import PLACE_NAMES, STRANDED, UNQUEUED, Stretch
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.explain.pending.text import count_reasons
-from scheduler.engine.formatting import capitalize, count, list_some
+from scheduler.engine.formatting import count, list_some
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, UNSCHEDULABLE
 from scheduler.engine.state.moves import BOUND, GONE
 from scheduler.models import Cluster, Event
@@ -100,10 +100,8 @@ def _name_place(stretch: Stretch) -> str:
         return f"On `{stretch.node}`"
     if stretch.place == STRANDED:
         return f"On `{stretch.node}`, which is down"
-    if stretch.place == TERMINATING and stretch.ending == "evicted":
-        return "Evicted, Terminating"
-    if stretch.place == GONE and stretch.ending in ("evicted", "completed", "failed"):
-        return capitalize(stretch.ending)
+    if stretch.ending == "evicted":  # its cause does not say so
+        return f"{PLACE_NAMES[stretch.place]} (evicted)"
     return PLACE_NAMES[stretch.place]
 
 
@@ -114,17 +112,14 @@ def _add_logged_details(cluster: Cluster, key: str, entries: list[_Entry]) -> No
     decisions = {record.number: record.decision for record in records}
     for event in Event.objects.filter(cluster=cluster.pk, object_key=f"Pod/{key}", seq__in=by_seq):
         entry = by_seq[event.seq]
+        decision = decisions.get(entry.cycle)
         if event.kind == "CycleStarted":
             entry.title = f"Attempt {event.payload['attempt']:,}"
         elif entry.cause in ("created", "deleted") and event.actor:
             entry.details.append(f"by {actors.find(event)}")
-        elif event.kind == "PodMoved" and (decision := decisions.get(entry.cycle)):
+        elif event.kind == "PodMoved" and decision:
             entry.details.append(_describe_rejection(decision))
-        elif (
-            event.kind == "CycleFinished"
-            and not event.payload.get("observation")
-            and (decision := decisions.get(entry.cycle))
-        ):
+        elif event.kind == "CycleFinished" and not event.payload.get("observation") and decision:
             entry.cause = _describe_choice(decision) or entry.cause
 
 
