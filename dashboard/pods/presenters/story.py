@@ -99,7 +99,7 @@ def _name_place(stretch: Stretch) -> str:
     if stretch.place == BOUND:
         return f"On `{stretch.node}`"
     if stretch.place == STRANDED:
-        return f"On `{stretch.node}`, which is down"
+        return f"On `{stretch.node}`, which is not ready"
     if stretch.ending == "evicted":  # its cause does not say so
         return f"{PLACE_NAMES[stretch.place]} (evicted)"
     return PLACE_NAMES[stretch.place]

@@ -91,6 +91,14 @@ class RunLanes extends HTMLElement {
     if (isStale && !this.isLoading) this.load();
     if (this.wantsForecast && this.paired?.seq !== this.store.state.cluster.seq) this.loadForecast();
     this.draw();
+    queueMicrotask(() => this.shareProgress());
+  }
+
+  /** During a run, the step bar loads nothing itself. Otherwise this would only repaint the page. */
+  shareProgress() {
+    const { state } = this.store;
+    const progress = (isPlaying(state) && !this.hasFailed && this.run?.progress) || '';
+    if (progress !== (state.progress_line ?? '')) this.store.dispatch({ type: 'part', part: { progress_line: progress } });
   }
 
   draw() {
@@ -129,8 +137,6 @@ class RunLanes extends HTMLElement {
     if (run) this.loaded = request;
     this.restMs = Math.min(RETRY_MS, Math.max(RUN_MS, REST_FACTOR * (performance.now() - began)));
     this.isLoading = false;
-    const progress = run?.progress ?? '';
-    if (progress !== (this.store.state.progress_line ?? '')) this.store.dispatch({ type: 'part', part: { progress_line: progress } });
     this.update();
   }
 
