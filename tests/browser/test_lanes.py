@@ -97,6 +97,7 @@ def test_a_lost_zone_is_followed_by_subset_across_a_shortened_wait(visit, writer
     cluster = elsewhere(lose_zone)
     take_steps(cluster, 2)
     page = open_lanes(visit, "/c/rollout/queue/")
+    page.get_by_role("button", name="The run", expanded=False).click()
     expect(get_note(page, "spot-pool")).to_have_text("3 on an unready node")
     page.keyboard.press("s")
     expect(page.locator("#step-last")).to_contain_text("2 pods are evicted: b-1 was unreachable for 5m.")
