@@ -210,7 +210,7 @@ def run(cluster_id: int, pages: list[Any], speed: float) -> dict[str, Any]:
         pages[0].evaluate(TIME_FRAMES)
     first, began = row.values_list("seq", flat=True).get(), time.monotonic()
     last, changed, running = first, began, True
-    run_start(cluster_id, speed)
+    run_start(cluster_id, speed, "idle" if speed else "")  # a paced run would otherwise go on
     while running:
         pages[0].wait_for_timeout(LOOK_MS) if pages else time.sleep(LOOK_MS / 1000)
         seq, wanted = row.values_list("seq", "wanted").get()

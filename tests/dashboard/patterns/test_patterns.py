@@ -3,7 +3,7 @@
 import pytest
 
 from dashboard.board.schemas import BoardState
-from dashboard.cycles.schemas import CycleView, MapReduceView
+from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.patterns.views import load_samples
 from dashboard.queue.schemas import Diagram, Flow, QueueRules
 from tests.dashboard.shapes import faults
@@ -19,7 +19,7 @@ CYCLES = [(f"cycles.{name}", CycleView) for name in ("placed", "tied", "refused"
         ("flow", Flow),
         ("diagram", Diagram),
         ("rules", QueueRules),
-        ("map_reduce", MapReduceView),
+        ("classic_rows", RowsView),
         *CYCLES,
     ],
 )
