@@ -37,6 +37,9 @@ export function computeLayout(view, { width, height }, hasAllScores) {
   return { mode, columns, widths: computeWidths(view, mode, columns, width), lines: listLines(view, mode, rowHeight, hasAllScores) };
 }
 
+/** @param {Layout} layout @param {number} height */
+export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => line.height)) - REDUCE_ROW + AROUND_ROWS <= height;
+
 /** @param {RowsView} view @param {number} width @returns {Mode} */
 function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
   if (width < COMPACT_BELOW) return 'compact';

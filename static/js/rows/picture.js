@@ -2,11 +2,11 @@
 // Draws a view of the rows at the size of its host: the headings, the grid over its heatmap, and the outcome.
 import { look } from '../charts/plot.js';
 import { h, setProps } from '../dom.js';
-import { morph } from '../morph.js';
+import { morph, morphInert } from '../morph.js';
 import { GridCursor } from './cursor.js';
 import { buildHeadings, buildPhases, buildTitle } from './head.js';
 import { buildAllScoresFigure, buildRowsFigure } from './heatmap.js';
-import { computeLayout, sum, toRem } from './layout.js';
+import { computeLayout, fitsHeight, sum, toRem } from './layout.js';
 import { buildLine } from './lines.js';
 import { buildOutcome, buildSummary } from './outcome.js';
 import { WINNER } from './parts.js';
@@ -22,6 +22,7 @@ import { PlotLayer } from './plot-layer.js';
 const PADDING = 32; // px, as in node-rows.css
 
 export class RowsPicture {
+  mayScroll = false;
   room = { width: 0, height: 0 };
   plots = [new PlotLayer('rows'), new PlotLayer('all')];
   title = h('div', { class: 'rows-title' });
@@ -59,6 +60,7 @@ export class RowsPicture {
   /** @param {import('./types.js').RowsView} view @param {Set<string>} parts @param {Options} options */
   draw(view, parts, { buildWeight, isPassing, getAllScores }) {
     const layout = computeLayout(view, this.room, Boolean(getAllScores));
+    this.mayScroll = !fitsHeight(layout, this.room.height);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
     const scene = { view, layout, parts, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
     const focusedRow = this.body.querySelector(':scope > :focus-within');
@@ -66,14 +68,14 @@ export class RowsPicture {
     // Plotly goes first: it measures the page, which is cheap only before the rows change.
     this.plots[0].show(isPassing ? null : buildRowsFigure(scene, look()));
     this.plots[1].show(getAllScores && buildAllScoresFigure(scene, getAllScores(), look()));
-    const style = `--columns: ${layout.widths.map(toRem).join(' ')}; --left: ${toRem(sum(layout.widths.slice(0, 2)))};`;
+    const style = `--width: ${toRem(sum(layout.widths))}; --columns: ${layout.widths.map(toRem).join(' ')}; --left: ${toRem(sum(layout.widths.slice(0, 2)))};`;
     setProps(this.sheet, { style, 'data-mode': layout.mode });
     setProps(this.grid, { hidden: !view.nodes.length && !view.is_grouped });
     setProps(this.summary, { 'data-beside': layout.mode === 'step' && !view.nodes.some(({ change }) => change) });
     morph(this.title, ...buildTitle(view));
     morph(this.phases, ...buildPhases(scene));
-    morph(this.headings, ...buildHeadings(scene, buildWeight));
-    morph(this.body, ...layout.lines.map((line) => buildLine(scene, line)));
+    morphInert(this.headings, ...buildHeadings(scene, buildWeight));
+    morphInert(this.body, ...layout.lines.map((line) => buildLine(scene, line)));
     morph(this.summary, ...buildSummary(view));
     morph(this.outcome, ...buildOutcome(scene));
     if (focusedNode) this.cursor.followNode(focusedNode);
@@ -85,7 +87,7 @@ export class RowsPicture {
   /** Scroll the chosen or first changed row into view, without moving the page. */
   revealResult() {
     const line = this.body.querySelector('.rows-line[data-state=win], .rows-line:has(.rows-change > span)');
-    if (!line) return;
+    if (!line || !this.mayScroll) return;
     const [row, frame] = [line.getBoundingClientRect(), this.root.getBoundingClientRect()];
     if (row.bottom > frame.bottom || row.top < frame.top + this.headings.offsetHeight) this.root.scrollTop += row.top - frame.top - frame.height / 2;
   }

@@ -35,8 +35,7 @@ function buildTrack({ allocatable, pods }, resource, options) {
   const scale = Math.max(allocatable[resource], requested) || 1;
   /** @param {BarPod} pod @param {number} amount @param {string} state */
   const buildPiece = (pod, amount, state) => {
-    const colour = !isMuted || owner === pod.owner ? `--own:var(--own-${pod.colour})` : '';
-    const props = { 'data-pod': pod.key, 'data-state': state || null, 'data-marked': owner === pod.owner, title: `${pod.key}: ${describePod(pod)}`, style: `width:${(100 * amount) / scale}%;${colour}` };
+    const props = { 'data-pod': pod.key, 'data-state': state || null, 'data-marked': owner === pod.owner, title: `${pod.key}: ${describePod(pod)}`, 'data-colour': (!isMuted || owner === pod.owner) && pod.colour, style: `width:${(100 * amount) / scale}%` };
     return h('i', props, resource === 0 && state !== 'incoming' && buildLabel(pod, (width * amount) / scale, options));
   };
   const pieces = pods.filter(({ amounts }) => amounts[resource]).map((pod) => buildPiece(pod, pod.amounts[resource], pod.state));
