@@ -36,7 +36,7 @@ class RowPreemption(TypedDict):
     measures: list[str]  # by rule, as far as the node was still a candidate
 
 
-class RowForecast(TypedDict):
+class _RowForecast(TypedDict):
     exists: bool  # now; if not, the row's own bar is to be ignored
     is_edited: bool
     ends: list[PodBar | None]  # without the edit and with it; None if that run ends without the node
@@ -54,7 +54,7 @@ class NodeRow(TypedDict):
     verdict: NotRequired[Verdict]
     place: NotRequired[int]  # among the feasible nodes, in the order found
     preemption: NotRequired[RowPreemption]
-    forecast: NotRequired[RowForecast]
+    forecast: NotRequired[_RowForecast]
     change: NotRequired[str]  # what the last step did here; names are in backticks
 
 
