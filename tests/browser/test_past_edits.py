@@ -34,7 +34,7 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     expect(other.locator("#step-last")).to_contain_text("Add: early. operator went back to make it.")
     assert list_cordoned() == []
     press_and_wait(page, "s")
-    expect(page.locator("#step-last")).to_contain_text("The edit “Cordon: node-a3” is repeated.")
+    expect(page.locator("#step-notes")).to_contain_text("The edit “Cordon: node-a3” is repeated.")
 
     visitor.open("/c/tour/nodes/node-a1/")
     press_and_wait(page, "b")

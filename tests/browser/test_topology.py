@@ -59,7 +59,7 @@ def unfolded(page: Page) -> None:
 
 
 def test_all_that_speaks_against_each_node_is_shown(visit, refused):
-    page = visit().open("/c/demo/cycles/1/")
+    page = visit().open("/c/demo/cycles/1/#topology")
     shown(page)
     for width in (1440, 390):
         assert too_wide(page, (width,)) == []

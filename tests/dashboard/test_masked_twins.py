@@ -8,6 +8,8 @@ import yaml
 from django.db import transaction
 from django.test import Client
 
+from dashboard.nodes.presenters import rows as node_rows
+from dashboard.nodes.presenters import tiles
 from scheduler import services, store
 from scheduler.engine.commands import Schedule, UpdateObject
 from scheduler.engine.errors import Refused
@@ -74,6 +76,8 @@ def observe_twins(build, observe):
     """Each twin gets the same name and, on SQLite, the same row numbers."""
     observations = []
     for secret in (FIRST, SECOND):
+        for presenter in (node_rows, tiles):  # they keep the colours that an earlier cluster of this number gave out
+            presenter._cache.clear()
         with transaction.atomic():
             observations.append(observe(create_cluster(build(secret))))
             transaction.set_rollback(True)

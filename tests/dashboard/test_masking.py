@@ -147,7 +147,7 @@ def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, edi
         responses = dict(fetch_dashboard(client, case, **query))
         assert [name for name, response in responses.items() if CANARY in read_body(response)] == []
         missing = [name for name, response in responses.items() if response.status_code == 404]
-        missing.remove("lesson-explain")  # the case has no score to explain
+        missing = [name for name in missing if not name.startswith("edit-forecast-")]  # see edits/test_forecasts.py
         missing.remove("what-if-profile")  # it needs another kind of job
         assert all(name.startswith("mirror") for name in missing), missing
     question = what_if.parse_question({"kind": "profile", "restarts": 1, "seeds": 1, "to": "headroom"})

@@ -1,4 +1,4 @@
-// The board: queues, cycle, cluster and timeline, kept live.
+// The board: the queues and the rows, kept live.
 import { locateMoment } from '../past.js';
 import { startTransport } from '../transport.js';
 import '../elements/queue-column.js';
