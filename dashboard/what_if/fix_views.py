@@ -11,7 +11,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from dashboard.common.results import may_branch, redirect_to_replay
-from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, show
+from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, read_at_seq, show
 from dashboard.what_if import presenters
 from dashboard.what_if.views import read_seq
 from scheduler import store
@@ -41,14 +41,16 @@ def show_fix_result(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     for index, other in enumerate(others, 1):
         url = f"?{urlencode(query | {'remedy': other.id})}"
         rows.append(FixRow(index, SuggestedFix(**other.as_json(kube_context)), url))
+    at = read_at_seq(request, cluster)
+    shown = cluster if at is None else as_of(cluster, at)
     context |= {
         "answer": replace(context["answer"], fixes=rows),
         "title": strip_markup(remedy.title),
         "source": source,
-        "is_outdated": presenters.is_outdated(cluster, seq),
+        "is_outdated": presenters.is_outdated(shown, seq),
         "replay_url": may_branch(request) and f"{reverse('fix-replay', args=(cluster.name,))}?{urlencode(query)}",
     }
-    return show(request, "what_if/result.html", "problems", cluster, **context)
+    return show(request, "what_if/result.html", "problems", shown, **context)
 
 
 @require_POST

@@ -26,6 +26,8 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "pod-starts": ({_UNCHECKED}, "Whether new pods start is not checked."),
         "pods-start": ({_ASSUMED}, "New pods become ready, no pod finishes, and waiting volumes are provisioned."),
         "restored-priority": ({_ASSUMED}, "A missing PriorityClass is rebuilt from its pods' priority."),
+        "compared-at-end": ({_ASSUMED}, "A fix is judged by the ends of two runs, without and with it."),
+        "preempted-meanwhile": ({_ASSUMED}, "The run with a fix preempts pods, which its end need not show."),
         "settled-first": ({_ASSUMED}, "Pods that would be scheduled anyway are placed before the comparison."),
         "time-limit": ({_UNKNOWN}, "A controller waits for more than 30 days, so the run was cut short."),
         "step-limit": ({_UNKNOWN}, "The run needs more steps than `--max-steps` allows."),

@@ -175,6 +175,8 @@ def compare_with_settled(parent: Simulation, branch: Simulation, question: Quest
     result.baseline = measure_changes(parent, settled)
     text = "Before is the parent once its own Pending pods have been tried, so only the change differs."
     caveats = [Caveat.assumption("settled-first", text), UNCHECKED_STARTS, *([UNCHECKED_CLOUD] if launched else [])]
+    if not question:
+        caveats += _describe_runs(parent, settled, branch)
     result.set_caveats([*select_level(result.caveats, Level.UNKNOWN), *caveats])
     if launched and not question:  # an analysis has its own verdict on them
         added = {node.name for node in list_nodes(branch)} - {node.name for node in list_nodes(settled)}
@@ -184,6 +186,19 @@ def compare_with_settled(parent: Simulation, branch: Simulation, question: Quest
             result.verdict = decide_verdict(result.caveats)
             result.set_summary("The result needs new nodes, and those are unsure. ", *caveat.list_parts())
     return result
+
+
+def _describe_runs(parent: Simulation, settled: Simulation, branch: Simulation) -> Iterator[Caveat]:
+    """Say what a fix is compared with, and count the preemptions, which the ends of the two runs need not show."""
+    yield Caveat.assumption("compared-at-end", "This compares the ends of two runs, without and with the fix.")
+    without_fix, with_fix = (_count_victims(state) - _count_victims(parent) for state in (settled, branch))
+    if with_fix > 0:
+        text = f"The scheduler preempts {count(with_fix, 'pod')} with the fix, and {without_fix:,} without it."
+        yield Caveat.assumption("preempted-meanwhile", text)
+
+
+def _count_victims(state: Simulation) -> int:
+    return sum(victims * times for victims, times in state.tally.victims.items())
 
 
 class FixResult(NamedTuple):
@@ -208,6 +223,8 @@ def describe_fix(result: Result, workload: str) -> FixResult | None:
         return FixResult("fails", "Not fixed", text)
     if result.verdict == "fails":
         return FixResult("unknown", "Fixed, with harm", f"{text} {summarize_failure(result, 'The change')}")
+    if preemption := next((caveat for caveat in result.caveats if caveat.code == "preempted-meanwhile"), None):
+        return FixResult("unknown", "Fixed, with preemption", f"{text} {preemption.text}")
     return FixResult("ok", "Fixed", f"{text} {_describe_harm(result)}.")
 
 

@@ -10,6 +10,7 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.problems import get_audit
+from scheduler.services.imports import DEMOS
 from scheduler.services.replays import open_replay
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import create_user, log_in
@@ -46,6 +47,23 @@ def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crow
     replay = operator.get(address).context["replay_url"]
     assert (viewer.post(replay).status_code, Cluster.objects.get().seq) == (403, crowded.seq)
     assert operator.post(replay).url == operator.post(replay).url == crowded.branches.get().get_absolute_url()
+
+
+def test_the_result_of_a_fix_counts_victims_that_are_gone_at_the_end_of_both_runs(operator):
+    tour = DEMOS["tour"]()
+    for _ in range(3):
+        services.take_step(tour.pk)
+    tour.refresh_from_db()
+    fixes = operator.get("/c/tour/pods/shop/report/fixes.json").json()["fixes"]
+    fix = next(fix for fix in fixes if fix["title"].startswith("Raise priority"))
+    query = {"pod": "shop/report", "fix": fix["id"], "event": tour.seq, "at": tour.seq}
+    cordon(tour, "node-a1")
+    page = operator.get("/c/tour/what-if/fix/", query)
+    assert read_heading(page) == "Fixed, with preemption shop/report is scheduled."
+    short = page.context["answer"].short
+    assert short.details == "The scheduler preempts 5 pods with the fix, and 1 without it."
+    assert short.before == "This compares the ends of two runs, without and with the fix."
+    assert (page.context["at"], page.context["is_outdated"]) == (query["at"], False)
 
 
 def test_a_fix_that_does_not_exist_has_no_result_and_no_replay(crowded, operator):
