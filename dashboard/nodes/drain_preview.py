@@ -141,5 +141,5 @@ def _describe_landing(eviction: PodEviction, landing: Landing) -> Line:
     if landing.node and landing.message:
         note += " Simulated on "
     elif landing.node:
-        note += "on " if landing.key == eviction.pod.key else "replacement on "
+        note += "for example on " if landing.key == eviction.pod.key else "replacement, for example on "
     return Line(op, eviction.pod.key, note, icon, landing.node)

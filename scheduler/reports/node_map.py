@@ -280,7 +280,7 @@ def _build_table(tiles: list[NodeTile]) -> Table:
         ]
         for tile in listed
     ]
-    head = ("Node", "Zone", "Pool", "State", "Pods", "CPU requested", "Memory requested")
+    head = ("Node", "Zone", "Pool", "State", "Pods (no DaemonSet or static)", "CPU requested", "Memory requested")
     return Table("Nodes", head, rows, (5, 6), _count_nodes(tiles) - len(rows))
 
 

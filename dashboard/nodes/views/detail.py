@@ -51,6 +51,7 @@ def _render_page(request: HttpRequest, cluster: Cluster, name: str) -> HttpRespo
         **_get_manifest_context(mask_for_user(request.user, row.manifest)),
         "pods": [build_pod_row(pod, cluster.now_us) for pod in pods],
         "paging": pods,
+        "finished": rows_of(Pod, cluster).filter(node_name=name, phase__in=("Succeeded", "Failed")).count(),
         "here": request.get_full_path(),
         "state": {},
     }

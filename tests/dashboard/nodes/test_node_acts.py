@@ -122,8 +122,8 @@ def test_a_preview_of_no_pod_and_of_one_speaks_of_no_pod_and_of_one(lab):
 
 def test_what_is_only_foretold_is_called_so(lab, mira):
     page = mira.get("/c/lab/nodes/node-0/drain/").content.decode()
-    assert "Placements come from a dry run" in page
-    assert "Placements come from" not in mira.get("/c/lab/nodes/node-1/drain/").content.decode()
+    assert "destinations below are only examples" in page
+    assert "only examples" not in mira.get("/c/lab/nodes/node-1/drain/").content.decode()
     cluster = rollout_create()
     run_rollout(cluster.pk, 15)
     with store.reading(cluster.pk) as simulation:
@@ -324,3 +324,12 @@ def test_the_preview_says_that_kubectl_refuses_local_storage():
     cluster = a_cluster(more=[a_pod("cache", nodeName="node-2", volumes=[{"name": "tmp", "emptyDir": {}}])])
     sentence = drain_preview(store.state_at(cluster.pk), cluster.pk, "node-2", ignore_budgets=False).sentence
     assert sentence.startswith("kubectl drain would evict nothing: 1 pod has local storage (emptyDir).")
+
+
+def test_a_node_page_says_which_listed_pods_it_does_not_count(mira):
+    done = a_pod("done") | {"status": {"phase": "Succeeded"}}
+    done["spec"]["nodeName"] = "n1"
+    services.cluster_create("jobs", [a_node("n1"), done])
+    page = mira.get("/c/jobs/nodes/n1/").text
+    assert "has 0 pods" in page
+    assert "1 (1 finished, not counted above)" in page

@@ -209,6 +209,7 @@ def test_a_placed_pod_is_compared_with_the_next_best_node(browser, cluster):
     assert not found["refused"]
     page = browser.get(f"/c/why/pods/default/web-0/?vs={found['there']}").content.decode()
     assert f'value="{found["there"]}"' in page
+    assert "weight at which the compared node wins" in page
 
 
 def test_headline_podium_table_and_comparison_have_the_same_rival(browser):
