@@ -31,8 +31,8 @@ def asks_to_settle(request: HttpRequest) -> bool:
     return bool(request.GET.get(SETTLE))
 
 
-def render_undo_button(first: int, last: int) -> SafeString:
-    return format_html('<button class="button" form="undo" name="range" value="{}-{}">Undo</button>', first, last)
+def render_undo_button(first: int, last: int, label: str = "Undo") -> SafeString:
+    return format_html('<button class="button" form="undo" name="range" value="{}-{}">{}</button>', first, last, label)
 
 
 def settle_and_redirect(request: HttpRequest, cluster: Cluster, head: int, address: str) -> HttpResponseBase:

@@ -149,7 +149,8 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
         else:
             raise Refused("Nothing to undo.")
         done = services.undo_to(row.pk, seq, request.user.get_username(), row.seq)
-        messages.success(request, format_html("{} {}", text, render_undo_button(done.first_seq, done.last_seq)))
+        button = render_undo_button(done.first_seq, done.last_seq, "Redo" if target == "last" else "Undo")
+        messages.success(request, format_html("{} {}", text, button))
     except Refused as error:
         messages.error(request, str(error))
     return redirect(find_surviving_url(row, get_next_url(request, row)))

@@ -32,7 +32,7 @@ from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status, find_condition
 from scheduler.engine.queue.entry import ERROR_BACKOFF, IN_FLIGHT
 from scheduler.engine.simulation.until import QUEUE_LABELS
-from scheduler.engine.state.work import AUTOSCALER
+from scheduler.engine.state.work import AUTOSCALER, CLUSTER_AUTOSCALER, KARPENTER
 from scheduler.engine.workloads.in_place import is_in_place_patch
 from scheduler.services.edit_wording import describe_carried_edit, pluralize_kind
 
@@ -51,6 +51,7 @@ _DELETION_DETAILS = {
     "removed": "left by a removed subset",
     "other kind": "of the old kind",
 }
+_SCALE_UP_REASONS = {"Nominated": KARPENTER, "TriggeredScaleUp": CLUSTER_AUTOSCALER}
 _ObjectChange = ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted
 
 
@@ -90,11 +91,23 @@ def _describe_changes(events: Sequence[Event], find_stretch: FindStretch | None)
     groups: defaultdict[tuple[str, ...], list[_Clause]] = defaultdict(list)
     clauses = list(_iterate_clauses(events, find_stretch))
     created = {clause.target for clause in clauses if clause.verb == "create"}
+    purposes = _describe_scale_ups(events)
     for clause in clauses:
         if clause.target in created and clause.verb in ("scale", "update"):
             continue
+        if clause.verb == "create" and clause.target and clause.target[0] in ("Node", "NodeClaim"):
+            clause = clause._replace(detail=purposes.get(clause.subject, ""))
         groups[clause.subject[0], clause.verb, clause.target[0] if clause.target else "", clause.detail].append(clause)
     return list(map(_join_clauses, groups.values()))
+
+
+def _describe_scale_ups(events: Sequence[Event]) -> dict[ObjectKey, str]:
+    """Say for which pods each autoscaler adds nodes. Its Events name only the first pod of each controller."""
+    pods: defaultdict[ObjectKey, list[str]] = defaultdict(list)
+    for change in (event.happening for event in events):
+        if isinstance(change, EventRecorded) and change.reason in _SCALE_UP_REASONS:
+            pods[_SCALE_UP_REASONS[change.reason]].append(format_name(_read_key(change)))
+    return {autoscaler: f"for pods such as {list_names(names[:_MAX_CAUSES])}" for autoscaler, names in pods.items()}
 
 
 def _find_cause(event: Event, find_stretch: FindStretch | None) -> str:

@@ -28,6 +28,7 @@ from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import History, Position, RecordedRun, Step
+from scheduler.selectors.launches import describe_launches
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.step_wording import NOTABLE_WAIT_US, FindStretch, describe_carried_edits, describe_events
 from scheduler.services.cycles import find_next_phase
@@ -90,6 +91,8 @@ def summarize_step(
     with store.reading(cluster.pk, position.seq) as state:
         phase = position.phase or _get_phase(state)
         last = _describe_last(cluster, state, behind[1], phase, find_stretch) if behind else ""
+        if behind:
+            last = join_sentences(last, describe_launches(cluster, history.run, behind[1].events))
         if behind and behind[1].end != history.here and state.open_cycle is None:
             outlook = _Outlook("Finish this step.")
         elif ahead is not None:

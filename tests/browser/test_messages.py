@@ -30,6 +30,7 @@ def test_messages_go_when_dismissed_or_read_and_the_theme_says_what_is_next(visi
     click_and_load(page.locator("#forecast-undo"))
     page.clock.run_for(200)
     expect(page.locator("#live")).to_contain_text("Edit 1 is undone.")
+    expect(message.get_by_role("button", name="Redo")).to_be_visible()
     page.locator("h1").click()
     expect(message).to_be_visible()  # nobody has read it in that time
     page.clock.fast_forward(7000)

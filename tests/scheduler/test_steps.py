@@ -17,6 +17,7 @@ from scheduler.services.workloads import workloads_scale
 from tests.sampling import sample_cases
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.random_life import Life
+from tests.scheduler.run_stories import change, finish
 from tests.scheduler.running import runner, turns
 from tests.what_if.manifests import deployment, running
 
@@ -148,7 +149,10 @@ def test_step_starts_the_autoscalers_that_the_user_chose():
     ]
     cluster = a_cluster(0, 1, 0, more=[*kept, a_node("tiny", cpu="100m")], settings=settings)
     said = list(step_to_end(cluster).values())
-    assert said[2].last.startswith("Controllers are switched on. Karpenter creates 1 NodeClaim.")
+    assert said[2].last.startswith(
+        "Controllers are switched on. Karpenter creates 1 NodeClaim for pods such as `default/"
+    )
+    assert sum("The new node is for pods such as `default/" in summary.last for summary in said) == 1
     assert not said[-1].has_problems
 
 
@@ -163,8 +167,22 @@ def test_step_runs_the_cluster_autoscaler_that_the_input_shows(mode, nodes):
     ]
     cluster = a_cluster(0, 0, 0, more=objects, settings=Settings().change_autoscaling(mode=mode))
     workloads_scale(cluster.pk, [("Deployment", "default", "web")], 2)
-    step_to_end(cluster)
+    said = " ".join(summary.last for summary in step_to_end(cluster).values())
     assert cluster.node_set.count() == nodes
+    assert ("creates 1 node for pods such as `default/web-" in said) == (nodes == 2)
+
+
+def test_the_end_names_untouched_workloads_that_are_not_ready():
+    ending = summarize(finish(DEMOS["autoscaled"]())).next
+    assert "`shop/checkout`" in ending.partition("Placed but not all Ready:")[2]
+
+
+def test_a_stopped_rollout_names_its_partition():
+    database = deployment("db", 2) | {"kind": "StatefulSet"}
+    database["spec"]["updateStrategy"] = {"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}
+    cluster = finish(a_cluster(2, 0, 0, more=[database]))
+    change(cluster, [("StatefulSet", "default", "db")], {"spec": {"template": {"metadata": {"labels": {"v": "2"}}}}})
+    assert "1 old left. The partition is 1 in `db`." in summarize(finish(cluster)).next
 
 
 def test_steps_end_where_a_run_ends_although_a_controller_retries_for_ever(runner):

@@ -64,7 +64,7 @@ class Painter:
                 elif place == BOUND and old:  # a later rollout is drawn, but the note must not speak of it
                     shade = BOUND if version in old or numbers[-1] else _NEW
                 counts[shade] = counts.get(shade, 0) + numbers
-        return _draw_stack(name, counts)
+        return _draw_stack(name, counts, self._describe_absence(counts))
 
     def draw_rest(self, name: str, census: Census, shown: Iterable[Group]) -> Lane:
         """Draw the pods of a run's census that are in none of the groups."""
@@ -72,7 +72,7 @@ class Painter:
         for group in shown:
             for (place, _), numbers in group.census.sample(self._seqs).items():
                 counts[place] -= numbers
-        return _draw_stack(name, counts)
+        return _draw_stack(name, counts, self._describe_absence(counts))
 
     def draw_strip(self, census: Census) -> Lane:
         """Draw the pods of a run that are not simply on a node, which would dwarf them."""
@@ -80,6 +80,10 @@ class Painter:
         lane = _draw_stack("", counts, "no pod in a queue")
         lane.is_strip = True
         return lane
+
+    def _describe_absence(self, counts: _Counts) -> str:
+        had_pods = any(numbers[self._seqs <= self._seq].any() for numbers in counts.values())
+        return "none left" if had_pods else "no pods"
 
     def _select_stretches(self, life: Life, until_seq: int) -> list[Stretch]:
         if len(life.stretches) <= _MAX_BARS:
@@ -129,7 +133,7 @@ def _describe_state(stretch: Stretch) -> str:
     return _WORDS[stretch.place] + (f", nominated to {stretch.node}" if stretch.node else "")
 
 
-def _draw_stack(name: str, counts: Mapping[str, NDArray[np.int64]], empty_note: str = "no pods") -> Lane:
+def _draw_stack(name: str, counts: Mapping[str, NDArray[np.int64]], empty_note: str) -> Lane:
     """The last of each shade's counts is for the note."""
     numbers = {shade: counts[shade].tolist() for shade in _WORDS if shade in counts}
     present = +Counter({shade: values.pop() for shade, values in numbers.items()})

@@ -34,5 +34,5 @@ def list_caveats(ud: UnitedDeployment, done: ReconcileResult) -> list[str]:
         left = (ud.spec.replicas or 0) - sum(done.allocation.replicas.values())
         if left > 0:
             verb = "fits" if left == 1 else "fit"
-            found.append(f"{count(left, 'replica')} {verb} in no subset. The controller drops them without an error.")
+            found.append(f"{count(left, 'replica')} {verb} in no subset. The controller reports no error for that.")
     return found

@@ -78,7 +78,7 @@ def describe_transition(before: StatusSummary, after: StatusSummary) -> list[His
         if name not in before.held
     ]
     found += [
-        HistoryMessage(f"`{name}` is schedulable again: {after.back[name]}", "back")
+        HistoryMessage(f"`{name}` is tried again: {after.back[name]}", "back")
         for name in before.held
         if name in after.back
     ]

@@ -99,7 +99,7 @@ def write_note(
     return {
         "words": f"{now or 'the split stays'} until {turn.words}",
         "left": render_countdown(now_us, turn.at_us),
-        "then": f"{f', then {then}' if then else ''}{tail}",
+        "then": f"{f', then {then} if the pods fit' if then else ''}{tail}",
     }
 
 

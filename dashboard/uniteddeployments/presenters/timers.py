@@ -62,7 +62,7 @@ def find_allocation_change(
     for one in later[:TRIED]:
         _, then = preview_reconcile(simulation, key, stored, one.at_us)
         if _get_allocation(then) != _get_allocation(done):
-            words = "is schedulable again" if one.sign == "back" else "is marked unschedulable"
+            words = "is tried again" if one.sign == "back" else "is marked unschedulable"
             return AllocationChange(one.at_us, f"`{one.subset}` {words}", then)
     return None
 
@@ -77,7 +77,7 @@ def _list_recovery_timers(ud: UnitedDeployment, now_us: int) -> Iterator[Timer]:
         if held is not None and held.status == FALSE:
             at_us = from_rfc3339(held.last_transition_time) + ud.unschedulable_seconds * SECOND_US
             if at_us > now_us:
-                text = f"`{one.name}` is schedulable again, {ud.unschedulable_seconds} s after it became unschedulable"
+                text = f"`{one.name}` is tried again, {ud.unschedulable_seconds} s after it became unschedulable"
                 yield Timer(at_us, one.name, "back", text)
 
 

@@ -7,9 +7,10 @@ from typing import NamedTuple
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import STRANDED, TERMINATING, Family
 from scheduler.analysis.workloads import WorkloadSummary
-from scheduler.engine.formatting import count, format_name, join_sentences, list_names
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.formatting import count, format_name, join_sentences, list_names, list_some
+from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.state.moves import BOUND, GONE
+from scheduler.engine.workloads.in_place import flatten_update_strategy
 
 
 class _Standing(NamedTuple):
@@ -50,8 +51,8 @@ def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, Workl
     summary = summaries.get(last.owner) if last else None
     rolling = (family for family in lives.families.values() if family is not last and family.is_rolling.get(seq))
     stopped = [format_name(family.owner) for family in rolling if family.count_old_pods(seq)]
-    others = (summaries[owner] for owner in lives.families if owner in summaries and summaries[owner] is not summary)
-    unready = [format_name(other.key) for other in others if other.ready < other.scheduled]
+    others = (other for other in summaries.values() if other is not summary)
+    unready = sorted(format_name(other.key) for other in others if other.ready < other.scheduled)
     return join_sentences(
         _describe_end(last, seq, summary) if last and summary and summary.desired else "",
         f"Not fully rolled out: {list_names(stopped)}." if stopped else "",
@@ -69,7 +70,18 @@ def _describe_end(family: Family, seq: int, summary: WorkloadSummary) -> str:
     placed = f"{standing.updated:,} of {count(summary.desired, 'new pod')} placed"
     if standing.updated >= summary.desired:
         placed += f", {summary.ready:,} Ready"
-    return f"The rollout of `{name}` stopped: {', '.join([placed, *_list_details(standing)])}."
+    stop = f"The rollout of `{name}` stopped: {', '.join([placed, *_list_details(standing)])}."
+    return join_sentences(stop, _describe_partitions(summary) if standing.old else "")
+
+
+def _describe_partitions(summary: WorkloadSummary) -> str:
+    workloads = (member for _, member in sorted(summary.members.items()) if isinstance(member, Workload))
+    partitions = [
+        f"{partition} in `{workload.name}`"
+        for workload in workloads
+        if (partition := flatten_update_strategy(workload.spec.update_strategy).get("partition"))
+    ]
+    return f"The partition is {list_some(partitions)}." if partitions else ""
 
 
 def _measure(family: Family, seq: int) -> _Standing:

@@ -99,6 +99,8 @@ def test_a_rollout_that_cannot_finish_says_so_and_a_rollback_and_scaling_are_tol
     change(cluster, [FRONT], {"spec": {"replicas": 6}})
     assert get(admin_client, cluster, "step")["progress"] == "`default/front`: 4 of 6 pods placed."
     assert "rollout" not in get(admin_client, finish(cluster), "step")["next"]
+    finish(change(cluster, [FRONT], {"spec": {"replicas": 0}}))
+    assert list_notes(admin_client, cluster)["front"] == "none left"
 
 
 def test_a_replayed_outage_names_the_cause_of_its_evictions_and_one_time_for_each_step(admin_client):

@@ -58,8 +58,8 @@ def test_a_subset_that_cannot_take_its_pods_is_seen_to_give_them_up_and_to_come_
     assert (narrow["width"], narrow["lanes"][0]["anchor"]) == (360, "start")  # a phone has the names above the lanes
     assert all(0 <= mark["x"] <= 360 for mark in narrow["marks"])
     run(adaptive.pk, 300)
-    (back,) = [one for one in told(browser.get(ADDRESS)) if "is schedulable again" in one[1]]
-    assert back[1].startswith("`a` is schedulable again: unschedulable subset recovered after 300.000000 seconds")
+    (back,) = [one for one in told(browser.get(ADDRESS)) if "is tried again" in one[1]]
+    assert back[1].startswith("`a` is tried again: unschedulable subset recovered after 300.000000 seconds")
     assert browser.get(ADDRESS).context["ahead"] == []
 
 
@@ -75,9 +75,10 @@ def test_a_split_that_a_timer_will_change_is_not_called_settled(browser, adaptiv
     note = answer.context["plan_note"]
     assert (answer.context["plan_title"], note["words"]) == (
         "Current allocation",
-        "3 / 1 until `a` is schedulable again",
+        "3 / 1 until `a` is tried again",
     )
-    assert note["then"] == ", then 3 / 3"
+    assert note["then"] == ", then 3 / 3 if the pods fit"
+    assert "2 replicas fit in no subset. The controller reports no error" in answer.content.decode()
     assert "4m" in note["left"]
     assert answer.context["readiness"] == {"text": "4 of 6 ready", "is_all": False}
     services.controllers_step(adaptive.pk)
@@ -94,7 +95,7 @@ def test_the_timeline_has_marks_where_a_subset_becomes_unschedulable_and_where_i
         one["sign"]: one["title"] for one in list_marks(adaptive.pk, adaptive.seq) if one["sign"] in ("held", "back")
     }
     assert whole["held"].startswith("UnitedDeployment default/ud: a became unschedulable: timeout pending pods found")
-    assert whole["back"].startswith("UnitedDeployment default/ud: a is schedulable again: ")
+    assert whole["back"].startswith("UnitedDeployment default/ud: a is tried again: ")
     held = next(one for one in list_marks(adaptive.pk, adaptive.seq) if one["sign"] == "held")
     news = list_marks(adaptive.pk, adaptive.seq, after=held["seq"] - 1)
     assert next(one for one in news if one["seq"] == held["seq"]) == held
