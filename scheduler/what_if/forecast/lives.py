@@ -1,6 +1,8 @@
 """Follows the pods of a run from their creation to their node and their deletion."""
 
+from collections import Counter
 from dataclasses import dataclass
+from itertools import chain
 from typing import NamedTuple, cast
 
 from scheduler.analysis.workloads import find_pod_controller, find_top_owner
@@ -31,6 +33,13 @@ class PodLife:
     bound_us: int | None = None
     deletion: _Deletion | None = None
     is_updated: bool = False
+    created_us: int | None = None
+
+    @property
+    def pending_us(self) -> int:
+        """How long a new pod waited until it was bound or deleted, or else 0."""
+        end_us = self.deletion.at_us if self.deletion and self.bound_us is None else self.bound_us
+        return 0 if self.created_us is None or end_us is None else end_us - self.created_us
 
     @property
     def cause(self) -> str | None:
@@ -66,6 +75,13 @@ class PodLives:
             self.by_name[name] = [self._begin_life(pod)] if pod and is_active(pod) else []
         return self.by_name[name]
 
+    def measure_waits(self) -> Counter[ObjectKey]:
+        """Return the longest `pending_us` of each top-level owner."""
+        waits = Counter[ObjectKey]()
+        for life in chain.from_iterable(self.by_name.values()):
+            waits[life.owner] = max(waits[life.owner], life.pending_us)
+        return waits
+
     def _begin_life(self, pod: Pod) -> PodLife:
         controller = find_pod_controller(self._state, pod, self._source)
         return PodLife(pod, controller, find_top_owner(self._state, controller, self._source), pod.node_name)
@@ -73,7 +89,7 @@ class PodLives:
     def _note_creation(self, change: ObjectAdded, at_us: int) -> None:
         name = "/".join(key_of("Pod", change.manifest)[1:])
         life = self._begin_life(self._state.pod(name) or cast(Pod, decode("Pod", change.manifest)))
-        life.bound_us = at_us if life.node else None
+        life.created_us, life.bound_us = at_us, at_us if life.node else None
         self.track(name).append(life)
 
     def _note_deletion(self, change: ObjectDeleted | ObjectPatched, deletion: _Deletion) -> None:

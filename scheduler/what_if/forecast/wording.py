@@ -45,6 +45,7 @@ _TENSES = {
     "` still has **": "` would still have **",
     "` does not run": "` would not run",
 }
+_LONG_WAIT_US = 10 * SECOND_US
 _HARMS = (Fate.UNPLACED, Fate.PREEMPTED, Fate.EVICTED, Fate.UNREADY, Fate.DELETED, Fate.PENDING)
 
 
@@ -59,6 +60,7 @@ def describe_forecast(pair: RunPair) -> EditOutcome:
     effects = [effect for effect in select_effects(pair) if effect.owner not in failing]
     sentence, rest = ("", effects) if result.verdict == "fails" else _write_sentence(pair, effects)
     details = [
+        *_describe_waits(pair, effects),
         *_list_clauses(pair, rest)[:3],
         *(text for text in _describe_context(pair) if text not in sentence.lower()),
     ]
@@ -122,7 +124,7 @@ def _choose_lead(pair: RunPair, effects: list[Effect]) -> tuple[str, list[Effect
     own = find_own_row(pair.assessment, pair.result)
     told = [effect for effect in effects if own and effect.owner == own.key]
     if own and own.kind != "Pod" and own.after >= own.desired != own.before:
-        change = "would fit at" if own.desired > own.before else f"shrinks from {own.before:,} to"
+        change = "would fit at" if own.desired > own.before else "shrinks to"
         lead = f"`{format_name(own.key)}` {change} **{count(own.desired, 'replica')}**"
         return lead, [effect for effect in told if effect.fate in _RESIZES]
     if own and own.kind != "Pod" and own.before < own.after < own.desired:
@@ -188,6 +190,15 @@ def _name_pods(pods: Counter[ObjectKey]) -> str:
     if all(key[0] != "Pod" for key in pods):
         return f"{count(pods.total(), 'pod')} of {count(len(pods), 'workload')}"
     return f"{names[0]} and {count(pods.total() - max(pods.values()), 'other pod')}"
+
+
+def _describe_waits(pair: RunPair, effects: Sequence[Effect]) -> Iterator[str]:
+    """Yield how long new pods wait for a node, which the end of the run does not show."""
+    was, now = (run.lives.measure_waits() for run in (pair.without, pair.edited))
+    owners = sorted({effect.owner for effect in effects if now[effect.owner] - was[effect.owner] >= _LONG_WAIT_US})
+    if owners:
+        longest_us = max(now[owner] for owner in owners)
+        yield f"new pods are Pending for up to {age(longest_us)}: {list_names(map(format_name, owners))}"
 
 
 def _describe_context(pair: RunPair) -> Iterator[str]:

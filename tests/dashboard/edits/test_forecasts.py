@@ -252,3 +252,12 @@ def test_a_lifecycle_hook_that_would_hold_the_update_is_a_doubt(tmp_path):
     outcome = forecast_last(cluster).outcome
     assert outcome.verdict == "unknown"
     assert "inPlaceUpdate hook" in outcome.text
+
+
+def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
+    cluster = DEMOS["rollout"]()
+    finish_run(cluster)
+    services.node_delete(cluster.pk, "a-2")
+    assert "New pods are Pending for up to 30s: `shop/storefront`." in forecast_last(cluster).outcome.details
+    workloads_scale(cluster.pk, [("UnitedDeployment", "shop", "storefront")], 2)
+    assert read_answer(cluster)[1].startswith("`shop/storefront` shrinks to **2 replicas**")
