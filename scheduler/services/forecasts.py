@@ -11,6 +11,7 @@ from django.db import DatabaseError
 
 from scheduler import store
 from scheduler.engine.events import Event
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
@@ -26,7 +27,7 @@ from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import are_values_hidden
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
-from scheduler.what_if.forecast.wording import describe_forecast
+from scheduler.what_if.forecast.wording import describe_forecast, select_effects
 from scheduler.what_if.run import Progress
 
 
@@ -39,6 +40,7 @@ class Forecast(NamedTuple):
     has_keyed_draws: bool
     skipped: Sequence[str]
     is_drawable: bool
+    affected: Sequence[ObjectKey]
 
 
 _Key = tuple[int, datetime, int, int]
@@ -88,6 +90,7 @@ def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
         end_us=None if run.is_exhausted else run.end_us,
         has_keyed_draws=bool(run.after.settings.keyed_draws),
         is_drawable=not pair.is_exhausted,
+        affected=list(dict.fromkeys(effect.owner for effect in select_effects(pair))),
         skipped=list_skipped_edits(last, (event for event in run.events if event.seq > last.last_seq)),
     )
 

@@ -8,7 +8,7 @@ from scheduler import services
 from scheduler.services.imports import DEMOS
 from tests.browser import looks
 from tests.browser.conftest import elsewhere
-from tests.scheduler.run_stories import begin_rollout, finish, lose_zone
+from tests.scheduler.run_stories import begin_rollout, change, finish, lose_zone
 
 TRACES = "plot => plot.data.map((trace) => trace.name)"
 PAST = re.compile(r"\?at=\d+$")
@@ -37,6 +37,7 @@ def take_steps(cluster, number):
 
 def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
     cluster = elsewhere(DEMOS["tour"])
+    elsewhere(change, cluster, [("Node", "", "node-a1")], {"metadata": {"labels": {"rack": "1"}}})
     take_steps(cluster, 3)
     page = open_lanes(visit, "/c/tour/")
     lane, note = get_lane(page, "report"), get_note(page, "report")
@@ -48,6 +49,9 @@ def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
     backoffs = lane.get_by_title("in BackoffQ: a scheduled pod was deleted")
     expect(backoffs).to_have_text(["1s", "2s", "4s", "8s"])
 
+    edit = page.locator(".lanes-flags [data-kind=edit]").bounding_box()
+    assert page.locator(".lanes-flags").get_by_text("batch-1 deleted").bounding_box()["y"] >= edit["y"] + edit["height"]
+    assert page.locator("run-lanes pod-lanes").evaluate("lanes => lanes.scrollHeight === lanes.clientHeight")
     page.locator(".lanes-flags").get_by_text("batch-3 deleted").click()
     expect(page.locator("#step-last")).to_contain_text("batch-3")
     expect(note).to_have_text("in BackoffQ")

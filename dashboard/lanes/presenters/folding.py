@@ -13,7 +13,7 @@ from dashboard.lanes.schemas import Lane
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import Family, Group, Life
 from scheduler.engine.formatting import count, format_name
-from scheduler.engine.objects import api_kind
+from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.models import Cluster
 
 _MAX_LANES, _MAX_OPENED = 5, 50
@@ -31,9 +31,9 @@ class LaneChooser:
         self._cluster, self._lives, self._painter, self._seq, self._opened = cluster, lives, painter, seq, opened
         self._current = lives.last_moved.get(seq)
 
-    def iterate_lanes(self) -> Iterator[Lane]:
+    def iterate_lanes(self, affected: Sequence[ObjectKey]) -> Iterator[Lane]:
         lives = self._lives
-        ranked = self._rank_families(_MAX_LANES + _MAX_OPENED * (_REST in self._opened))
+        ranked = self._rank_families(_MAX_LANES + _MAX_OPENED * (_REST in self._opened), affected)
         shown = ranked if len(lives.families) <= _MAX_LANES else ranked[: _MAX_LANES - 1]
         needed = sum(len(_select_groups(family)) for family in shown) + (len(shown) < len(ranked))
         yield from self._iterate_families(shown, 0, has_room=needed <= _MAX_LANES)
@@ -46,14 +46,14 @@ class LaneChooser:
             listed = sum(len(group.lives) for family in ranked for group in family.groups.values())
             yield from self._link_more(lives.life_count - listed, "", 1)
 
-    def _rank_families(self, limit: int) -> list[Family]:
-        """Those that have just moved or changed come first."""
+    def _rank_families(self, limit: int, affected: Sequence[ObjectKey]) -> list[Family]:
+        """Those that have just moved or changed come first, then those that the latest edit affects."""
         lives = self._lives
         latest = [self._current and lives.families[self._current.owner], lives.last_changed.get(self._seq)]
         heaviest = nlargest(limit, lives.families.values(), key=attrgetter("weight"))
-        return list(
-            dict.fromkeys(family for family in (*latest, *heaviest) if family and family.owner in lives.families)
-        )
+        edited = [lives.families[owner] for owner in affected if owner in lives.families]
+        ranked = (*latest, *edited[:limit], *heaviest)
+        return list(dict.fromkeys(family for family in ranked if family and family.owner in lives.families))
 
     def _iterate_families(self, families: Sequence[Family], depth: int, *, has_room: bool = False) -> Iterator[Lane]:
         """With `has_room`, each subset has a lane without being asked for."""

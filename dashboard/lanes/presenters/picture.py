@@ -9,10 +9,12 @@ from dashboard.lanes.presenters.folding import LaneChooser
 from dashboard.lanes.schemas import Flag, Lane, Picture
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import Mark
+from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import RecordedRun
 from scheduler.services.edit_wording import describe_edit
+from scheduler.services.forecasts import peek_forecast
 from scheduler.services.history import is_in_lineage
 
 _MAX_MARKS = 40  # of edits, and of other marks
@@ -23,11 +25,14 @@ def present_run(cluster: Cluster, run: RecordedRun, lives: Lives, opened: Contai
     """Draw a stored run. If `opened` is None, all its pods share one strip."""
     axis = Axis.span_runs(lives)
     painter = Painter(lives, axis, run.seq)
+    edits = _list_edits(cluster, run, lives)
     if opened is None:
         lanes = [painter.draw_strip(lives.census)]
     else:
-        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes())
-    return frame_lanes(lanes, lives, axis, run.seq, _list_edits(cluster, run, lives))
+        lanes = list(
+            LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(_peek_affected(cluster, edits))
+        )
+    return frame_lanes(lanes, lives, axis, run.seq, _mark_edits(cluster, edits, lives))
 
 
 def present_pod_lane(lives: Lives, key: str, seq: int) -> Picture | None:
@@ -48,12 +53,21 @@ def frame_lanes(lanes: list[Lane], lives: Lives, axis: Axis, seq: int, edits: Se
     return Picture(lanes, axis.list_stops(lives), axis.list_ticks(), flags, now, seq < lives.seq)
 
 
-def _list_edits(cluster: Cluster, run: RecordedRun, lives: Lives) -> list[Mark]:
+def _list_edits(cluster: Cluster, run: RecordedRun, lives: Lives) -> list[Edit]:
     rows = Edit.objects.filter(cluster=cluster.pk, first_seq__range=(lives.first_seq + 1, lives.seq))
-    kept = [row for row in rows.defer("commands", "forecast") if is_in_lineage(run.ranges, row.first_seq)]
+    return [row for row in rows.defer("commands", "forecast") if is_in_lineage(run.ranges, row.first_seq)]
+
+
+def _peek_affected(cluster: Cluster, edits: Sequence[Edit]) -> Sequence[ObjectKey]:
+    """Return the owners that the last edit affects, if its forecast is cached."""
+    forecast = peek_forecast(cluster, edits[-1:]) if edits else None
+    return forecast.affected if forecast else ()
+
+
+def _mark_edits(cluster: Cluster, edits: Sequence[Edit], lives: Lives) -> list[Mark]:
     return [
         Mark(row.first_seq, lives.clock.get(row.first_seq), "edit", describe_edit(cluster, row).title)
-        for row in kept[-_MAX_MARKS:]
+        for row in edits[-_MAX_MARKS:]
     ]
 
 

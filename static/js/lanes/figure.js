@@ -55,12 +55,6 @@ export function selectTicks(ticks, width) {
 /** Return whether enough of a bar's label fits. @param {import('./types.js').Bar} bar @param {number} width */
 export const hasRoom = ({ x0, x1, label }, width) => Boolean(label) && (x1 - x0) * width >= LETTER * (Math.min(label.length, 12) + 1);
 
-/** Return whether a mark begins under an edit's label. @param {Picture['flags'][0]} flag @param {Picture['flags']} flags @param {number} width */
-export function isCovered(flag, flags, width) {
-  const edit = flags.findLast(({ kind, x }) => kind === 'edit' && x <= flag.x);
-  return edit !== undefined && edit !== flag && (flag.x - edit.x) * width < LETTER * (edit.label.length + 2);
-}
-
 /** Return the index of the stop that is nearest to `x`. @param {Picture['stops']} stops @param {number} x */
 export const findNearest = (stops, x) => stops.reduce((best, [at], index) => (Math.abs(at - x) < Math.abs(stops[best][0] - x) ? index : best), 0);
 

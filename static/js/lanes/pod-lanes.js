@@ -3,7 +3,7 @@
 import { drawWhole, token } from '../charts/plot.js';
 import { h } from '../dom.js';
 import { morph } from '../morph.js';
-import { buildFigure, hasRoom, isCovered, listShades, measureLanes, selectTicks } from './figure.js';
+import { buildFigure, hasRoom, listShades, measureLanes, selectTicks } from './figure.js';
 
 /** @typedef {import('./types.js').Picture} Picture */
 /** @typedef {import('./types.js').Lane} Lane */
@@ -27,11 +27,11 @@ function drawName({ name, title, tag, note, href, fold, is_open: isOpen, depth =
   return href ? h('a', { ...shared, href }, words) : h('span', { ...shared, role: 'img' }, words);
 }
 
-/** An edit's label may cover other marks. @param {Picture['flags']} flags @param {number} width */
-function drawFlags(flags, width) {
+/** A label ends at the next mark of its line. Edits have their own line. @param {Picture['flags']} flags */
+function drawFlags(flags) {
   return flags.map(({ x, seq, kind, label }, index) => {
-    const next = flags.slice(index + 1).find((flag) => kind !== 'edit' || flag.kind === 'edit');
-    return h('span', { style: placeAt(x, next?.x ?? 1), title: label, 'data-kind': kind, 'data-seq': seq, 'data-last': !next }, isCovered(flags[index], flags, width) ? '' : label);
+    const next = flags.slice(index + 1).find((flag) => (flag.kind === 'edit') === (kind === 'edit'));
+    return h('span', { style: placeAt(x, next?.x ?? 1), title: label, 'data-kind': kind, 'data-seq': seq, 'data-last': !next }, label);
   });
 }
 
@@ -85,7 +85,8 @@ export class PodLanes extends HTMLElement {
     const { picture, width } = this;
     if (!picture || !width) return;
     this.drawRows(picture.lanes);
-    morph(this.flags, ...drawFlags(picture.flags, width));
+    this.toggleAttribute('data-two-lines', new Set(picture.flags.map(({ kind }) => kind === 'edit')).size > 1);
+    morph(this.flags, ...drawFlags(picture.flags));
     morph(this.legend, ...drawLegend(picture));
     morph(this.ticks, ...selectTicks(picture.ticks, width).map(({ x, label, is_cut: isCut }) => h('span', { style: placeAt(x), 'data-cut': isCut }, label)));
     const cuts = picture.ticks.filter((tick) => tick.is_cut).map(({ x }) => h('i', { class: 'lanes-cut', style: placeAt(x) }));

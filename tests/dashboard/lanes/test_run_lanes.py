@@ -8,6 +8,7 @@ import pytest
 from dashboard.lanes.presenters.axis import Axis
 from scheduler import services, store
 from scheduler.services.commit import write
+from scheduler.services.forecasts import get_forecast, list_edits_since
 from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
@@ -83,6 +84,25 @@ def test_an_edit_in_the_past_replaces_the_lanes_and_the_old_run_keeps_its_own(ad
     assert (list_notes(admin_client, cluster, at=end), get(admin_client, cluster, at=end)["is_undone"]) == (old, True)
     services.cluster_reset(cluster.pk, end)
     assert list_notes(admin_client, cluster) == old
+
+
+def test_the_pods_that_a_cached_forecast_names_get_lanes(admin_client):
+    cluster = DEMOS["tour"]()
+    start = cluster.seq
+    change(cluster, [("Node", "", "node-a1")], {"spec": {"unschedulable": True}})
+    assert "checkout" not in list_notes(admin_client, finish(cluster))
+    get_forecast(cluster, list_edits_since(cluster, start, cluster.seq))
+    assert "checkout" in list_notes(admin_client, cluster)
+
+
+def test_the_caption_names_no_undone_cycle(admin_client):
+    cluster = a_cluster(pods=3)
+    services.take_step(cluster.pk)
+    cluster.refresh_from_db()
+    seq = cluster.seq
+    assert get(admin_client, finish(cluster))["cycle"] == 3
+    services.cluster_reset(cluster.pk, seq)
+    assert get(admin_client, cluster)["cycle"] == 1
 
 
 @pytest.mark.parametrize("query", [{}, {"strip": 1}, {"at": 1}, {"open": ["rest", "no/such/lane"]}])
