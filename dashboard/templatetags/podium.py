@@ -55,7 +55,7 @@ def describe_snapshot(cluster: Cluster) -> str:
         return f"Snapshot of {taken.day} {taken:%b}" + (
             f" {taken.year}" if taken.year != datetime.now(UTC).year else ""
         )
-    return "Demo" if cluster.is_demo else "Snapshot"
+    return "Snapshot"
 
 
 @register.filter
@@ -64,7 +64,7 @@ def describe_snapshot_time(cluster: Cluster) -> str:
 
 
 def _get_snapshot_time(cluster: Cluster) -> datetime | None:
-    if cluster.is_demo or cluster.start_us < text.WALL_CLOCK_US:
+    if cluster.start_us < text.WALL_CLOCK_US:
         return None
     is_branch = cluster.parent_seq and cluster.snapshot_seq  # that of a mirror is newer than its log's start
     at_us = as_of(cluster, cluster.snapshot_seq or 0).now_us if is_branch else cluster.start_us

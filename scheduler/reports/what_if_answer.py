@@ -178,7 +178,8 @@ def _group_workloads(result: Result) -> Iterator[Group]:
     for (fate, noun, cause), alike in sorted(
         groups.items(), key=lambda item: (item[0][1] != NOUNS[0], _FATES.index(item[0][0]), -len(item[1]))
     ):
-        number = f"{len(alike):,}" if noun == NOUNS[0] else count(len(alike), noun)
+        needs_noun = noun != NOUNS[0] or fate in ("scheduled", "rescheduled")  # these would read as numbers of pods
+        number = count(len(alike), noun) if needs_noun else f"{len(alike):,}"
         words, tone = _describe_fate(fate, alike, result.verdict)
         if fate == "interrupted" and any(map(get_down_seconds, alike)):
             cause = "Every replica is on a lost node. The new pod's start-up adds to this time."

@@ -9,6 +9,7 @@ from typing import NamedTuple
 import msgspec
 
 from scheduler import store
+from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.idle import describe_end
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.progress import describe_outcome, describe_progress
@@ -21,6 +22,7 @@ from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.engine.events import CycleFinished, CycleStarted, Event, ProfileChanged, ScenarioStepPlayed
 from scheduler.engine.explain.queue_order import explain_first_place
 from scheduler.engine.formatting import age, count, format_name, join_sentences, list_names
+from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, KubeObject, Node, Pod
@@ -266,6 +268,10 @@ def _describe_ending(cluster: Cluster, state: Simulation, failures: Failures) ->
         sentences.append(f"Still Pending: {list_names(pending)}.")
     if short:
         sentences.append(f"Short of pods: {list_names(short)}.")
+    occupied = {pod.node_name for pod in pods if not is_node_bound(pod)}
+    if empty := RemovalRules(state).owners.keys() - occupied:
+        staying = count(len(empty), "empty node stays", "empty nodes stay")
+        sentences.append(f"{staying}: Run does not simulate routine scale-down. See Remove nodes in What-if.")
     return _Outlook(
         join_sentences("Nothing is left to step.", *sentences, describe_end(state, failures)),
         True,

@@ -148,11 +148,15 @@ def save_objects(
 
 
 def objects_change(cluster_id: int, keys: Iterable[ObjectKey], edit: Edit, actor: str = "") -> Committed:
-    """Edit existing objects in one commit. `edit` receives a copy of each stored manifest and returns the new one."""
+    """Edit existing objects in one commit. `edit` receives a copy of each stored manifest and returns the new one.
+
+    Nothing is written for an object that `edit` leaves as it is.
+    """
     wanted = list(keys)
 
     def decide(simulation: Simulation) -> list[Happened]:
-        manifests = [edit(manifest_of(cluster_id, key)) for key in wanted]
+        stored = [manifest_of(cluster_id, key) for key in wanted]
+        manifests = [edited for manifest in stored if (edited := edit(deepcopy(manifest))) != manifest]
         return [event for index, one in enumerate(manifests) for event in _apply_one(simulation, index, one, None)]
 
     return write(cluster_id, decide, actor=actor)

@@ -5,6 +5,7 @@ from importlib import import_module
 import pytest
 from django.apps import apps
 
+from dashboard.templatetags.podium import describe_snapshot
 from scheduler import services
 from scheduler.engine.commands import ChangeProfile
 from scheduler.manifests.demo import lessons
@@ -56,3 +57,10 @@ def test_the_migration_recognises_demos_by_their_objects(monkeypatch):
     Cluster.objects.update(is_demo=False)
     import_module("scheduler.migrations.0017_demo_clusters").mark_demos(apps, None)
     assert list_demos() == ["rollout", "sample"]
+
+
+def test_an_edit_keeps_the_name_of_a_demos_origin():
+    cluster = rollout_create()
+    origin = describe_snapshot(cluster)
+    services.objects_apply(cluster.pk, [a_pod("mine")])
+    assert describe_snapshot(Cluster.objects.get()) == origin

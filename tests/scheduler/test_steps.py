@@ -217,3 +217,10 @@ def test_new_pods_get_the_sidecar_and_the_priority_that_only_the_imported_pods_s
     pods = store.state_at(cluster.pk).pods.values()
     assert sorted((pod.node_name or "", pod.priority) for pod in pods) == [("", 7), ("n1", 7)]
     assert walk_history(cluster)[1:] == list(summaries)
+
+
+def test_the_end_says_why_an_autoscalers_empty_nodes_stay():
+    cluster = DEMOS["autoscaled"]()
+    workloads_scale(cluster.pk, [("Deployment", "batch", "render")], 0)
+    finish(cluster)
+    assert "2 empty nodes stay: Run does not simulate routine scale-down." in summarize(cluster).next

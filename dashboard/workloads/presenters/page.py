@@ -8,7 +8,7 @@ from scheduler.analysis.causes import format_key
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
 from scheduler.diagnosis.findings import Audit, Finding
 from scheduler.engine.formatting import count, format_amount, format_name, join_sentences, join_words
-from scheduler.engine.objects import ObjectKey, Workload
+from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import pod_requests
 
@@ -38,11 +38,19 @@ def write_heading(workload: WorkloadSummary, findings: Sequence[Finding]) -> str
 
 def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Sequence[CoveringBudget]) -> Iterator[str]:
     """Yield what all of its pods request and select, and the budgets that the bar cannot show."""
-    pods = workload.pods or list(filter(None, [build_sample_pod(state, workload.key)]))
-    requests = {tuple(sorted(pod_requests(pod).items())) for pod in pods}
+    sample = build_sample_pod(state, workload.key)
+    pods = workload.pods or list(filter(None, [sample]))
+    requests = {_list_requests(pod) for pod in pods}
+    template_differs = False
+    if sample and requests != {wanted := _list_requests(sample)}:
+        template_differs = True
+        yield f"its template requests {_format_requests(wanted) or 'nothing'}"
     if len(requests) == 1:
-        amounts = [f"`{format_amount(resource, amount)}` {resource}" for resource, amount in requests.pop() if amount]
-        yield f"each pod requests {join_words(amounts)}" if amounts else "no resource requests"
+        amounts = _format_requests(requests.pop())
+        if template_differs:
+            yield f"each current pod requests {amounts or 'nothing'}"
+        else:
+            yield f"each pod requests {amounts}" if amounts else "no resource requests"
     elif requests:
         yield "its pods differ in their requests"
     selectors = {",".join(map("=".join, sorted((pod.spec.node_selector or {}).items()))) for pod in pods}
@@ -53,3 +61,12 @@ def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Seque
             yield f"budget `{budget.key[2]}` cannot count its pods"
         elif not budget.is_exact:
             yield f"budget `{budget.key[2]}` requires {budget.required:,} of a different set of pods"
+
+
+def _list_requests(pod: Pod) -> tuple[tuple[str, int], ...]:
+    return tuple((resource, amount) for resource, amount in sorted(pod_requests(pod).items()) if amount)
+
+
+def _format_requests(requests: Sequence[tuple[str, int]]) -> str:
+    amounts = [f"`{format_amount(resource, amount)}` {resource}" for resource, amount in requests]
+    return join_words(amounts) if amounts else ""

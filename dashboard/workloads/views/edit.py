@@ -36,7 +36,8 @@ def scale_workload(request: HttpRequest, cluster: str, kind: str, namespace: str
     except (Invalid, Refused) as error:
         messages.error(request, str(error))
         return redirect(get_object_url(row, key))
-    text = f"Scaled {name} to {count(replicas, 'replica')}."
+    size = count(replicas, "replica")
+    text = f"Scaled {name} to {size}." if committed.events else f"{name} is already set to {size}."
     return actions.finish_change(request, row, committed, text, get_object_url(row, key))
 
 

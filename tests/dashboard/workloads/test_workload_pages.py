@@ -234,3 +234,24 @@ def test_the_page_has_the_cause_and_the_fixes_of_problems(browser):
     assert "replica ready. It cannot be scheduled: Insufficient cpu" in response.context["heading"]
     (row,) = response.context["rows"]
     assert f"/c/c/problems/{row.finding.id}/fix/" in response.text
+
+
+def test_scaling_to_the_same_number_writes_nothing(operator):
+    cluster = create(*build_web("a1"))
+    response = operator.post(f"{WEB}scale/", {"replicas": "1"}, follow=True)
+    assert "web is already set to 1 replica." in read_messages(response)
+    assert Cluster.objects.get().seq == cluster.seq
+
+
+def test_a_saved_request_shows_before_the_pods_are_replaced(browser):
+    cluster = create(*build_web("a1"))
+    assert browser.get(WEB).context["facts"][0].startswith("each pod requests `1` cpu")
+    services.objects_apply(cluster.pk, [deployment("web", 1, cpu="2")])
+    template, current = browser.get(WEB).context["facts"]
+    assert template.startswith("its template requests `2` cpu")
+    assert current.startswith("each current pod requests `1` cpu")
+
+
+def test_deleting_a_node_counts_workloads_and_pods_apart(operator):
+    create(*build_web("a1", "a1", "b1"))
+    assert "1 workload rescheduled" in operator.get("/c/c/nodes/a1/delete/").text
