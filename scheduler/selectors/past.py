@@ -21,6 +21,7 @@ from scheduler.store.cache import LRUCache
 CACHE_SIZE = 4
 _cache: LRUCache[tuple[Any, ...], dict[type[Model], list[Any]]] = LRUCache(CACHE_SIZE)
 _LOOKUPS: dict[str, Callable[[Any, Any], bool]] = {
+    "in": lambda value, wanted: value in wanted,
     "exact": lambda value, wanted: bool(value == wanted),
     "iexact": lambda value, wanted: str(value).lower() == str(wanted).lower(),
     "icontains": lambda value, wanted: str(wanted).lower() in str(value).lower(),
