@@ -29,7 +29,7 @@ function describeRun({ picture, cycle, is_whole: isWhole, is_undone: isUndone })
   return [
     isMirror() && 'As observed; queues are inferred.',
     isUndone && 'This run was undone.',
-    cycle > 0 && `Latest cycle: ${cycle}.`,
+    cycle > 0 && `At cycle ${cycle}.`,
     !isWhole && 'Part of a long run: select either end for more.',
     picture.lanes.length ? 'Select a moment to go there.' : 'Nothing has happened to a pod yet.',
     picture.ticks.some((tick) => tick.is_cut) && '// shortens a wait.',
