@@ -2,6 +2,7 @@
 
 from django.http import HttpRequest, HttpResponse
 
+from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq
 from dashboard.lanes.presenters.picture import present_run
 from scheduler.analysis.lives.progress import describe_progress
@@ -26,6 +27,7 @@ def get_lanes(request: HttpRequest, cluster: Cluster) -> HttpResponse:
             {
                 "picture": present_run(cluster, run, lives, opened),
                 "cycle": lives.cycle.get(run.seq),
+                "clock": format_clock(lives.clock.get(run.seq), lives.start_us),
                 "progress": describe_progress(lives, run.seq),
                 "end_seq": None if has_end and not run.is_undone else lives.seq,
                 "is_whole": has_end and lives.first_seq <= run.start_seq,

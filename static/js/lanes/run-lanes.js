@@ -10,7 +10,7 @@ import { drawLegend } from './pod-lanes.js';
 import { followPointer } from './pointer.js';
 
 /** @typedef {import('./types.js').Picture} Picture */
-/** @typedef {{picture: Picture, cycle: number, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
+/** @typedef {{picture: Picture, cycle: number, clock: string, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
 
 const POLL_MS = 50;
 const SENTENCE_MS = 800; // for so long, the step's own picture and its sentence go first
@@ -97,7 +97,8 @@ class RunLanes extends HTMLElement {
   /** During a run, the step bar loads nothing itself. Otherwise this would only repaint the page. */
   shareProgress() {
     const { state } = this.store;
-    const progress = (isPlaying(state) && !this.hasFailed && this.run?.progress) || '';
+    const run = isPlaying(state) && !this.hasFailed ? this.run : null;
+    const progress = run?.progress ? `As of ${run.clock}: ${run.progress}` : ''; // it lags behind the picture
     if (progress !== (state.progress_line ?? '')) this.store.dispatch({ type: 'part', part: { progress_line: progress } });
   }
 
