@@ -33,9 +33,10 @@ def fixes(
 
     Call this inside `store.reading`. May raise `Refused` or `PluginError`.
     """
-    began = time.monotonic()
     search = Search(simulation, key)
-    total = len(search.candidates)
+    unchanged = "" if first and search.candidates else _as_it_is(search)
+    began = time.monotonic()
+    total = 0 if unchanged else len(search.candidates)
     look_up, context = _look_up(cluster_id, simulation, is_now), get_context(cluster_id)
     found, at = list[TriedFix](), min(first, total)
     while at < total:
@@ -49,16 +50,20 @@ def fixes(
         "total": total,
         "next": at if at < total else None,
         "silent": search.silent,
-        "as_it_is": "" if total else _as_it_is(search),
+        "as_it_is": unchanged,
         "fixes": found,
         "can_branch": can_branch,
     }
 
 
 def _as_it_is(search: Search) -> str:
-    if not len(search.cycle.feasible):
+    """Describe how the pod is scheduled without a change, on a free node or by preemption, or return ""."""
+    has_room = bool(len(search.cycle.feasible))
+    if has_room and search.candidates:
         return ""
     result = search.as_it_is()
+    if not (has_room or result.preempted):
+        return ""
     return describe_success(result) if result.fits else ""
 
 

@@ -47,7 +47,9 @@ def _compare_victims(chosen: Victims, other: Victims) -> str:
         return f"a {victim} of lower priority ({chosen.highest_priority:,} against {other.highest_priority:,})"
     # Each victim adds 2³¹ to the sum of priorities, so that rule mostly counts them.
     if len(chosen.pods) < len(other.pods):
-        return f"fewer victims ({len(chosen.pods)} against {len(other.pods)})"
+        counts = f"fewer victims ({len(chosen.pods)} against {len(other.pods)})"
+        is_tied = chosen.sum_of_priorities == other.sum_of_priorities
+        return counts if is_tied else f"a lower sum of priorities, from {counts}"
     if chosen.sum_of_priorities != other.sum_of_priorities:
         own_sum, other_sum = (sum(pod.priority for pod in victims.pods) for victims in (chosen, other))
         return f"a lower sum of victims' priorities ({own_sum:,} against {other_sum:,})"

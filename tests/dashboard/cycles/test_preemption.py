@@ -73,7 +73,7 @@ def test_candidates_come_with_victims_and_the_rule_that_decided():
         ),
         (
             [low("x", "a"), low("y", "b", "2"), low("z", "b", "2", priority=-5)],
-            "That node beat `b` with fewer victims (1 against 2)",
+            "That node beat `b` with a lower sum of priorities, from fewer victims (1 against 2)",
         ),
         (
             [low("w", "a", "2"), low("x", "a", "2"), low("y", "b", "2"), low("z", "b", "2", priority=-5)],

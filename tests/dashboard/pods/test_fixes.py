@@ -63,6 +63,13 @@ def opened(cluster, browser, **body):
     return browser.post(address, json.dumps(body), content_type="application/json")
 
 
+def test_a_pod_that_preempts_needs_no_change(browser):
+    pods = [a_pod("low", cpu="1", nodeName="n1"), a_pod("big", cpu="4", priority=1000)]
+    answer = tried(a_cluster(nodes=0, pods=0, bound=0, more=[a_node("n1"), *pods]), browser).json()
+    assert answer["as_it_is"] == "Schedules to `n1`; preempts `default/low`"
+    assert (answer["total"], answer["next"], answer["fixes"]) == (0, None, [])
+
+
 def test_each_fix_comes_with_its_result_and_the_change(cluster, browser):
     with store.reading(cluster.pk) as simulation:
         before = encode_checkpoint(simulation)

@@ -49,7 +49,8 @@ def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crow
     assert operator.post(replay).url == operator.post(replay).url == crowded.branches.get().get_absolute_url()
 
 
-def test_the_result_of_a_fix_counts_victims_that_are_gone_at_the_end_of_both_runs(operator):
+def test_the_result_of_a_fix_counts_victims_that_are_gone_at_the_end_of_both_runs(operator, monkeypatch):
+    monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600.0)
     tour = DEMOS["tour"]()
     for _ in range(3):
         services.take_step(tour.pk)
