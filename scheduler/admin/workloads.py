@@ -56,7 +56,7 @@ def build_workload_form(kind: str, is_new: bool) -> type[PlacementForm]:
 
 class _WorkloadForm(PlacementForm):
     replicas = forms.IntegerField(required=False)
-    requests = RequestRows()
+    requests = RequestRows(help_text="Change images in the YAML tab.")
     labels = PairRows()
     annotations = AnnotationRows()
 

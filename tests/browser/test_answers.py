@@ -5,7 +5,8 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.conftest import elsewhere
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.pages import press_and_wait
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 
@@ -21,6 +22,7 @@ def test_every_node_answers_a_pod_that_is_picked(visit, cluster):
     card.focus()
     page.keyboard.press("Enter")
     expect(page.locator("pod-answers")).to_contain_text("default/large would fit on 3 of 4 nodes now.")
+    expect(page.locator("pod-answers")).not_to_contain_text("Delete")
     expect(card).to_have_attribute("aria-current", "true")
     small = page.locator(".rows-line[data-node=small]")
     expect(small).to_contain_text("lacks 2.5 cpu")
@@ -32,6 +34,24 @@ def test_every_node_answers_a_pod_that_is_picked(visit, cluster):
     expect(page.locator("pod-answers")).to_be_visible()
     card.click()
     page.wait_for_url("**/pods/default/large/")
+
+
+def test_a_picked_pod_can_be_deleted_at_the_latest_step(visit, cluster, writer):
+    page = visit(reduced_motion="reduce").log_in().open("/c/demo/")
+    card = page.locator(".pod-card[data-key='default/web-1']")
+    delete = page.locator("pod-answers").get_by_role("link", name="Delete")
+    press_and_wait(page, "s")
+    card.click()
+    expect(delete).to_be_visible()
+    expect(page.get_by_text("To delete it, branch")).to_be_hidden()
+    page.get_by_role("button", name="Back", exact=True).click()
+    expect(delete).to_be_hidden()
+    expect(page.get_by_text("To delete it, branch")).to_be_visible()
+    page.get_by_text("Go to latest").first.click()
+    click_and_load(delete)
+    click_and_load(page.locator("#content form").get_by_role("button", name="Delete"))
+    expect(page.locator(".pod-card[data-key='default/web-0']")).to_be_visible()
+    expect(card).to_have_count(0)
 
 
 def test_a_total_opens_to_its_formula(visit, cluster, writer):

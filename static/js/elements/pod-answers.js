@@ -1,8 +1,10 @@
 // A pod was picked: which nodes would take it. Asked anew when the cluster has changed; Esc or the cross ends it.
 import { announce, h, icon, setText } from '../dom.js';
 import { answerWords } from '../answers.js';
+import { splitKey } from '../format.js';
 import { withKey } from '../keyboard.js';
 import { rich } from '../rich.js';
+import { copyEntries } from '../rows/actions.js';
 
 const PAUSE_MS = 300; // between questions, while the cluster changes
 
@@ -14,9 +16,11 @@ class PodAnswers extends HTMLElement {
     this.words = h('span');
     this.link = h('a', { class: 'mono strong' });
     this.why = h('a', {}, 'Details');
+    this.actions = h('span');
     const end = () => this.drop();
     this.append(
       h('p', {}, this.link, ' ', this.words, '. ', this.why),
+      this.actions,
       h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Deselect the pod', title: withKey('Deselect', 'Esc'), onclick: end }, icon('cross')),
     );
     document.addEventListener('keydown', (event) => {
@@ -36,6 +40,9 @@ class PodAnswers extends HTMLElement {
       setText(this.link, picked);
       this.link.href = this.why.href = `${this.base}pods/${picked}/`;
       setText(this.words, 'is being checked against all nodes');
+      const [NAMESPACE, NAME] = splitKey(picked);
+      this.actions.replaceChildren(...copyEntries('pod-menu', { NAMESPACE, NAME }).filter((entry) => entry.matches('[data-deletes]')));
+      if (this.actions.firstChild) this.actions.append(h('span', { class: 'only-past' }, 'To delete it, branch from here.'));
     }
     this.ask(picked, fresh);
   }

@@ -9,7 +9,7 @@ import { describePod } from './pod-bar.js';
 const MARGIN = 8; // px
 
 /** Copy a template's entries, with these values in place of their capitals. @param {string} id @param {Record<string, string>} values */
-function copyEntries(id, values) {
+export function copyEntries(id, values) {
   const template = /** @type {HTMLTemplateElement | null} */ (document.getElementById(id));
   const entries = [...(template?.content.children ?? [])].map((entry) => /** @type {HTMLElement} */ (document.importNode(entry, true)));
   for (const entry of entries) {
