@@ -12,6 +12,7 @@ from scheduler.engine.explain.pending.cover import find_smallest_cover
 from scheduler.engine.framework import BoolArray, Int64Array
 from scheduler.engine.framework.failures import Constraint, Distance
 from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.objects.nodes import is_down
 
 _MAX_SELECTOR_LENGTH = 70
 
@@ -104,7 +105,9 @@ def describe_remaining_nodes(cycle: Cycle, narrowing: Narrowing) -> str:
             rows, qualifier = rows & ~group.rows, f" {constraint.qualifier}"
             break
     if (rows != narrowing.rows).any():
-        words = ["eligible", *(word for word in words if word != "selected")]
+        remaining = cycle.snapshot.columns.node_objects(np.flatnonzero(narrowing.rows))
+        has_closed_nodes = any(node.spec.unschedulable or is_down(node) for node in remaining)
+        words = ["matching" if has_closed_nodes else "eligible", *(word for word in words if word != "selected")]
     nodes, noun = int(narrowing.rows.sum()), " ".join([*words, "node"])
     if nodes == 1:
         return f"the only {noun}{qualifier} (`{cycle.snapshot.names[int(narrowing.rows.argmax())]}`)"
