@@ -121,7 +121,7 @@ ROWS = {
     ),
     "cordoned or tainted": (
         [a_pod(), *(a_node(f"a{at}", unschedulable=True, taints=CORDON) for at in range(3)), a_node("b", taints=TAINT)],
-        "The 3 eligible nodes are cordoned.",
+        "The 3 matching nodes are cordoned.",
     ),
     "a host port": (
         [a_pod(ports=PORT), a_node("a"), a_node("b"), *(a_pod(f"x{name}", node=name, ports=PORT) for name in "ab")],
