@@ -41,15 +41,15 @@ def build_cycle_rows(
     cycle, query, resources = attempt.cycle, query or RowQuery(), choose_resources(attempt)
     nodes = cycle.snapshot.infos
     selection = select_rows(nodes, query, partial(_select_leading, attempt, query))
-    view = assemble_view(nodes, selection, query, resources, partial(_build_row, attempt, resources, styles))
+    view = assemble_view(
+        nodes, selection, query, resources, cycle.profile.behavior, partial(_build_row, attempt, resources, styles)
+    )
     rows = view["nodes"] + [row for group in view["groups"] for row in group["nodes"]]
     places = [row["place"] for row in rows if "place" in row]
     if scores := build_map_reduce(attempt, unrecorded=unrecorded, every_column=True, places=places):
         view["scores"] = scores
     if record := find_preemption(attempt):
         view["preemption"] = present_preemption(attempt, record)
-    view["version"] = cycle.profile.behavior.minor_version
-    view["is_classic"] = cycle.profile.behavior.is_classic
     view["attempt"] = {
         "number": attempt.record.number,
         "phase": PHASES[attempt.reached],

@@ -13,7 +13,7 @@ from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.forecast.node_ends import NodeEnd, compare_node_ends, find_redrawn_owners
 from scheduler.what_if.forecast.pairs import RunPair
-from scheduler.what_if.forecast.wording import select_effects
+from scheduler.what_if.forecast.wording import list_affected_owners
 
 _LEADING_ROWS, _MAX_NAMED = 7, 3
 _ABSENT = NodeEnd(None, None, Counter(), Counter())
@@ -26,7 +26,7 @@ def present_forecast_rows(cluster_id: int, state: Simulation, pair: RunPair, que
     nodes = [present.get(name) or end.edited or end.without or NodeInfo(name) for name, end in ends.items()]
     resources, styles = pair_resources(), sync_owner_styles(cluster_id, state)
     edited = {key[2] for key in pair.assessment.edited if key[0] == "Node"}
-    redrawn, affected = find_redrawn_owners(pair), {effect.owner for effect in select_effects(pair)}
+    redrawn, affected = find_redrawn_owners(pair), set(list_affected_owners(pair))
 
     def describe_chance(end: NodeEnd) -> str:
         owners = {*end.lost, *end.gained}
@@ -51,8 +51,7 @@ def present_forecast_rows(cluster_id: int, state: Simulation, pair: RunPair, que
     selection = select_rows(nodes, query, lambda: _select_differing(nodes, ends, edited))
     if len(nodes) > len(present) and not query.search:
         selection = selection._replace(title=f"{count(len(present), 'node')} now")
-    view = assemble_view(nodes, selection, query, resources, build_row)
-    view["version"], view["is_classic"] = state.settings.behavior.minor_version, state.settings.behavior.is_classic
+    view = assemble_view(nodes, selection, query, resources, state.settings.behavior, build_row)
     view["differing_nodes"] = sum(end.differs for end in ends.values())
     return view
 

@@ -14,6 +14,8 @@ from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_controller
 from scheduler.engine.objects.nodes import is_down, list_avoided_controllers
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
+from scheduler.engine.values.taints import format_taint
+from scheduler.engine.versions import Behavior
 from scheduler.reports.short_names import common_prefix, common_suffix
 
 MAX_UNGROUPED = 24  # nodes
@@ -82,6 +84,7 @@ def assemble_view(
     selection: Selection,
     query: RowQuery,
     resources: Resources,
+    behavior: Behavior,
     build_row: Callable[[int], NodeRow],
 ) -> RowsView:
     """Return a view of the selected rows, without a cycle or a step."""
@@ -95,6 +98,8 @@ def assemble_view(
         "prefix": prefix,
         "suffix": suffix,
         "resources": [shorten_key(resource) for resource in resources],
+        "version": behavior.minor_version,
+        "is_classic": behavior.is_classic,
         "nodes": leading,
         "groups": groups,
     }
@@ -130,9 +135,7 @@ def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_clas
         "zone": zone_of(node),
         "facts": _list_facts(node, _list_label_keys(pod) if pod else []),
         "flags": list_flags(node) + (["avoid pod"] if is_classic and pod and _is_avoided(node, pod) else []),
-        "taints": [
-            f"{taint.key}{'=' if taint.value else ''}{taint.value or ''}:{taint.effect}" for taint in node.taints
-        ],
+        "taints": list(map(format_taint, node.taints)),
         "bar": bar,
     }
 

@@ -88,9 +88,9 @@ def _build_view(state: Simulation, cluster_id: int, changes: dict[Subject, str],
             row["change"] = changed[node.name]
         return row
 
-    view = assemble_view(nodes, select_rows(nodes, query, select_changed), query, resources, build_row)
-    view["version"] = state.settings.behavior.minor_version
-    view["is_classic"] = state.settings.behavior.is_classic
+    view = assemble_view(
+        nodes, select_rows(nodes, query, select_changed), query, resources, state.settings.behavior, build_row
+    )
     view["changed_nodes"] = len(changed)
     return view
 

@@ -27,7 +27,7 @@ from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import are_values_hidden
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
-from scheduler.what_if.forecast.wording import describe_forecast, select_effects
+from scheduler.what_if.forecast.wording import describe_forecast, list_affected_owners
 from scheduler.what_if.run import Progress
 
 
@@ -90,7 +90,7 @@ def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
         end_us=None if run.is_exhausted else run.end_us,
         has_keyed_draws=bool(run.after.settings.keyed_draws),
         is_drawable=not pair.is_exhausted,
-        affected=list(dict.fromkeys(effect.owner for effect in select_effects(pair))),
+        affected=list_affected_owners(pair),
         skipped=list_skipped_edits(last, (event for event in run.events if event.seq > last.last_seq)),
     )
 

@@ -11,7 +11,7 @@ from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.node_ends import find_redrawn_owners
 from scheduler.what_if.forecast.pairs import RunPair
-from scheduler.what_if.forecast.wording import select_effects
+from scheduler.what_if.forecast.wording import list_affected_owners, select_effects
 
 _MAX_OWNERS = 12
 
@@ -23,7 +23,7 @@ def present_forecast_lanes(pair: RunPair, seq: int, title: str, compare_url: str
         return None
     edited, without = (Lives(run.source, run.events) for run in (pair.edited, pair.without))
     axis, redrawn = Axis.span_runs(edited, without), find_redrawn_owners(pair)
-    owners, lanes = list(dict.fromkeys(effect.owner for effect in effects)), []
+    owners, lanes = list_affected_owners(pair), []
     for owner in owners[:_MAX_OWNERS]:
         lane, twin = (_draw_owner(lives, axis, owner) for lives in (edited, without))
         own = [effect for effect in effects if effect.owner == owner]

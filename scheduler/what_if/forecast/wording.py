@@ -105,6 +105,11 @@ def select_effects(pair: RunPair) -> list[Effect]:
     return [effect for effect in pair.differences.effects if pair.has_keyed_draws or effect.fate < Fate.ELSEWHERE]
 
 
+def list_affected_owners(pair: RunPair) -> list[ObjectKey]:
+    """Return the top-level owners of `select_effects`, the most notable first."""
+    return list(dict.fromkeys(effect.owner for effect in select_effects(pair)))
+
+
 def _write_sentence(pair: RunPair, effects: list[Effect]) -> tuple[str, list[Effect]]:
     """Return the sentence without its full stop, and the effects that it leaves out."""
     lead, told = _choose_lead(pair, effects)
