@@ -300,6 +300,7 @@ class TriedFix(TypedDict):
     manual: str  # why there are no commands
     risk: Literal["low", "medium", "high", "destructive"]
     risks: list[str]
+    drawbacks: list[str]  # the risks that make it a workaround
     replicas: FixReplicas | None
     added_nodes: list[AddedNode]
 

@@ -62,7 +62,8 @@ class Remedy:
     """A change that is aimed at a root cause. `result` is empty, and `works` None, unless it was simulated.
 
     `edits` describe the change to a simulation, if one can try it. If a search for the Pending pod `pod` found it,
-    `fix` does instead. `workload` is the top-level workload that it was tried for. A workaround leaves the cause alone.
+    `fix` does instead. `workload` is the top-level workload that it was tried for.
+    A workaround leaves the cause alone or makes something worse, which `drawbacks` say.
     `summary` has the change and its main cost in one line, or is "" if the title says enough.
     A recovery needs a failed node to come back. A short answer leaves out an extra, and commands that delete data.
     """
@@ -82,6 +83,8 @@ class Remedy:
     deletes_data: bool = False
     is_recovery: bool = False
     is_extra: bool = False
+    loses_data: bool = False
+    drawbacks: tuple[str, ...] = ()
 
     def __hash__(self) -> int:
         return hash((self.title, self.commands))  # edits can hold mappings

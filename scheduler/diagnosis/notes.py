@@ -17,6 +17,7 @@ from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.placement.usage import find_hidden_loads
 from scheduler.analysis.placement.workload_spreads import count_spreads
 from scheduler.analysis.placement.workloads import explain_workload_placement
+from scheduler.analysis.spread import count_by_domain, measure_skew
 from scheduler.analysis.subsets import list_parts, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
 from scheduler.diagnosis.disruptions import list_disruption_notes
@@ -147,12 +148,10 @@ def _check_spread(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node
     skews = {term.topology_key: 1 for term in list_affinity_terms(anti_affinity)}
     skews |= {rule.topology_key: rule.max_skew for rule in pod.spec.topology_spread_constraints or ()}
     for label, allowed in skews.items():
-        placed = (evidence.get_node(replica.node_name) for replica in summary.pods)
-        counts = Counter(node.labels[label] for node in placed if node and label in node.labels)
+        counts = count_by_domain(evidence.state, summary.pods, label)
         if not counts or max(counts.values()) <= allowed:
             continue
-        domains = _count_domains(evidence, pod, label, nodes)
-        if max(counts.values()) - (min(counts.values()) if len(counts) >= domains else 0) > allowed:
+        if measure_skew(counts, _count_domains(evidence, pod, label, nodes)) > allowed:
             is_classic = evidence.state.settings.behavior.is_classic
             revision = f" with matchLabelKeys [{TEMPLATE_HASH}]" if TEMPLATE_HASH in pod.labels else ""
             hard = "required anti-affinity" if is_classic else f"DoNotSchedule{revision}"

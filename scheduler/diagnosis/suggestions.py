@@ -15,6 +15,7 @@ from scheduler.engine.framework.fixes.change import Aim, get_aim
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.placement import find_placement_fixes
+from scheduler.fixes.ranking import order_remedies
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.search import Search, Tried, extend_titles, is_recovery, ranked
 from scheduler.what_if.baseline import LARGE_PODS, Baseline
@@ -168,8 +169,7 @@ def try_remedies(simulation: Simulation, findings: list[Finding]) -> list[Findin
         for finding in findings
     )
     return [
-        finding.replace_remedies(sorted(remedies, key=lambda remedy: remedy.works is False))
-        for finding, remedies in zip(findings, tried, strict=True)
+        finding.replace_remedies(order_remedies(remedies)) for finding, remedies in zip(findings, tried, strict=True)
     ]
 
 
@@ -201,8 +201,7 @@ def merge_remedies(finding: Finding, searched: list[Remedy]) -> list[Remedy]:
         else:
             remedies.append(own)
     is_direct = not cause.remedies and (cause.type.search is SearchRole.DIRECT or not cause.advice)
-    remedies += [replace(fix, is_workaround=not is_direct) for fix in others]
-    if any(remedy.works and not remedy.deletes_data for remedy in remedies):
-        while remedies[0].deletes_data:
-            remedies.append(replace(remedies.pop(0), is_workaround=True))
-    return sorted(remedies, key=lambda remedy: remedy.works is False)
+    remedies += others if is_direct else [replace(fix, is_workaround=True) for fix in others]
+    if any(remedy.works for remedy in remedies):
+        remedies = [replace(remedy, is_workaround=True) if remedy.deletes_data else remedy for remedy in remedies]
+    return order_remedies(remedies)

@@ -27,6 +27,7 @@ from scheduler.engine.state.job_failures import check_job
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.fixes.execution import get_daemon_node
+from scheduler.fixes.original_rules import Breach
 from scheduler.fixes.plan import Plan, find_workload
 from scheduler.fixes.trial_run import TrialRun, count_ready
 
@@ -61,7 +62,8 @@ class Effects:
     `shared_claims` are those whose pod starts only on the right node or after a terminating pod is gone. `removed` are
     running pods that lose their node for good. `unplaced_daemons` are new DaemonSet pods without room. `unchecked`
     counts the workloads whose next restart was not tried. `missing_kinds` could change the result, but are not in the
-    input. `abandoned_claims` are the bound claims of the replicas that leave a subset.
+    input. `abandoned_claims` are the bound claims of the replicas that leave a subset. `breaches` are the rules and the
+    spread that workloads lose.
     """
 
     dips: Sequence[Dip] = ()
@@ -75,6 +77,7 @@ class Effects:
     unchecked: int = 0
     missing_kinds: Sequence[str] = ()
     abandoned_claims: Sequence[str] = ()
+    breaches: Sequence[Breach] = ()
 
 
 def list_affected_daemon_sets(state: Simulation, plan: Plan) -> list[ObjectKey]:

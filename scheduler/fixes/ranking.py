@@ -1,10 +1,11 @@
 """Decides which of the fixes that fit come first."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from enum import IntEnum
 
+from scheduler.analysis.causes import Remedy
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, get_aim
-from scheduler.fixes.risk_levels import InherentRisk, Level, Risk, deletes_data
+from scheduler.fixes.risk_levels import InherentRisk, Level, Risk, list_drawbacks, loses_data
 
 
 class _Step(IntEnum):
@@ -16,7 +17,6 @@ class _Step(IntEnum):
     TRIM_REQUEST = 3
     ADD_CAPACITY = 4
     GIVE_UP = 5  # a rule, much of a request, or what other workloads have
-    MOVE_DATA = 6
 
 
 _STEP_BY_KIND = {
@@ -24,7 +24,6 @@ _STEP_BY_KIND = {
     **dict.fromkeys(("preempt", "resource-name"), _Step.CORRECT_FIELD),
     "pod-limit": _Step.FREE_ROOM,
     "request": _Step.TRIM_REQUEST,
-    **dict.fromkeys(("claim-unused", "claim-reset", "restore-volume", "no-claim"), _Step.MOVE_DATA),
 }
 _STEP_BY_EFFORT = {
     **dict.fromkeys((Effort.SLIP, Effort.SETTING, Effort.NODE), _Step.CORRECT_FIELD),
@@ -44,15 +43,22 @@ class Tier(IntEnum):
 
 
 def get_tier(fix: Fix, risks: Sequence[Risk]) -> Tier:
-    """Return the fix's tier. One that removes the cause loses its lead if it has a high risk that others avoid."""
-    if deletes_data(risks):
+    """Return the fix's tier. One that removes the cause loses its lead for a drawback, or an avoidable high risk."""
+    drawbacks, aim = list_drawbacks(risks), get_aim(fix)
+    if loses_data(drawbacks):
         return Tier.DELETES_DATA
-    aim = get_aim(fix)
-    if aim is Aim.CAUSE and all(risk.level < Level.HIGH or isinstance(risk, InherentRisk) for risk in risks):
-        return Tier.ROOT_CAUSE
-    if any(risk.level is Level.DESTRUCTIVE for risk in risks):
+    if any(drawback.level >= Level.HIGH for drawback in drawbacks):
         return Tier.DESTRUCTIVE
+    is_risky = any(risk.level >= Level.HIGH and not isinstance(risk, InherentRisk) for risk in risks)
+    if aim is Aim.CAUSE and not drawbacks and not is_risky:
+        return Tier.ROOT_CAUSE
     return Tier.LAST_RESORT if aim is Aim.LAST_RESORT else Tier.REMEDY
+
+
+def weigh_harm(risks: Sequence[Risk]) -> int:
+    """Return 0 for a safe fix, 1 for a high risk, and more for a drawback."""
+    level = max((risk.level for risk in risks), default=Level.LOW)
+    return max(level - Level.MEDIUM, 0) + (2 if list_drawbacks(risks) else 0)
 
 
 def _get_step(kind: str, effort: Effort) -> _Step:
@@ -61,7 +67,7 @@ def _get_step(kind: str, effort: Effort) -> _Step:
 
 
 def rank_fix(fix: Fix, risks: Sequence[Risk], *, is_detour: bool = False) -> tuple[int, ...]:
-    """Return a sort key: the tier, a high risk, a detour, the step, the risk, and the effort.
+    """Return a sort key: the tier, the harm, a detour, the step, the risk, and the effort.
 
     A detour puts the pod on a node that its cause is not about.
     Neither more risks nor a combination with another fix make it smaller.
@@ -70,4 +76,13 @@ def rank_fix(fix: Fix, risks: Sequence[Risk], *, is_detour: bool = False) -> tup
     step = max(_get_step(kind, fix.effort) for kind in fix.kind.split("+"))
     tier = get_tier(fix, risks)
     is_detour &= tier is not Tier.ROOT_CAUSE and step is not _Step.FINISH_OPERATION
-    return int(tier), max(level - Level.MEDIUM, 0), int(is_detour), int(step), int(level), int(fix.effort)
+    return int(tier), weigh_harm(risks), int(is_detour), int(step), int(level), int(fix.effort)
+
+
+def order_remedies(remedies: Iterable[Remedy]) -> list[Remedy]:
+    """Sort a finding's remedies: fixes, workarounds, what loses data, and what does not help. The sort is stable."""
+
+    def rank_remedy(remedy: Remedy) -> tuple[bool, ...]:
+        return remedy.works is False, remedy.loses_data or remedy.deletes_data, remedy.is_extra, remedy.is_workaround
+
+    return sorted(remedies, key=rank_remedy)

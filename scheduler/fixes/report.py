@@ -19,7 +19,7 @@ from scheduler.engine.framework.fixes.manifests import profile_of, with_argument
 from scheduler.engine.framework.reasons import FitError, decode_fit_error
 from scheduler.engine.objects import ObjectKey
 from scheduler.fixes.manifest_editor import Lookup, ManifestEditor
-from scheduler.fixes.risk_levels import ClientRisk, Level, deletes_data
+from scheduler.fixes.risk_levels import ClientRisk, Drawback, Level, deletes_data, list_drawbacks, loses_data
 from scheduler.fixes.scaling_trial import describe_added
 from scheduler.fixes.search import Tried, cost, is_recovery
 from scheduler.fixes.trial import Moved, Result
@@ -36,6 +36,7 @@ _NODE_KEYS = ("name", "autoscaler", "pool", "instance_type", "price")
 def build_remedy(tried: Tried) -> Remedy:
     """Return a simulated fix as a remedy with its result."""
     parts = filter(None, (describe_result(tried), describe_note(tried), tried.result.plan.manual))
+    drawbacks = _list_drawback_texts(tried)
     return Remedy(
         tried.fix.title,
         cast(RiskLevel, tried.risk.name.lower()),
@@ -46,17 +47,27 @@ def build_remedy(tried: Tried) -> Remedy:
         summary=_summarize_fix(tried),
         deletes_data=deletes_data(tried.risks),
         is_recovery=is_recovery(tried.fix),
+        loses_data=loses_data(tried.risks),
+        is_workaround=bool(drawbacks),
+        drawbacks=drawbacks,
     )
 
 
+def _list_drawback_texts(tried: Tried) -> tuple[str, ...]:
+    return tuple(risk.text for risk in list_drawbacks(tried.risks))
+
+
 def _summarize_fix(tried: Tried) -> str:
-    """Return the change, with all its high risks or else with the number of running pods that it stops."""
+    """Return the change, with its drawbacks, and all its high risks or else the running pods that it stops."""
     result = tried.result
     costs = [risk.text for risk in tried.risks if risk.level >= Level.HIGH]
-    stopped = {"Evicts": result.preempted, "Restarts": result.restarted}
-    costs = costs or [f"{verb} {count(len(pods), 'pod')}." for verb, pods in stopped.items() if pods]
-    costs += [risk.text for risk in tried.risks if isinstance(risk, ClientRisk)]
-    return " ".join([f"{tried.fix.short_title or tried.fix.title}.", *costs])
+    if result.restarted and not costs:
+        costs.append(f"Restarts {count(len(result.restarted), 'pod')}.")
+    if moved := [victim for victim in result.preempted if victim.after]:
+        destination = f" to `{moved[0].after}`" if len(moved) == 1 else ""
+        costs.insert(0, f"Moves {list_some((f'`{victim.pod}`' for victim in moved), 2)}{destination}.")
+    costs += [risk.text for risk in tried.risks if isinstance(risk, ClientRisk | Drawback)]
+    return " ".join([f"{tried.fix.short_title or tried.fix.title}.", *dict.fromkeys(costs)])
 
 
 def encode_fix(one: Tried, context: str = "") -> dict[str, Any]:
@@ -88,6 +99,7 @@ def encode_fix(one: Tried, context: str = "") -> dict[str, Any]:
         "manual": result.plan.manual,
         "risk": one.risk.name.lower(),
         "risks": [risk.text for risk in one.risks],
+        "drawbacks": list(_list_drawback_texts(one)),
         "replicas": msgspec.to_builtins(result.replicas),
         "added_nodes": [{key: getattr(node, key) for key in _NODE_KEYS} for node in result.scaling.added],
     }

@@ -18,15 +18,32 @@ class Risk(NamedTuple):
 
 
 class InherentRisk(Risk):
-    """A risk that removing the cause cannot avoid, such as restarting a workload's only replica to change it."""
+    """A risk that removing the cause cannot avoid, such as restarting or moving a workload's only replica."""
 
 
 class ClientRisk(Risk):
     """A risk of cutting off the pod's clients. No simulation shows that, so even a summary states it."""
 
 
-class DataLoss(Risk):
+class Drawback(Risk):
+    """Something that is worse after the change, such as lost spread. It makes the change a workaround."""
+
+
+class DataLeftBehind(Drawback):
+    """The pod runs without some of its data, although no command deletes any."""
+
+
+class DataLoss(Drawback):
     """A risk of deleting or abandoning data."""
+
+
+def list_drawbacks(risks: Iterable[Risk]) -> list[Risk]:
+    """Return what is worse once the change is complete. A restart or a move is not."""
+    return [risk for risk in risks if isinstance(risk, Drawback) or risk.level is Level.DESTRUCTIVE]
+
+
+def loses_data(risks: Iterable[Risk]) -> bool:
+    return any(isinstance(risk, DataLoss | DataLeftBehind) for risk in risks)
 
 
 def deletes_data(risks: Iterable[Risk]) -> bool:

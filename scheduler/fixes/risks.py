@@ -6,18 +6,15 @@ from dataclasses import replace
 
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.reported import list_waiting_containers
-from scheduler.analysis.subsets import find_composite
-from scheduler.analysis.workloads import build_sample_pod, find_obstacle, summarize_workload
+from scheduler.analysis.workloads import find_obstacle, summarize_workload
 from scheduler.engine.admission.rejections import RejectionCode, decode_rejection
 from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import SAFE_TO_EVICT
 from scheduler.engine.autoscalers.karpenter.do_not_disrupt import forbids_disruption
 from scheduler.engine.controllers.volumes import CLAIM
 from scheduler.engine.formatting import count, join_words, list_names
 from scheduler.engine.framework.fixes.change import Delete, Effort, Fix, Patch
-from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import KIND as BUDGET
@@ -28,7 +25,7 @@ from scheduler.fixes.kubectl import describe_ownership
 from scheduler.fixes.patches import get_path
 from scheduler.fixes.plan import Recreate, Resize, find_workload
 from scheduler.fixes.request_risks import assess_cuts
-from scheduler.fixes.risk_levels import ClientRisk, DataLoss, InherentRisk, Level, Risk
+from scheduler.fixes.risk_levels import ClientRisk, DataLeftBehind, DataLoss, Drawback, InherentRisk, Level, Risk
 from scheduler.fixes.scaling_risks import assess_scaling
 from scheduler.fixes.subsets import ADAPTIVE_RISK
 from scheduler.fixes.trial import Result
@@ -49,8 +46,8 @@ _CHECKS = {
 _BY_KIND = {
     "gate": Risk(Level.MEDIUM, "Bypasses the controller that set the gate, such as a queue with a quota."),
     "uncordon": Risk(Level.LOW, "If the node was cordoned for maintenance, its new pods will be evicted."),
-    "no-claim": Risk(Level.DESTRUCTIVE, "The pod's data is no longer persistent."),
-    "restore-volume": Risk(Level.HIGH, "Anything written after the backup or snapshot is lost."),
+    "no-claim": DataLeftBehind(Level.DESTRUCTIVE, "The pod's data is no longer persistent."),
+    "restore-volume": DataLeftBehind(Level.HIGH, "Anything written after the backup or snapshot is lost."),
     "volume-free": Risk(Level.HIGH, "The pod can read and overwrite the data on the volume."),
     "rollout": Risk(Level.MEDIUM, "Old pods stop before their replacements are ready, in later rollouts too."),
     "default-class": Risk(Level.LOW, "Every claim without a class gets this one."),
@@ -79,15 +76,10 @@ def assess_risks(state: Simulation, pod: Pod, fix: Fix, result: Result) -> tuple
     risks = [_BY_KIND[kind] for kind in dict.fromkeys(fix.kind.split("+")) if kind in _BY_KIND]
     risks += [*_assess_steps(state, fix, result), *_assess_disruption(state, pod, fix, result)]
     dips = tuple(dip for dip in result.effects.dips if dip.key not in result.plan.unapplied)  # those do not run yet
-    risks += [
-        *_assess_effects(replace(result.effects, dips=dips), {step.key for step in result.plan.changes}),
-        *_assess_rescalings(result.effects),
-    ]
+    risks += [*_assess_effects(replace(result.effects, dips=dips)), *_assess_rescalings(result.effects)]
     changed = (step.key for step in result.plan.changes if step.key not in result.plan.unapplied)
     risks += [Risk(Level.LOW, text) for key in changed if (text := describe_ownership(state, key))]
     risks += [*assess_cuts(state, pod, fix), *assess_scaling(state, fix)]
-    if "affinity-value" in fix.kind:
-        risks += _assess_overlap(state, pod, result)
     if fix.effort >= Effort.GROW and "right-size" not in fix.kind and not any(one.level for one in risks):
         grows = fix.new_node or (fix.effort == Effort.GROW and any(edit.key[0] != "Pod" for edit in fix.edits))
         risks.append(Risk(Level.MEDIUM, "Needs more capacity." if grows else "Relaxes a rule that may be deliberate."))
@@ -95,7 +87,7 @@ def assess_risks(state: Simulation, pod: Pod, fix: Fix, result: Result) -> tuple
         risks.append(Risk(Level.MEDIUM, "The trial did not end, so the effect on other workloads is unknown."))
     if missing := [_CHECKS[kind] for kind in result.effects.missing_kinds]:
         risks.append(Risk(Level.LOW, f"Not in the input, so not checked: {join_words(missing)}."))
-    return tuple(sorted(dict.fromkeys(risks), key=lambda one: -one.level))
+    return tuple(sorted(dict.fromkeys(risks), key=lambda risk: (-risk.level, not isinstance(risk, Drawback))))
 
 
 def _assess_steps(state: Simulation, fix: Fix, result: Result) -> Iterator[Risk]:
@@ -104,10 +96,7 @@ def _assess_steps(state: Simulation, fix: Fix, result: Result) -> Iterator[Risk]
         if isinstance(step, Patch):
             for one in step.puts:
                 if one.path == ("spec", "replicas"):
-                    yield Risk(Level.DESTRUCTIVE, f"Scales {kind} {name} down to {count(one.value, 'replica')}.")
-                    if autoscaler := find_autoscaler(state, step.key):
-                        effect = "can scale it up again" if one.value else "stops scaling it, unless KEDA restores it"
-                        yield Risk(Level.HIGH, f"HorizontalPodAutoscaler `{autoscaler.name}` {effect}.")
+                    yield from _assess_replicas(state, step.key, one.value)
                 elif kind == "Node" and one.path[:-1] == ("metadata", "labels"):
                     yield from _assess_label(state, step.key, str(one.path[-1]), one.value)
                 elif kind == CLAIM and one.path == ("spec", "accessModes"):
@@ -136,16 +125,17 @@ def _assess_steps(state: Simulation, fix: Fix, result: Result) -> Iterator[Risk]
                 yield Risk(Level.HIGH if pod.node_name else Level.LOW, text)
 
 
-def _assess_overlap(state: Simulation, pod: Pod, result: Result) -> Iterator[Risk]:
-    """Yield a risk if a wider selector takes a subset's pod to a node of another subset."""
-    composite = find_composite(state, find_workload(state, pod))
-    node = state.cluster.get("Node", "", result.node)
-    if composite is None or node is None:
-        return
-    for subset in composite.subsets:
-        sample = build_sample_pod(state, subset.key) if subset.key else None
-        if sample and RequiredNodeAffinity.of(sample).matches(node.name, node.labels):
-            yield Risk(Level.MEDIUM, f"Subset `{get_subset_name(pod)}` then shares nodes with subset `{subset.name}`.")
+def _assess_replicas(state: Simulation, key: ObjectKey, replicas: int) -> Iterator[Risk]:
+    before, autoscaler = summarize_workload(state, key).desired, find_autoscaler(state, key)
+    if replicas <= before:
+        yield Risk(Level.DESTRUCTIVE, f"Scales {key[0]} `{key[2]}` down to {count(replicas, 'replica')}.")
+        effect = "can scale it up again" if replicas else "stops scaling it, unless KEDA restores it"
+    else:
+        effect = "can scale it down again: raise its minReplicas too"
+        if before <= 1 < replicas:
+            yield Risk(Level.HIGH, f"{format_key(key)} may not work with several replicas.")
+    if autoscaler:
+        yield InherentRisk(Level.HIGH, f"HorizontalPodAutoscaler `{autoscaler.name}` {effect}.")
 
 
 def _assess_label(state: Simulation, key: ObjectKey, label: str, value: str | None) -> Iterator[Risk]:
@@ -160,7 +150,8 @@ def _assess_label(state: Simulation, key: ObjectKey, label: str, value: str | No
         yield Risk(Level.HIGH if is_fact else Level.MEDIUM, f"Replaces `{label}={old}` on `{key[2]}`, {why}.")
 
 
-def _assess_effects(effects: Effects, changed: set[ObjectKey]) -> Iterator[Risk]:
+def _assess_effects(effects: Effects) -> Iterator[Risk]:
+    yield from (Drawback(Level.MEDIUM, breach.text) for breach in effects.breaches)
     for job in effects.jobs:
         level, verb = (Level.DESTRUCTIVE, "fails") if job.is_certain else (Level.HIGH, "may fail")
         yield Risk(level, f"{format_key(job.key)} {verb} for good. {job.cause}")
@@ -169,8 +160,7 @@ def _assess_effects(effects: Effects, changed: set[ObjectKey]) -> Iterator[Risk]
         yield Risk(Level.DESTRUCTIVE, f"Deletes {pods}, which may no longer run on the node.")
     for key, before, lowest in (dip for dip in effects.dips if dip.key[0] not in ("Job", "DaemonSet")):
         if not lowest:
-            build = InherentRisk if key in changed else Risk
-            yield build(Level.HIGH, f"Outage: {format_key(key)} goes from {count(before, 'ready pod')} to none.")
+            yield InherentRisk(Level.HIGH, f"Outage: {format_key(key)} goes from {count(before, 'ready pod')} to none.")
         elif lowest < before / 2:
             yield Risk(Level.MEDIUM, f"{format_key(key)} goes from {before} ready pods to {lowest} meanwhile.")
     for key, lowest, needed in effects.budgets:
@@ -189,9 +179,9 @@ def _assess_effects(effects: Effects, changed: set[ObjectKey]) -> Iterator[Risk]
         yield DataLoss(Level.DESTRUCTIVE, text)
     if effects.unplaced_daemons:
         text = f"A DaemonSet now wants a pod on the node too, and {list_names(effects.unplaced_daemons)} has no room."
-        yield Risk(Level.HIGH, text)
+        yield Drawback(Level.HIGH, text)
     for stranded in effects.stranded:
-        yield Risk(Level.HIGH, f"{format_key(stranded.owner)} breaks at its next restart: {stranded.cause}.")
+        yield Drawback(Level.HIGH, f"{format_key(stranded.owner)} breaks at its next restart: {stranded.cause}.")
     if effects.unchecked:
         text = f"The next restart of {count(effects.unchecked, 'more workload')} that it may affect was not checked."
         yield Risk(Level.MEDIUM, text)
@@ -248,12 +238,13 @@ def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) ->
     ]
     if erased := list_names(pod.key for pod in evicted if pod in scratch):
         yield DataLoss(Level.DESTRUCTIVE, f"Deletes the emptyDir or ephemeral data of {erased}.")
+    if separated := list_names(pod.key for pod in local):
+        yield DataLeftBehind(Level.HIGH, f"Any hostPath data of {separated} stays behind on the node.")
     for level, text, pods in (
         (Level.DESTRUCTIVE, "Removes {}, which no controller recreates.", [one for one in lost if is_orphan(one)]),
         (Level.DESTRUCTIVE, "Removes {} with no running replacement.", [one for one in lost if not is_orphan(one)]),
         (Level.HIGH, "Evicts {} despite a higher priority.", [one for one in evicted if one.priority > pod.priority]),
         (Level.HIGH, "Interrupts {}, which counts against the Job's backoffLimit.", jobs),
-        (Level.HIGH, "Any hostPath data of {} stays behind on the node.", local),
         (Level.HIGH, "Evicts {} despite an annotation against eviction.", protected),
         (Level.MEDIUM, "Evicts {}.", [one for one in evicted if one not in lost]),
         (Level.MEDIUM, "Clears the emptyDir or ephemeral data of {}.", [one for one in scratch if one not in evicted]),

@@ -26,7 +26,8 @@ from scheduler.fixes.execution import get_daemon_node
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.near_misses import NearMisses
 from scheduler.fixes.other_pods import repeat_for_others
-from scheduler.fixes.ranking import Tier, get_tier, rank_fix
+from scheduler.fixes.partners import suggest_more_partners
+from scheduler.fixes.ranking import Tier, get_tier, rank_fix, weigh_harm
 from scheduler.fixes.replicas import extend_to_replicas, suggest_rollout_fixes
 from scheduler.fixes.right_sizing import suggest_right_sizing
 from scheduler.fixes.risk_levels import Level, Risk
@@ -103,6 +104,7 @@ class Search:
         if self._is_filtered:
             found += suggest_right_sizing(self._prepared, NearMisses.of(self.cycle), self.others)
             found += suggest_subset_fixes(self._prepared, self.pod)
+            found += suggest_more_partners(self._prepared, self.cycle)
         scaling = {fix.id: fix for fix in self._scaling_fixes}
         if scaling:  # nobody adds an autoscaler's nodes by hand
             found = [candidate for candidate in found if not any(map(_adds_node, candidate[0].edits))]
@@ -145,7 +147,7 @@ class Search:
     def tried(self, first: int = 0) -> Iterator[Tried]:
         """Lazily test the candidates from index `first` on, in order.
 
-        For each, yield its first variant that works without a high risk, or else the least risky one that works, or
+        For each, yield its first variant that works without harm, or else the least harmful one that works, or
         else its first. Use `ranked` to sort them for display.
         """
         for place in range(first, len(self.candidates)):
@@ -207,11 +209,12 @@ class Search:
         found = []
         for fix, result in self._try_variants(self.candidates[place]):
             risks = assess_risks(self.simulation, self.pod, fix, result)
-            found.append(tried := Tried(place, fix, result, risks, is_detour=result.node in self._unrelated_nodes))
-            if result.fits and tried.risk < Level.HIGH:
+            found.append(Tried(place, fix, result, risks, is_detour=result.node in self._unrelated_nodes))
+            if result.fits and not weigh_harm(risks):
                 break
         fallback = found[-1] if found[-1].result.scaling.doubt else found[0]
-        best = min((tried for tried in found if tried.result.fits), key=lambda tried: tried.risk, default=fallback)
+        working = (tried for tried in found if tried.result.fits)
+        best = min(working, key=lambda tried: (weigh_harm(tried.risks), tried.risk), default=fallback)
         commands = write_commands(self.simulation, best.result.plan) if best.result.outcome != "no help" else ()
         first = found[0]
         is_fallback = first.result.outcome == "no help" and first.fix.effort < best.fix.effort == Effort.EVICT

@@ -27,7 +27,7 @@ from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import list_names
-from scheduler.engine.framework.fixes.change import CONFIGURATION, Clone, Edit, Restart, pod_key
+from scheduler.engine.framework.fixes.change import CONFIGURATION, Clone, Edit, Patch, Restart, pod_key
 from scheduler.engine.framework.fixes.manifests import profile_of
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, Workload, key_of
 from scheduler.engine.objects.base import get_key
@@ -46,6 +46,7 @@ from scheduler.fixes.edits import build_commands
 from scheduler.fixes.effects import Effects
 from scheduler.fixes.execution import apply_plan, enable_controllers, get_daemon_node
 from scheduler.fixes.group_sizes import build_group_manifest
+from scheduler.fixes.original_rules import find_breaches
 from scheduler.fixes.plan import Plan, find_workload, plan_fix
 from scheduler.fixes.queue_pruning import drop_unschedulable_pods, fits_anywhere, list_crowd, poppable
 from scheduler.fixes.scaling_trial import Scaling, review_scaling
@@ -93,7 +94,7 @@ class Result:
     `rivals` lists the pods that took the capacity, also by preemption. `daemons` are the pods that a new node starts
     with. `effects` is what the fix does to other workloads, and to this one meanwhile. `left` has the pods that
     the fix had to schedule and did not. `scaling` is what node autoscalers did, if they ran. `nodes` has the node of
-    each scheduled replica, and `subset_nodes` those in the pod's subset.
+    each scheduled replica, and `subset_nodes` those in the pod's subset. `after` is the copy, if the pod fits.
     """
 
     outcome: Outcome
@@ -117,6 +118,7 @@ class Result:
     nodes: tuple[str, ...] = ()
     subset_nodes: tuple[str, ...] = ()
     is_placement: bool = False  # the pods ran before, so `nodes` is the result that matters
+    after: Simulation | None = field(default=None, compare=False, repr=False)
 
     @property
     def fits(self) -> bool:
@@ -252,7 +254,11 @@ class _Trial:
             failure = f"{list_names(stranded)} could not be rescheduled."
         if failure:
             return replace(result, outcome="no help", message=failure)
-        return replace(result, effects=effects.find_effects(run, plan, jobs))
+        patched = (self.state.cluster.get(*step.key) for step in plan.steps if isinstance(step, Patch))
+        placed = [*(pod for pod in patched if isinstance(pod, Pod)), *run.list_placed()]
+        breaches = find_breaches(run.before, run.after, placed, run.before.pods[self.key])
+        side_effects = replace(effects.find_effects(run, plan, jobs), breaches=breaches)
+        return replace(result, effects=side_effects, after=run.after)
 
     def _admit_and_apply(self, command: Command) -> None:
         if isinstance(command, AddObject):

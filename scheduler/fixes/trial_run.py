@@ -40,6 +40,7 @@ class TrialRun(DryRun):
         self.broken_budgets: dict[ObjectKey, tuple[int, int]] = {}
         self.shared_claims: list[SharedClaim] = []
         self.claim_users = ClaimUsers(self.after)
+        self._placed: dict[str, Pod] = {}
         self._held: dict[str, None] = {}
         self._compared: set[ObjectKey] = set()
 
@@ -53,10 +54,15 @@ class TrialRun(DryRun):
 
     def note_placed(self, pod: Pod) -> list[SharedClaim]:
         """Record that a pod got its node, and return the claims that it shares with other pods."""
+        self._placed[pod.key] = pod
         self.claim_users.add(pod)
         shared = list(self.claim_users.find_shared(pod))
         self.shared_claims += shared
         return shared
+
+    def list_placed(self) -> list[Pod]:
+        """Return the pods that got a node in this run and still exist."""
+        return [pod for key, pod in self._placed.items() if (now := self.after.pod(key)) and now.uid == pod.uid]
 
     def _record(self, events: Iterable[Event]) -> None:
         events, stopped = list(events), []

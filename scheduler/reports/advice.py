@@ -14,7 +14,7 @@ _HOW_TO_SEARCH = "Run with --fixes to find and simulate one."
 
 
 class Advice(NamedTuple):
-    """A line on what to do. The label is "Fix" only for a change that worked in simulation, or for the lack of one."""
+    """A line on what to do. The label is "Fix" only for a tried change without drawbacks, or the lack of one."""
 
     label: str
     text: str
@@ -33,11 +33,12 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
         yield Advice("Fix" if direct.works else "Try", _summarize_remedy(direct), direct)
         if others and (direct.is_recovery or not others[0].is_workaround):
             yield Advice("Or", _summarize_remedy(others[0]), others.pop(0))
-    workaround = next((remedy for remedy in others if remedy.is_workaround), None)
     if step and not (direct and direct.works):
         yield Advice("Next", step)
-    if workaround:
-        yield Advice("Or" if direct or step else "Workaround", _summarize_remedy(workaround), workaround)
+    workarounds = [remedy for remedy in others if remedy.is_workaround]
+    labels = ["Or"] if direct or step else ["Workaround", "Or"]
+    for label, workaround in zip(labels, workarounds, strict=False):
+        yield Advice(label, _summarize_remedy(workaround), workaround)
     if finding.searchable and not is_searched:
         yield Advice("Fix", _HOW_TO_SEARCH)
     elif finding.searchable and not (usable or step):

@@ -215,8 +215,12 @@ FIRST = {
         for case in ("resource typo", "resource unit", "spread typo", "pod affinity typo", "spread of revisions")
     },
     **{case: CASES[case] for case in ("spread over a zone that it cannot use", "label of another workload")},
-    "spread over tainted nodes": (CASES["spread"][0], "taints-policy"),
-    "volume of a lost node": (CASES["node of a volume gone"][0], "restore-volume"),
+    "spread over tainted nodes": (
+        [node(), node("b"), node("c", taints=TAINT), workload("StatefulSet", replicas=3, **spread())],
+        "taints-policy",
+    ),
+    "spread with one usable zone": (CASES["spread"][0], "add-domain"),
+    "volume of a lost node": (CASES["node of a volume gone"][0], "add-node"),
 }
 
 
@@ -262,7 +266,7 @@ def test_a_label_that_a_rule_is_aimed_at_or_that_a_selector_needs_is_kept():
         ("spread over a zone that it cannot use", "Set nodeAffinityPolicy to **Honor**. Restarts 2 pods."),
         ("resource unit", "Request **500m** cpu, if that was meant."),
         ("full with a Job", "Add one node like `a`."),
-        ("node of a volume gone", "after the backup or snapshot is lost."),
+        ("lost volume", "after the backup or snapshot is lost."),
     ],
 )
 def test_the_summary_has_the_change_and_its_main_cost(case, summary):
@@ -302,7 +306,7 @@ def test_an_operators_claim_on_a_lost_node_is_deleted_for_the_operator_to_create
     claim = with_metadata(a_claim("x", volume="pv", storageClassName="late"), ownerReferences=OPERATOR)
     replica = with_metadata(pod(volumes=using("x")), ownerReferences=OPERATOR)
     fixes = find_fixes([node(), a_class(), LOCAL, claim, replica])
-    assert [tried.fix.kind for tried in fixes] == ["restore-volume", "add-node", "claim-reset"]
+    assert [tried.fix.kind for tried in fixes] == ["add-node", "restore-volume", "claim-reset"]
     assert fixes[-1].risk == Level.DESTRUCTIVE
     assert [command.split()[1:3] for command in fixes[-1].commands[1:]] == [["delete", "pvc/x"], ["delete", "pod/x"]]
 

@@ -119,12 +119,12 @@ CASES: dict[str, tuple[list[Manifest], str, list[str]]] = {
             web("a", nodeName="n1"),
             web("x", **SPREAD),
         ],
-        "taints-policy",
+        "add-domain",
         ["taints-policy", "max-skew"],
     ),
     "anti-affinity": (
         [in_zone("n1", "a"), web("a", nodeName="n1"), web("x", affinity={"podAntiAffinity": APART})],
-        "prefer-apart",
+        "add-node",
         ["prefer-apart", "add-node"],
     ),
     "anti-affinity of others": (
