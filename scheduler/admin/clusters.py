@@ -26,6 +26,7 @@ from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.state.tally import TallyData
 from scheduler.engine.versions import CLASSIC_VERSIONS, DEFAULT_VERSION, RECORDED_PATCHES, get_behavior
+from scheduler.manifests.starter import STARTER_CLASS, STARTER_SIZE, STARTER_ZONES, build_starter_class
 from scheduler.models import Cluster
 from scheduler.services import cluster_create, cluster_delete, run_pause
 from scheduler.services.names import free_name
@@ -72,8 +73,9 @@ class _NewClusterForm(ClusterForm):
         choices=[(f"1.{minor}", f"1.{minor}") for minor in reversed(RECORDED_PATCHES)],
     )
     nodes = NodePoolRows(
-        initial=[{"count": 3, "cpu": "4", "memory": "16Gi", "zones": "zone-a, zone-b, zone-c"}],
-        help_text="The size is that of each node. A row's nodes take its zones in turn.",
+        initial=[{"count": 3, **STARTER_SIZE, "zones": ", ".join(STARTER_ZONES)}],
+        help_text="The size is that of each node. A row's nodes take its zones in turn. "
+        f"The cluster also gets a default StorageClass, “{STARTER_CLASS}”.",
     )
 
     def clean_name(self) -> str:
@@ -142,8 +144,9 @@ class ClusterAdmin(ServiceAdmin):
             return
         settings = set_version(Settings(controllers=True, keyed_draws=True), form.cleaned_data["version"])
         options = {name: form.cleaned_data[name] for name in ("seed", "configuration", "description")}
+        classes = [build_starter_class()] if request.user.has_perm(_ADD_NODE) else []  # the form says so to them
         obj.pk = cluster_create(
-            obj.name, form.cleaned_data["nodes"], actor=actor_of(request), settings=settings, **options
+            obj.name, [*classes, *form.cleaned_data["nodes"]], actor=actor_of(request), settings=settings, **options
         ).pk
 
     def delete_model(self, request: HttpRequest, obj: Cluster) -> None:

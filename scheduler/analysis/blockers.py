@@ -1,6 +1,6 @@
 """Tests hypotheses about a Pending pod: that certain pods block it, or that the input lacks what it depends on."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import replace
 from typing import cast
@@ -15,6 +15,7 @@ from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import CSIDriver, Deployment, Pod
 from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.objects.selectors import PodAffinity, PodAffinityTerm
+from scheduler.engine.objects.storage import STARTER_PROVISIONER
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.listing import is_known, is_missing
 from scheduler.engine.state.owners import controller_of
@@ -118,7 +119,10 @@ def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
             needed.append("PersistentVolumeClaim")
         elif claim.spec.volume_name:
             volume = claims.persistent_volume(snapshot, claim.spec.volume_name)
-            needed.append("CSINode" if volume and volume.spec.csi else "PersistentVolume")
+            if not (volume and volume.spec.csi):
+                needed.append("PersistentVolume")
+            elif volume.spec.csi.get("driver") != STARTER_PROVISIONER:
+                needed.append("CSINode")
         elif found := claims.storage_class(snapshot, claim):
             driver = state.cluster.get("CSIDriver", "", found.provisioner)
             if found.provisioner == NO_PROVISIONER:
@@ -133,6 +137,19 @@ def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
     if pod.spec.resource_claims:
         needed += ["ResourceClaim", "ResourceSlice", "DeviceClass"]
     return [kind for kind in dict.fromkeys(needed) if not any(state.objects(kind)) and not is_known(state, kind)]
+
+
+def describe_absent_nodes(state: SimulationState, pods: Iterable[Pod]) -> str:
+    """Say which of these pods name a node that the cluster lacks, and what to do. Return "" if none does."""
+    nodes = {node.name for node in state.objects("Node")}
+    strays = [pod for pod in pods if pod.node_name and pod.node_name not in nodes and not pod.is_finished]
+    if not strays:
+        return ""
+    names, absent = sorted(pod.key for pod in strays), sorted({pod.node_name for pod in strays})
+    return (
+        f"Bound to a missing node ({list_names(absent)}): {list_names(names)}. "
+        "Add that node, or create the pod without `nodeName`."
+    )
 
 
 def qualify_missing(state: SimulationState, conflict: Conflict) -> Conflict:

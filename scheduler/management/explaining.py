@@ -42,6 +42,7 @@ from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import has_matching_profile
+from scheduler.management.idle_input import build_idle_error
 from scheduler.management.offline import Input, Unreadable, check_namespace
 from scheduler.manifests.reading import Progress
 
@@ -168,8 +169,8 @@ class Explainer:
         if not (self.pods or self.workloads or self.absent):
             if key:
                 raise Unreadable([f'error: pod "{key}" not found{_did_you_mean(key, pods)}'])
-            where = f"namespace {namespace}" if namespace else "this cluster" if given.is_cluster else "these files"
-            raise Unreadable([f"error: there is no pending pod in {where}: every pod has a node"])
+            refusals = [error for refused, error in self.forbidden.items() if namespace in ("", refused[1])]
+            raise build_idle_error(given, simulation, refusals, namespace)
 
     def _select_namespace(self, namespace: str) -> None:
         check_namespace(self.simulation, namespace)

@@ -34,6 +34,7 @@ from scheduler.engine.simulation.batch import START_US, load_admitted
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_namespace_contents
 from scheduler.engine.versions import NEWEST_BEHAVIOR, Behavior
+from scheduler.management.node_option import NODES_HINT, add_nodes_option, name_nodes_option
 from scheduler.management.targets import FilesThenNames
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.collector import pause_collector
@@ -45,7 +46,7 @@ from scheduler.manifests.configuration import (
 )
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
-from scheduler.manifests.kinds import DUMP, is_never_stored
+from scheduler.manifests.kinds import CLUSTER_RECIPE, DUMP, is_never_stored
 from scheduler.manifests.lazy import LazyManifests
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
@@ -54,8 +55,9 @@ from scheduler.manifests.locate import find_field_lines
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import Progress, Reader
 from scheduler.manifests.sources import Budget, Source, opened, sources_of
+from scheduler.manifests.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.text import as_utf8
-from scheduler.manifests.warnings import notices
+from scheduler.manifests.warnings import NO_NODES, notices
 
 _SKIPPED = re.compile(r"skipped: [\d,]+ (\w+): ")
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
@@ -114,6 +116,10 @@ class Input:
     @property
     def may_hide_pods(self) -> bool:
         return any(notice.may_hide_pods for notice in self.notices)
+
+    @property
+    def has_skipped_objects(self) -> bool:
+        return self.may_hide_pods or any(notice.code == "invalid-object" for notice in self.notices)
 
     def list_minor_notes(self) -> list[str]:
         """Return those of the `notes` that cannot make an answer wrong."""
@@ -179,6 +185,7 @@ def add_arguments(
         parser.add_argument("--cluster", metavar="NAME", help="read a stored cluster")
         add_context_arguments(parser, "KUBECONFIG, ~/.kube/config or in-cluster credentials")
     add_config_option(parser)
+    add_nodes_option(parser)
     parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
     add_version_option(parser)
     if formats:
@@ -225,6 +232,7 @@ def read(
     lazy: bool = False,
     supplied: SuppliedInputs = NOTHING_SUPPLIED,
     find_messages: Callable[[Reader], list[PodMessage]] | None = None,
+    nodes: StarterNodes | None = None,
 ) -> Input:
     """Read and validate a command's input from files or a live cluster. With `lazy`, manifests are decoded on demand.
 
@@ -249,6 +257,8 @@ def read(
     errors = [*map(str, problems), *([f"error: and {problems.omitted_count:,} more"] if problems.omitted_count else [])]
     if errors and not (skip_invalid and reader.entries):
         raise Unreadable(errors)
+    if nodes and (reader.entries or reader.has_cluster_recipe):
+        add_starter_nodes(reader, nodes, kube_version)
     if reader.entries:
         reader.add_supplied(supplied)
     if config is None and reader.configurations:
@@ -262,6 +272,8 @@ def read(
     manifests = LazyManifests(reader.entries) if lazy else [entry.manifest for entry in reader.entries.values()]
     if not manifests and reader.configurations:
         raise _build_configuration_error(reader, kube_version)
+    if not manifests and reader.has_cluster_recipe:
+        raise Unreadable([f"error: {', '.join(reader.report.files)}: {CLUSTER_RECIPE}", NODES_HINT])
     if not manifests:
         unused = [f"warning: {notice}" for notice in reader.list_notices() if notice.code == "configuration-unused"]
         has_openyurt = any(why == OPENYURT_NOTE for _, why in reader.report.ignored)
@@ -285,6 +297,8 @@ def read(
         *notices(manifests, profiles.by_name, settings.behavior, configuration),
     ]
     warnings = list(dict.fromkeys((*found, *warnings)))
+    if NO_NODES in warnings and not isinstance(filenames, Context) and not any(map(_is_live_pod, manifests)):
+        warnings = name_nodes_option(warnings)
     settings = settings.replace_coverage(reader.coverage.add_omissions(warnings))
     notes = [*ignored, *(f"warning: {one}" for one in warnings)]
     if isinstance(filenames, Context):
@@ -302,6 +316,11 @@ def read(
             live=filenames,
         )
     return Input(manifests, configuration, profiles, notes, settings, notices=warnings)
+
+
+def _is_live_pod(manifest: Manifest) -> bool:
+    """Return whether this is a pod of a real cluster, which only that cluster's nodes can explain."""
+    return manifest["kind"] == "Pod" and bool(manifest.get("status"))
 
 
 def _build_configuration_error(reader: Reader, kube_version: str) -> Unreadable:

@@ -19,6 +19,7 @@ from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import count, strip_controls
 from scheduler.management import offline, plugin_files
 from scheduler.management.autoscaler_options import format_option_error, read_autoscaler_options
+from scheduler.management.node_option import read_nodes_option
 from scheduler.management.offline import Input, OnlyMessagesError, Unreadable
 from scheduler.management.operator_files import use_operators
 from scheduler.management.output import USAGE_ERROR, PodiumCommand, get_raw_stream
@@ -133,7 +134,7 @@ class OfflineCommand(PodiumCommand):
             raise Unreadable([f"error: {format_option_error(error)}"]) from None
 
     def _read_cluster(self, options: dict[str, Any], supplied: SuppliedInputs) -> Input:
-        version = options.get("kube_version", "")
+        version, nodes = options.get("kube_version", ""), read_nodes_option(options)
         if options.get("cluster"):
             return offline.read_stored(options["cluster"], options["config"], version, supplied)
         find_messages = find_lone_messages if options.get("anonymise") else find_unanswered  # it drops pods' messages
@@ -147,6 +148,7 @@ class OfflineCommand(PodiumCommand):
                 lazy=True,
                 supplied=supplied,
                 find_messages=find_messages if self.reads_messages else None,
+                nodes=nodes,
             )
 
     def find_context(self, options: dict[str, Any]) -> Context:

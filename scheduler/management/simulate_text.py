@@ -165,6 +165,8 @@ def _summary(run: Run) -> str:
         parts[-1] += f" ({', '.join(details)})"
     parts += [f"{len(run.unknown):,} unknown"] if run.unknown else []
     parts += [f"{len(run.keys) - placed - len(run.unknown):,} not scheduled", f"{count(len(run.popped), 'attempt')}"]
+    if refused := len(run.forbidden.keys() - set(run.keys)):
+        parts.append(f"{count(refused, 'other object')} refused")
     if evictions := len(run.journal.evictions):
         parts.append(f"{count(evictions, 'pod')} evicted")
     if planned := len(run.simulation.node_timers.evictions):

@@ -48,6 +48,7 @@ from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.parts import OpenCycle
+from scheduler.management.idle_input import build_idle_error
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.run_journal import Journal
 from scheduler.manifests.reading import Progress
@@ -226,7 +227,7 @@ def prepare(
         run.runs_controllers = workloads and (has_workloads or has_operators)
     has_pending = run.arriving or any(map(is_pending, simulation.pods.values()))
     if not (allow_idle or has_pending) and scenario is None and not run.report_workloads():
-        raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
+        raise build_idle_error(given, simulation, run.forbidden.values())
     simulation.observe = run.journal.record
     return run
 

@@ -12,6 +12,8 @@ STORED = frozenset((kind.group, api_kind(kind.name)) for kind in _IMPORTED)
 
 _PRIVATE = "may hold secrets and plays no part in scheduling"
 _NO_PART = "plays no part in scheduling"
+CLUSTER_RECIPE = "Podium reads no nodes from the configuration of kind, k3d or eksctl"
+_RECIPE_GROUPS = ("kind.x-k8s.io", "kind.sigs.k8s.io", "k3d.io", "eksctl.io")
 KUBECONFIG = "Config"
 _IGNORED = {
     KUBECONFIG: "a kubeconfig is not imported. Name it by PODIUM_KUBECONFIG or --kubeconfig to read its cluster",
@@ -68,6 +70,8 @@ def why_ignored(api_version: str, kind: str) -> str:
         return ""
     if is_openyurt(api_version, kind):
         return OPENYURT_NOTE
+    if group in _RECIPE_GROUPS:
+        return CLUSTER_RECIPE
     if reason := _IGNORED.get(kind):
         return reason
     return f"Podium does not know this kind {f'of {api_version}' if api_version else 'of object'}"

@@ -273,9 +273,18 @@ class Reader:
             manifest = build_catalog_manifest(inputs.instance_types)
             if (key := key_of(CATALOG_KIND, manifest)) in self.entries:
                 self.leave_out(key, "replaced by the supplied instance types")
-            self.entries[key] = self._put_aside(CATALOG_KIND, manifest, Item(manifest, "instance types", _no_line))
-            self.report.of(CATALOG_KIND).found += 1
-            self.report.of(CATALOG_KIND).taken += 1
+            self.add_generated(CATALOG_KIND, manifest)
+
+    def add_generated(self, kind: str, manifest: Manifest) -> None:
+        """Add a valid object that is in no file. Call it after `check`."""
+        self.entries[key_of(kind, manifest)] = self._put_aside(kind, manifest, Item(manifest, "options", _no_line))
+        self.report.of(kind).found += 1
+        self.report.of(kind).taken += 1
+
+    @property
+    def has_cluster_recipe(self) -> bool:
+        """Whether a file tells a tool such as kind or eksctl to create a cluster."""
+        return any(why == kinds.CLUSTER_RECIPE for _, why in self.report.ignored)
 
     def _decode_objects(self, kind: str) -> Iterator[KubernetesObject]:
         return (decode(kind, entry.manifest) for entry in self.entries.values() if entry.kind == kind)
@@ -615,7 +624,7 @@ class Reader:
             self.warnings.add(message, f"{item.file}:{item.line('')}: {error}", MISSPELT_KIND, is_omission=True)
         if why == OPENYURT_NOTE:
             self.warnings.add(f"{why}.", _about(kind, item.value), "unknown-kind")
-        if not self._keep_reduced(action, kind, item):
+        if why == kinds.CLUSTER_RECIPE or not self._keep_reduced(action, kind, item):
             self.report.ignore(kind, why)
 
     def _keep_reduced(self, action: Action, kind: str, item: Item) -> bool:

@@ -18,6 +18,7 @@ from scheduler.manifests.sensitive import is_masked
 HOSTNAME = "kubernetes.io/hostname"
 ZONE = "topology.kubernetes.io/zone"
 OLD_ZONE = "failure-domain.beta.kubernetes.io/zone"
+NO_NODES = Notice("The input has no nodes, so no pod is scheduled.")
 SHOWN = 3
 FINISHED = ("Succeeded", "Failed")
 CREATED_BY_ITSELF = frozenset({"default", "kube-system", "kube-public", "kube-node-lease"})
@@ -150,7 +151,7 @@ class _Nodes:
 
     def list_notices(self) -> Iterator[Notice]:
         if not self.names:
-            yield Notice("The input has no nodes, so no pod is scheduled.")
+            yield NO_NODES
         skipped = "Topology spread constraints across {} skip them."
         yield from self.no_hostname.notice(f"Nodes without the label {HOSTNAME}", skipped.format("nodes"), MinorNotice)
         yield from self.old_zone.notice(

@@ -7,9 +7,12 @@ from functools import cache, partial
 from typing import NamedTuple
 
 import msgspec
+from django.db.models import Q, TextField
+from django.db.models.functions import Cast
 
 from scheduler import store
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
+from scheduler.analysis.blockers import describe_absent_nodes
 from scheduler.analysis.idle import describe_end
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.progress import describe_outcome, describe_progress
@@ -29,7 +32,7 @@ from scheduler.models import Cluster, KubeObject, Node, Pod
 from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
-from scheduler.selectors.history import History, Position, RecordedRun, Step
+from scheduler.selectors.history import History, Position, RecordedRun, Step, find_run
 from scheduler.selectors.launches import describe_launches
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.step_wording import NOTABLE_WAIT_US, FindStretch, describe_carried_edits, describe_events
@@ -252,6 +255,21 @@ def _format_wait(wait_us: int) -> str:
     return f"{round(wait_us / SECOND_US, 1):g}s" if wait_us < 60 * SECOND_US else age(wait_us)
 
 
+def _list_refused_objects(cluster: Cluster, state: Simulation) -> list[str]:
+    """Name the objects that the import or a scenario could not create in this run, and that still do not exist."""
+    by_import = Q(kind="ObjectDeleted", text__contains='"forbidden"')
+    by_scenario = Q(kind="ScenarioStepPlayed", text__contains='"refused"')
+    rows = EventRow.objects.filter(cluster=cluster, seq__lte=state.seq).alias(text=Cast("payload", TextField()))
+    refusals = {
+        seq: (payload["object_kind"], payload["namespace"], payload["name"])
+        for seq, payload in rows.filter(by_import | by_scenario).values_list("seq", "payload")
+        if payload.get("cause") == "forbidden" or (payload.get("refused") and payload["action"] == "add")
+    }
+    ranges = find_run(cluster, state.seq).ranges if refusals else ()
+    keys = {key for seq, key in refusals.items() if any(after < seq <= last for after, last in ranges)}
+    return sorted(format_name(key) for key in keys if state.cluster.get(*key) is None)
+
+
 def _describe_ending(cluster: Cluster, state: Simulation, failures: Failures) -> _Outlook:
     pods = [pod for pod in state.pods.values() if not pod.is_finished]
     pending = sorted(pod.key for pod in pods if not pod.node_name)
@@ -259,8 +277,10 @@ def _describe_ending(cluster: Cluster, state: Simulation, failures: Failures) ->
     short = sorted(format_name(key) for key, summary in summaries.items() if summary.missing)
     if failures.get_ending(state).is_out_of_time:
         return _Outlook(describe_end(state, failures), is_done=True, has_timer=True)
-    sentences = [f"{count(len(pods) - len(pending), 'pod')} on nodes." if pods else "The cluster has no pods."]
-    if not any(state.objects("Node")):
+    nodes = {node.name for node in state.objects("Node")}
+    placed = sum(pod.node_name in nodes for pod in pods)
+    sentences = [f"{count(placed, 'pod')} on nodes." if pods else "The cluster has no pods."]
+    if not nodes:
         sentences = ["The cluster has no nodes."]
     with reading_lives(cluster, state.seq) as lives:
         sentences.append(describe_outcome(lives, min(state.seq, lives.seq), summaries))
@@ -268,6 +288,9 @@ def _describe_ending(cluster: Cluster, state: Simulation, failures: Failures) ->
         sentences.append(f"Still Pending: {list_names(pending)}.")
     if short:
         sentences.append(f"Short of pods: {list_names(short)}.")
+    sentences.append(describe_absent_nodes(state, pods))
+    if refused := _list_refused_objects(cluster, state):
+        sentences.append(f"Refused, and so not created: {list_names(refused)}.")
     occupied = {pod.node_name for pod in pods if not is_node_bound(pod)}
     if empty := RemovalRules(state).owners.keys() - occupied:
         staying = count(len(empty), "empty node stays", "empty nodes stay")

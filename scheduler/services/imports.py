@@ -57,7 +57,8 @@ from scheduler.manifests.redaction import get_digest_secret, list_kept_annotatio
 from scheduler.manifests.report import Report
 from scheduler.manifests.reschedule import reschedule_pods
 from scheduler.manifests.sources import Source
-from scheduler.manifests.warnings import ImportNotices, Names, Notices, overfull
+from scheduler.manifests.starter import StarterNodes, add_starter_nodes
+from scheduler.manifests.warnings import NO_NODES, ImportNotices, Names, Notices, overfull
 from scheduler.models import Cluster
 from scheduler.services.clusters import BeforeCommit, cluster_create, validate_cluster
 from scheduler.services.commit import execute
@@ -99,6 +100,7 @@ def cluster_import(
     controllers: bool = False,
     grace_periods: bool | None = None,
     keyed_draws: bool = False,
+    nodes: StarterNodes | None = None,
 ) -> Imported:
     """Import a new cluster from files or a kubeconfig context. Any error prevents storing it, unless `skip_invalid`.
 
@@ -116,6 +118,10 @@ def cluster_import(
         else:
             reader.read(sources)
         reader.check(kube_version)
+        if nodes and (reader.entries or reader.has_cluster_recipe):
+            add_starter_nodes(reader, nodes, kube_version)
+        elif reader.has_cluster_recipe and not reader.entries:
+            reader.report.warnings.append(NO_NODES)
         wanted = bool(reader.entries) and (skip_invalid or not reader.report.faults)
         if wanted:
             reader.add_supplied(supplied)

@@ -11,6 +11,7 @@ from scheduler.engine.objects.pods import ResourceRequirements
 from scheduler.engine.objects.selectors import LabelSelector, NodeSelector
 
 CLASS = "volume.beta.kubernetes.io/storage-class"
+STARTER_PROVISIONER = "podium.dev/simulated"  # of the class that Podium adds, which gives way to a user's
 IS_DEFAULT = ("storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class")
 
 

@@ -9,6 +9,7 @@ import msgspec
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import LAST_APPLIED
+from scheduler.engine.objects.storage import STARTER_PROVISIONER
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.validation.services import read_service
 
@@ -44,6 +45,8 @@ _SET_ONCE = ("spec.storageClassName", "spec.volumeName", "spec.nodeAffinity")
 
 def find_forbidden_changes(kind: str, live: Manifest, new: Manifest) -> Iterator[Invalid]:
     """Yield an error for each immutable field that differs. Both manifests must have the same set of known fields."""
+    if kind == "StorageClass" and live.get("provisioner") == STARTER_PROVISIONER:
+        return
     for path, default in _FIELDS.get(kind, {}).items():
         before, after = (_get_field(manifest, path, default) for manifest in (live, new))
         if after is _ASSIGNED or (

@@ -12,6 +12,7 @@ from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.formatting import count
 from scheduler.management.autoscaler_options import add_autoscaler_options, format_option_error, read_autoscaler_options
 from scheduler.management.migration_state import initialize_empty_database
+from scheduler.management.node_option import add_nodes_option, name_nodes_option, read_nodes_option
 from scheduler.management.offline import (
     Unreadable,
     add_config_option,
@@ -57,6 +58,7 @@ class Command(PodiumCommand):
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
         add_config_option(parser)
+        add_nodes_option(parser)
         parser.add_argument("--controllers", action="store_true", help="switch the workload controllers on")
         add_grace_option(parser)
         add_draws_option(parser)
@@ -91,6 +93,7 @@ class Command(PodiumCommand):
                     controllers=options["controllers"],
                     grace_periods=options["grace_periods"],
                     keyed_draws=options["keyed_draws"],
+                    nodes=read_nodes_option(options),
                 )
         except (FileError, Unreadable) as error:
             self._stop(str(error))
@@ -100,6 +103,8 @@ class Command(PodiumCommand):
             self._stop(f"error: {error}")
         except KeyboardInterrupt:
             self._stop("Stopped. Nothing was stored.", INTERRUPTED)
+        if files:
+            imported.report.warnings = name_nodes_option(imported.report.warnings)
         self._print_report(imported, options["output"])
         if imported.cluster is None:
             sys.exit(1)

@@ -15,6 +15,7 @@ from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.autoscaler_options import add_autoscaler_options
+from scheduler.management.node_option import NODES_HINT
 from scheduler.management.offline import Input, Unreadable, add_draws_option, add_grace_option
 from scheduler.management.offline_command import OfflineCommand, add_fail_option, ensure_django
 from scheduler.management.progress import show_progress
@@ -30,6 +31,7 @@ class Command(OfflineCommand):
     lesson = """\
 examples:
   %(prog)s -f cluster.json                        each pod is scheduled before the next one arrives
+  %(prog)s -f app.yaml --add-nodes 3              try manifests without a cluster
   %(prog)s -f cluster.json --arrive together      all are queued first; priority decides the order
   helm template app | %(prog)s -f cluster.json -f -    create and schedule the pods of a chart
   %(prog)s -f nodes.yaml app.yaml --seed 7        break ties between nodes with another random seed
@@ -92,6 +94,10 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         else:
             lines = list(self._attempts(run, line, options))
             self.print_lines(format_run(run, lines)[1:])
+            if NODES_HINT in given.notices and not run.bindings:
+                self.print_lines([str(NODES_HINT)])
+            elif not scenario and any(diagnosis.is_pending for diagnosis in run.diagnoses.values()):
+                self._note(["For causes and fixes, run podium diagnose --fixes on the same input."])
         self._note(list_run_notes(run))
         self.found_pending = self.found_pending or given.may_hide_pods
 
