@@ -105,9 +105,17 @@ def _build_symptom(evidence: Evidence, pods: list[Pod], state: str, cause: RootC
     return Symptom(owner, cause, summary.ready, summary.desired, state, len(pods), tuple(pod.key for pod in pods))
 
 
+def _names_missing_node(evidence: Evidence, pod: Pod) -> bool:
+    """Return whether a pod without a status, which would otherwise count as running, has no such node."""
+    return pod.status is None and bool(pod.node_name) and is_active(pod) and evidence.get_node(pod.node_name) is None
+
+
 def _list_pod_symptoms(evidence: Evidence, listed: set[str]) -> Iterator[Symptom]:
     """Yield the pods that workloads do not count as lacking: ready but crashing, not resized, failed or terminating."""
+    has_nodes = any(evidence.state.objects("Node"))
     for pod in evidence.state.pods.values():
+        if has_nodes and pod.key not in listed and _names_missing_node(evidence, pod):
+            yield _build_symptom(evidence, [pod], "not-started", trace_assigned(evidence, pod))
         if pod.status is None or pod.key in listed or not is_active(pod):
             continue
         if any(status.restart_count for status in pod.status.container_statuses or ()) and find_crash(evidence, pod):

@@ -317,6 +317,8 @@ def trace_missing_node(evidence: Evidence, pod: Pod) -> RootCause:
         advice = "Add the nodes to the input, to see whether it exists and is healthy."
     elif evidence.find_pinning_owner(pod):
         advice = "Correct or remove nodeName in the pod template."
+    elif pod.status is None:
+        advice = "Add that node, or create the pod without nodeName."
     else:
         advice = "kube-controller-manager deletes such a pod within a minute. If it does not, read its log."
     state = "does not exist" if is_known else "is not in the input"

@@ -395,7 +395,7 @@ def test_clusters_are_created_described_and_deleted(cluster, admin_client):
     data = {"name": "lab", "description": "for trying", "seed": "7", "configuration": ""}
     assert admin_client.post(page(Cluster, "add"), data).status_code == 302
     lab = Cluster.objects.get(name="lab")
-    assert lab.seq == 1
+    assert KubeObject.objects.get(cluster=lab, kind="StorageClass").name == "standard"
     assert admin_client.post(page(Cluster, "change", lab.pk), {"description": "tried"}).status_code == 302
     lab.refresh_from_db()
     assert (lab.description, lab.seq) == ("tried", 1)

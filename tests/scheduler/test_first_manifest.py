@@ -121,6 +121,11 @@ def test_every_pod_is_said_to_have_a_node_only_if_nothing_was_left_out(capsys, t
     assert (ran.status, ending in ran.err, "every pod has" in ran.err) == (1, True, not objects)
 
 
+def test_a_manifest_that_names_a_missing_node_gets_no_all_clear(capsys, tmp_path):
+    stray = {key: value for key, value in pod("stray", on="b").items() if key != "status"}
+    assert "Node b does not exist" in run(capsys, "diagnose", *written(tmp_path, [stray]), "--add-nodes", "1").out
+
+
 def test_the_summary_of_a_run_counts_refused_objects(capsys, tmp_path):
     ran = run(capsys, "simulate", *written(tmp_path, [node("a"), deployment("web", 1), *REFUSED_CLAIM]))
     assert ran.out.endswith("1 other object refused.\n")
