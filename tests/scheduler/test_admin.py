@@ -396,9 +396,10 @@ def test_clusters_are_created_described_and_deleted(cluster, admin_client):
     assert admin_client.post(page(Cluster, "add"), data).status_code == 302
     lab = Cluster.objects.get(name="lab")
     assert KubeObject.objects.get(cluster=lab, kind="StorageClass").name == "standard"
+    created_seq = lab.seq
     assert admin_client.post(page(Cluster, "change", lab.pk), {"description": "tried"}).status_code == 302
     lab.refresh_from_db()
-    assert (lab.description, lab.seq) == ("tried", 1)
+    assert (lab.description, lab.seq) == ("tried", created_seq)
     assert admin_client.post(page(Cluster, "delete", lab.pk), {"post": "yes"}).status_code == 302
     assert not Event.objects.filter(cluster_id=lab.pk).exists()
     taken = admin_client.post(page(Cluster, "add"), {**data, "name": cluster.name})
