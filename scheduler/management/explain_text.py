@@ -38,9 +38,9 @@ def format_explanation(
     pod, cycle, diagnosis = explained.pod, explained.cycle, explained.diagnosis
     if placement := explained.placement:
         steps = format_node_steps(placement.cycle, node) if node and placement.cycle else []
-        replays = section(
-            "Replayed with its replicas", [line for replay in explained.replays for line in format_replay(replay)]
-        )
+        is_alone = all(len(replay.pattern.pods) == 1 for replay in explained.replays)
+        title = "Replayed" if is_alone else "Replayed with its replicas"
+        replays = section(title, [line for replay in explained.replays for line in format_replay(replay)])
         wait = format_sentences([explained.wait] if explained.wait else [], "")
         return [*format_placement(placement, [*_describe_trouble(explained), *wait, *replays]), *steps]
     skipped = [*_describe_skipped_pod(explained)] if not pod.node_name else []

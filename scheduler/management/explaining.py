@@ -79,12 +79,12 @@ class Explained:
 
     @cached_property
     def replays(self) -> tuple[PatternSummary, ...]:
-        """The replay of a running pod's group of replicas, unless it is alone."""
+        """The replay of a running pod's group of replicas."""
         if not (self.simulation and self.placement and self.placement.cycle):
             return ()
         groups = group_replicas(self.simulation, list_replicas(self.simulation, self.pod)).values()
         peers = next((pods for pods in groups if any(pod.key == self.pod.key for pod in pods)), [])
-        return summarize_patterns(self.simulation, peers) if len(peers) > 1 else ()
+        return summarize_patterns(self.simulation, peers)
 
     @property
     def has_result(self) -> bool:

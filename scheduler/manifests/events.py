@@ -18,6 +18,14 @@ MAX_MESSAGE = 2048
 _REASON = re.compile(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
 _QUOTES_COMMAND = ("Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook")
 _ABOUT_GROUPS = ("ScaledUpGroup", "FailedToScaleUpGroup", "ScaleUpTimedOut", "ScaleUpFailed")  # all on one ConfigMap
+_NODE_CHANGES = (
+    "NodeNotReady", "NodeSchedulable", "NodeHasDiskPressure", "NodeHasInsufficientMemory", "NodeHasInsufficientPID",
+)  # fmt: skip
+_SCALE_DOWNS = {
+    "ScalingReplicaSet": re.compile(r"Scaled down replica set \S+"),
+    "SuccessfulRescale": re.compile(r"All metrics below target|above Spec\.MaxReplicas"),
+    "SuccessfulDelete": re.compile(r"Deleted pod: |[Dd]elete Pod "),
+}
 _GROUP = re.compile(r"\bgroup (\S+?):?(?:\s|$)")
 _PROBE = re.compile(r"(?:Startup|Liveness|Readiness) probe \w+")
 _PROBE_ERROR = re.compile(
@@ -29,16 +37,17 @@ _PROBE_ERROR = re.compile(
 def normalize_event(event: Any) -> dict[str, Any] | None:
     """Return a core/v1 Event whose name is shared by all its repetitions, or None if it is irrelevant or malformed.
 
-    Relevant are Warnings, Events about custom resources, and those with a reason in `REASONS`.
+    Relevant are Warnings, Events about custom resources, those with a reason in `REASONS`, and those that date a
+    node's absence or a scale-down.
     """
     if not isinstance(event, dict) or not _REASON.fullmatch(reason := read_field(event.get("reason"), str, "")):
         return None
     about = read_field(event.get("involvedObject") or event.get("regarding"), InvolvedObject, InvolvedObject())
     is_warning, is_custom = event.get("type") == "Warning", is_custom_resource(about.api_version or "")
     message, namespace = event.get("message") or event.get("note"), about.namespace or "default"
-    if not (is_warning or is_custom or reason in EVENT_REASONS):
-        return None
     if not (about.kind and about.name and isinstance(message, str)) or check_dns_label(namespace):
+        return None
+    if not (is_warning or is_custom or reason in EVENT_REASONS or _explains_placement(about.kind, reason, message)):
         return None
     source = event.get("reportingComponent") or event.get("reportingController")
     legacy_source = read_field(event.get("source") or event.get("deprecatedSource"), dict, {})
@@ -64,6 +73,12 @@ def normalize_event(event: Any) -> dict[str, Any] | None:
     }
 
 
+def _explains_placement(kind: str, reason: str, message: str) -> bool:
+    if kind == "Node":
+        return reason in _NODE_CHANGES
+    return kind not in ("Job", "DaemonSet") and reason in _SCALE_DOWNS and bool(_SCALE_DOWNS[reason].search(message))
+
+
 def _remove_commands(message: str) -> str:
     """Reduce the message of a failed probe or hook, which can quote its command, address and output."""
     probe, error = _PROBE.match(message), _PROBE_ERROR.search(message)
@@ -76,6 +91,8 @@ def _find_topic(reason: str, message: str) -> tuple[str, ...]:
         return (message.partition(" ")[0],)
     if reason == "Preempted":  # a second pod can preempt a victim that is still terminating
         return (message,)
+    if reason == "ScalingReplicaSet":
+        return tuple(_SCALE_DOWNS[reason].findall(message)[:1])
     if reason in _ABOUT_GROUPS:
         return tuple(_GROUP.findall(message)[:1])
     is_vague = message.startswith(("Error: ErrImagePull", "Error: ImagePullBackOff", "Unable to attach or mount"))

@@ -5,19 +5,23 @@ Each pod returns to its real node whatever its attempt selects, so that one diff
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 import numpy as np
+from msgspec import structs
 
 from scheduler.analysis.evidence import find_start_us, get_created_us
+from scheduler.analysis.placement.absences import Absence, list_absences
+from scheduler.analysis.placement.advantages import describe_advantage
 from scheduler.analysis.placement.turns import Ranking, Turn
 from scheduler.analysis.preview import unbind_pod
+from scheduler.analysis.reported import ReportIndex
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.explain.current_node import list_unmet_preferences
 from scheduler.engine.explain.pending.constraints import describe_groups, group_nodes, list_constraints
-from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects import Node, Pod, Taint
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.simulation.simulation import Simulation
@@ -35,6 +39,9 @@ class Replay:
     `feasible` has the nodes that passed the filters in any turn, and `joined_after` the number of turns that each
     newer node missed. `rejections` says, for the first turn of each outcome, why nodes were rejected. `preferences`
     are the unmet ones of the first pod that has any, by its name. `keeps_later_pods` if there were too many to remove.
+
+    `passed_over` has the nodes that beat a pod's own without image scores, by the pod's key. `absences` are those that
+    the replay includes. `advantages` says what each plugin reacted to when it first decided for a node.
     """
 
     turns: list[Turn] = field(default_factory=list)
@@ -43,6 +50,9 @@ class Replay:
     rejections: dict[str, str] = field(default_factory=dict)
     preferences: dict[str, list[str]] = field(default_factory=dict)
     keeps_later_pods: bool = False
+    passed_over: dict[str, list[str]] = field(default_factory=dict)
+    absences: Sequence[Absence] = ()
+    advantages: dict[tuple[str, str], str] = field(default_factory=dict)
 
     @property
     def differing(self) -> list[Turn]:
@@ -53,10 +63,41 @@ def replay_replicas(state: Simulation, pods: Sequence[Pod]) -> Replay:
     """Replay pods whose nodes are in the input. Raises Refused or PluginError if an attempt fails.
 
     Timestamps have whole seconds, so several orders within a second are tried, and the closest replay is returned.
+    The periods in which nodes took no pods are included if that brings it closer.
     """
-    history, replays = _History(state, pods), list[Replay]()
+    history = _History(state, pods)
+    plain = _find_closest(state, history, [])
+    absences = list(_select_absences(state, plain))
+    if not absences:
+        return plain
+    informed = _find_closest(state, history, absences)
+    return min(plain, informed, key=lambda replay: (len(replay.differing), len(replay.passed_over)))
+
+
+def _select_absences(state: Simulation, replay: Replay) -> Iterator[Absence]:
+    """Yield the absences in which a replica went to a worse node than the absent one."""
+    losers: defaultdict[str, list[Pod]] = defaultdict(list)
+    for key, names in replay.passed_over.items():
+        for name in names:
+            losers[name].append(state.pods[key])
+    if not losers:
+        return
+    reports = ReportIndex(state)
+    for node in (node for node in list_nodes(state) if node.name in losers):
+        starts = [find_start_us(turn.pod) or 0 for turn in replay.turns if turn.pod.node_name == node.name]
+        for absence in list_absences(state, reports, node):
+            if any(map(absence.covers, losers[node.name])):
+                # If its share of the replicas was replaced meanwhile, the older ones were placed as if it were taken.
+                replaced = sum(absence.covers(turn.pod) for turn in replay.turns)
+                was_emptied = all(start_us >= absence.until_us for start_us in starts)
+                was_drained = was_emptied and replaced >= len(replay.turns) // max(len(replay.feasible), 1)
+                yield replace(absence, from_us=0) if was_drained else absence
+
+
+def _find_closest(state: Simulation, history: "_History", absences: Sequence[Absence]) -> Replay:
+    replays = []
     for order in history.list_orders():
-        replays.append(_Player(state, history.replicas).play(order))
+        replays.append(_Player(state, history.replicas, absences).play(order))
         if not replays[-1].differing:
             break
     closest = min(replays, key=lambda replay: len(replay.differing))
@@ -119,8 +160,9 @@ class _History:
 
 
 class _Player:
-    def __init__(self, state: Simulation, replicas: dict[str, Pod]) -> None:
-        self._state, self._cluster, self._replicas, self._replay = state, state.cluster.fork(), replicas, Replay()
+    def __init__(self, state: Simulation, replicas: dict[str, Pod], absences: Sequence[Absence]) -> None:
+        self._state, self._cluster, self._replicas = state, state.cluster.fork(), replicas
+        self._replay = Replay(absences=absences)
 
     def play(self, order: list[list[Pod | Node]]) -> Replay:
         for batch in order:
@@ -152,10 +194,21 @@ class _Player:
         if pod is not waiting[0]:
             cycle = self._run_cycle(pod)
         self._replay.feasible |= feasible
-        self._record_turn(cycle, Ranking(cycle).judge_pod(pod))
+        self._record_turn(cycle, pod)
         return pod
 
+    def _taint_absent_nodes(self, pod: Pod) -> None:
+        taints: defaultdict[str, list[Taint]] = defaultdict(list)
+        for absence in self._replay.absences:
+            taints[absence.node] += [absence.taint] if absence.covers(pod) else []
+        for name, added in taints.items():
+            today, node = (cluster.get("Node", "", name) for cluster in (self._state.cluster, self._cluster))
+            if isinstance(today, Node) and isinstance(node, Node) and node.taints != today.taints + added:
+                spec = structs.replace(node.spec, taints=today.taints + added)
+                self._cluster.update("Node", structs.replace(node, spec=spec))
+
     def _run_cycle(self, pod: Pod) -> Cycle:
+        self._taint_absent_nodes(pod)
         cycle = Cycle(self._cluster.snapshot(), self._state.get_profile(pod), unbind_pod(pod), percentage=100)
         cycle.checks_gang = False
         cycle.run()
@@ -163,9 +216,17 @@ class _Player:
             raise Refused(cycle.error)
         return cycle
 
-    def _record_turn(self, cycle: Cycle, turn: Turn) -> None:
-        replay, row = self._replay, cycle.snapshot.row_of[turn.pod.node_name]
+    def _record_turn(self, cycle: Cycle, pod: Pod) -> None:
+        replay, ranking, node = self._replay, Ranking(cycle), pod.node_name
+        turn, row = ranking.judge_pod(pod), cycle.snapshot.row_of[node]
         replay.turns.append(turn)
+        if better := ranking.list_better_nodes(node):
+            replay.passed_over[pod.key] = better
+        for plugin in filter(None, (turn.plugin, *turn.outweighed.values())):
+            if (plugin, node) not in replay.advantages:
+                replay.advantages[plugin, node] = describe_advantage(
+                    cycle, plugin, node, ranking.find_loser(node, plugin)
+                )
         if turn.outcome not in replay.rejections:
             is_own = np.arange(len(cycle.snapshot)) == row
             groups = group_nodes(list_constraints(cycle), is_own if turn.outcome == "rejected" else ~is_own)

@@ -1,4 +1,4 @@
-"""Puts a pattern of replicas into words, with only those causes that its replay supports."""
+"""Puts a pattern of replicas into words, with only those causes that its replay or dated facts support."""
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from scheduler.analysis.evidence import find_start_us, get_created_us
+from scheduler.analysis.placement.history import Fact, list_facts, list_newer_nodes, was_crowded
 from scheduler.analysis.placement.patterns import (
     NODE_AFFINITY_PLUGINS,
     POD_AFFINITY_PLUGINS,
@@ -15,12 +16,13 @@ from scheduler.analysis.placement.patterns import (
     find_patterns,
 )
 from scheduler.analysis.placement.pods import describe_requests
+from scheduler.analysis.placement.rules import find_idle_rules, find_missing_labels, is_breached
 from scheduler.analysis.placement.turns import IMAGE_PLUGINS, Turn
 from scheduler.analysis.placement.usage import find_hidden_loads
-from scheduler.analysis.workloads import find_top_owner, list_owners, summarize_workload
+from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.explain.current_node import describe_volume_ties, list_unmet_preferences
 from scheduler.engine.explain.pending.constraints import list_constraints
-from scheduler.engine.formatting import capitalize, count, format_readable, list_names, strip_markup
+from scheduler.engine.formatting import capitalize, count, format_readable, strip_markup
 from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
@@ -46,6 +48,12 @@ REPLAY_CAVEAT = (
 )
 _MAX_CAUSES, _MAX_ROWS, _MAX_EMPTY_ROWS = 3, 8, 3
 _SMALL_SHARE = 0.05
+_REBALANCE = "Nothing moves running pods: that takes a restart or a descheduler."
+_LESSONS = {
+    "node": _REBALANCE,
+    "rollout": "The next rollout can do the same.",
+    "scale-down": f"A scale-down ignores spread constraints and affinity, so this can recur. {_REBALANCE}",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,21 +103,19 @@ def summarize_patterns(state: Simulation, pods: Iterable[Pod]) -> tuple[PatternS
 
 
 def _summarize_pattern(pattern: Pattern) -> PatternSummary:
-    replay, shape = pattern.replay, _describe_shape(pattern)
-    newer = list(_describe_newer_nodes(pattern))
-    was_crowded = any(pattern.is_crowded(label, replay.joined_after) for label in ("", pattern.zone_label))
-    causes, remarks = ([], newer) if was_crowded or pattern.count_outweighed([pattern.packing_plugin]) else (newer, [])
+    replay, facts = pattern.replay, list_facts(pattern)
     is_supported = 4 * len(replay.differing) <= len(replay.turns)  # otherwise the agreeing turns may be chance
+    flaws = [idle.text for idle in find_idle_rules(pattern) if is_breached(pattern, idle)]
+    flaws += [label.text for label in find_missing_labels(pattern)]
+    causes = []
     if is_supported:
-        causes += [*_describe_filters(pattern), *_describe_missing_requests(pattern), *_describe_outweighed(pattern)]
-    is_notable = bool(causes or replay.differing or pattern.is_uneven)
-    if replay.differing:
-        headline = f"{shape}. The replay does not reproduce this{_format_share(pattern, len(replay.differing))}."
-        details = list(_describe_difference(pattern))
-    else:
-        headline, details = f"{shape}: {causes.pop(0) if causes else _describe_deciders(pattern)}.", []
-    details += [f"{capitalize(cause)}." for cause in (*causes[: _MAX_CAUSES - 1], *remarks)]
-    if is_supported:
+        causes += [] if replay.absences else _describe_filters(pattern)
+        causes += [*_describe_missing_requests(pattern), *_describe_outweighed(pattern)]
+    is_notable = bool(flaws or facts or causes or replay.differing or pattern.is_uneven)
+    headline, *details = _describe_causes(pattern, flaws, facts, causes)
+    if was_crowded(pattern):
+        details += [f"Also, {fact.text}." for fact in list_newer_nodes(pattern)]
+    if is_supported and not facts:
         details += _describe_scores(pattern)
     details += [*_describe_preference(pattern), *_describe_taints(pattern)]
     loads = find_hidden_loads(pattern.state, map(pattern.get_node, dict.fromkeys(pattern.nodes)))
@@ -117,6 +123,28 @@ def _summarize_pattern(pattern: Pattern) -> PatternSummary:
     details += [*_describe_profile(pattern), *_describe_limits(pattern)]
     headline = f"{pattern.title}: {headline}" if pattern.title else capitalize(headline)
     return PatternSummary(pattern, headline, tuple(details), is_notable)
+
+
+def _describe_causes(pattern: Pattern, flaws: list[str], facts: list[Fact], causes: list[str]) -> Iterator[str]:
+    """Yield the headline, with a flaw of the rules, or else a dated fact, or else a cause in the replay. Then the rest."""
+    shape, differing = _describe_shape(pattern), pattern.replay.differing
+    mismatch = f"The replay does not reproduce this{_format_share(pattern, len(differing))}"
+    is_remarkable = pattern.is_uneven or len(pattern.pods) == 1 or not differing
+    clauses = [*flaws, *(fact.text for fact in facts), *causes]
+    if differing and not (flaws or facts):
+        yield f"{shape}. {mismatch}."
+        yield from _describe_difference(pattern)
+    elif not flaws and differing and (not is_remarkable or facts[0].kind == "closure"):
+        yield f"{shape}. {mismatch}, probably because {clauses.pop(0)}."
+    elif differing or (facts and not flaws and not facts[0].is_replayed):
+        yield f"{shape}, probably because {clauses.pop(0)}."
+    else:
+        yield f"{shape}: {clauses.pop(0) if clauses else _describe_deciders(pattern)}."
+    yield from (f"Also, {clause}." for clause in clauses[: _MAX_CAUSES - 1])
+    if facts and is_remarkable and not flaws and facts[0].kind in _LESSONS:
+        yield _LESSONS[facts[0].kind]
+    if differing and (flaws or facts):
+        yield from _describe_unsimulated(pattern)
 
 
 def _format_share(pattern: Pattern, turns: int) -> str:
@@ -149,19 +177,6 @@ def _find_only_zone(pattern: Pattern, nodes: Collection[str]) -> str:
     if len(zones) < len(nodes) or len(set(zones)) != 1:
         return ""
     return zones[0] if len(set(pattern.list_domains(pattern.cycle.snapshot.names, pattern.zone_label))) > 1 else ""
-
-
-def _describe_newer_nodes(pattern: Pattern) -> Iterator[str]:
-    replay, counts = pattern.replay, Counter(pattern.nodes)
-    most = max(counts.values())
-    newer = sorted(name for name in pattern.usable if name in replay.joined_after and counts[name] < most)
-    had_no_choice = all(turn.outcome == "only-node" for turn in replay.turns)
-    if newer and (pattern.is_uneven or replay.preferences or had_no_choice):
-        afterwards = len(replay.turns) - min(replay.joined_after[name] for name in newer)
-        earlier = len(pattern.pods) - afterwards
-        everyone = "it was" if earlier == 1 else "they were"
-        subject = count(earlier, "of them was", "of them were") if afterwards else everyone
-        yield f"{list_names(newer)} joined the cluster after {subject} placed, and nothing moves running pods"
 
 
 def _describe_filters(pattern: Pattern) -> Iterator[str]:
@@ -217,7 +232,14 @@ def _describe_outweighed(pattern: Pattern) -> Iterator[str]:
     for plugins in intended:
         for (loser, winner), turns in pattern.count_outweighed(plugins).most_common(1):
             share = _format_share(pattern, turns)
-            yield f"{_name_plugin(pattern, winner)} outweighs {_name_plugin(pattern, loser)}{share}"
+            reason = _format_advantage(pattern, winner)
+            yield f"{_name_plugin(pattern, winner)} outweighs {_name_plugin(pattern, loser)}{share}{reason}"
+
+
+def _format_advantage(pattern: Pattern, plugin: str) -> str:
+    """Return ", as ..." with what the plugin first preferred about the fullest node that it chose, or ""."""
+    texts = (pattern.replay.advantages.get((plugin, node)) for node, _ in pattern.rows)
+    return next((f", as {text}" for text in texts if text), "")
 
 
 def _name_plugin(pattern: Pattern, name: str) -> str:
@@ -234,14 +256,15 @@ def _describe_deciders(pattern: Pattern) -> str:
         name, decided = plugins.most_common(1)[0]
         has_ties = any(turn.outcome == "tie" for turn in turns if turn.plugin == name)
         verb = "narrowed the choice" if has_ties else "decided"
-        return f"{_name_plugin(pattern, name)} {verb}{_format_share(pattern, decided)}"
+        reason = _format_advantage(pattern, name) if pattern.is_uneven or len(turns) == 1 else ""
+        return f"{_name_plugin(pattern, name)} {verb}{_format_share(pattern, decided)}{reason}"
     if ties := sum(turn.outcome == "tie" for turn in turns):
         return f"the feasible nodes tied{_format_share(pattern, ties)}"
     return "no other node was available"
 
 
 def _describe_difference(pattern: Pattern) -> Iterator[str]:
-    turn, size = pattern.replay.differing[0], len(pattern.cycle.snapshot)
+    turn = pattern.replay.differing[0]
     if turn.outcome == "rejected":
         yield f"The filters reject the node of `{turn.pod.name}`: {pattern.replay.rejections['rejected']}."
     else:
@@ -253,16 +276,19 @@ def _describe_difference(pattern: Pattern) -> Iterator[str]:
         )
         if len(pattern.replay.differing) == 1:
             return
-    if _has_rolled_out(pattern):
-        yield "Its Deployment has had a rollout, during which old pods count toward requests and can repel new ones."
+    yield from _describe_unsimulated(pattern)
+    yield (
+        "The cause is unknown: the replay lacks pods that are gone, the order within a second, and earlier taints, "
+        "cordons and scheduler settings. Events, which date some of these, expire after an hour by default."
+    )
+
+
+def _describe_unsimulated(pattern: Pattern) -> Iterator[str]:
+    cycle = pattern.cycle
     if pattern.state.configuration.get("extenders"):
         yield "The scheduler has an extender, which is not simulated."
-    if feasible_nodes_to_find(pattern.cycle.profile.percentage_of_nodes_to_score, size) < len(pattern.usable):
+    if feasible_nodes_to_find(cycle.profile.percentage_of_nodes_to_score, len(cycle.snapshot)) < len(pattern.usable):
         yield "In a cluster of this size, the scheduler scores only a sample of the nodes."
-    yield (
-        "The cause is unknown: the replay lacks pods that are gone, as after a rollout or a scale-down, "
-        "the order within a second, and earlier taints, cordons and scheduler settings."
-    )
 
 
 def _find_waiting_rival(state: Simulation, turn: Turn) -> Pod | None:
@@ -275,15 +301,10 @@ def _find_waiting_rival(state: Simulation, turn: Turn) -> Pod | None:
     return None
 
 
-def _has_rolled_out(pattern: Pattern) -> bool:
-    owners = list_owners(pattern.state, get_key("Pod", pattern.newest))
-    return any(len(summarize_workload(pattern.state, key).members) > 2 for key in owners if key[0] == "Deployment")
-
-
 def _describe_scores(pattern: Pattern) -> Iterator[str]:
     replay = pattern.replay
     if pattern.is_uneven and (turn := _find_allocation_win(pattern)):
-        yield _compare_nodes(pattern, turn.pod.node_name, turn.rival)
+        yield _compare_nodes(pattern, turn.pod.node_name, _find_emptiest(pattern, turn.rival))
         if pattern.lacks_requests:
             yield "Set requests near their usage, so that the scheduler counts their load."
     winners = {name for turn in replay.turns for name in (turn.plugin, *turn.outweighed.values())}
@@ -297,7 +318,7 @@ def _describe_scores(pattern: Pattern) -> Iterator[str]:
 def _describe_preference(pattern: Pattern) -> Iterator[str]:
     """Yield an unmet preference: from the replay, or on today's cluster if that has other nodes or results."""
     replay, cycle = pattern.replay, pattern.cycle
-    if not replay.differing and replay.joined_after.keys().isdisjoint(pattern.usable):
+    if not (replay.differing or replay.absences) and replay.joined_after.keys().isdisjoint(pattern.usable):
         yield from (f"`{name}`: {texts[0]}" for name, texts in replay.preferences.items())
         return
     constraints = list_constraints(cycle)
@@ -310,6 +331,12 @@ def _describe_preference(pattern: Pattern) -> Iterator[str]:
 def _describe_taints(pattern: Pattern) -> Iterator[str]:
     if tolerated := pattern.find_tolerated_taint():
         yield f"A toleration allows `{tolerated[0]}`, which has the taint `{format_taint(tolerated[1])}`."
+
+
+def _find_emptiest(pattern: Pattern, rival: str) -> str:
+    """Return a feasible node with the fewest replicas, the rival if possible."""
+    counts = Counter(pattern.nodes)
+    return min([rival, *sorted(pattern.replay.feasible)], key=counts.__getitem__)
 
 
 def _compare_nodes(pattern: Pattern, winner: str, rival: str) -> str:

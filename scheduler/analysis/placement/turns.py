@@ -19,7 +19,7 @@ class Turn:
 
     `plugin` put its node ahead of `rival`, the best node with a lower total. If the node was "outscored", `rival` is
     the winner. `outweighed` maps each plugin that preferred a losing node to the plugin that prevailed.
-    `image_breaks_tie` if the node wins its tie once image scores count.
+    `image_breaks_tie` if the node wins its tie once image scores count. `deficit` is the points by which it lost.
     """
 
     pod: Pod
@@ -28,6 +28,7 @@ class Turn:
     rival: str = ""
     outweighed: dict[str, str] = field(default_factory=dict)
     image_breaks_tie: bool = False
+    deficit: int = 0
 
     @property
     def is_reproduced(self) -> bool:
@@ -74,7 +75,21 @@ class Ranking:
                 turn, with_images = self._explain_win(pod, here, points, totals), self._sum(self._points)
                 is_alone = int((with_images >= with_images[here]).sum()) == 1
                 return replace(turn, image_breaks_tie=turn.outcome == "tie" and is_alone)
-        return Turn(pod, "outscored", rival=self._names[self._rows[totals.argmax()]])
+        rival = self._names[self._rows[totals.argmax()]]
+        return Turn(pod, "outscored", rival=rival, deficit=int(totals.max() - totals[here]))
+
+    def list_better_nodes(self, node: str) -> list[str]:
+        """Return the nodes that beat this one without image scores, which are all feasible ones if it is not."""
+        totals = self._sum(self._certain)
+        own = totals[self._rows == self._row_of[node]].max(initial=-1)
+        return [self._names[row] for row in self._rows[totals > own].tolist()]
+
+    def find_loser(self, node: str, plugin: str) -> str:
+        """Return the node that would do best without the plugin, among those that it scores below `node`."""
+        points = self._points[plugin]
+        is_behind = points < points[self._rows == self._row_of[node]]
+        others = self._sum({name: row for name, row in self._certain.items() if name != plugin})
+        return self._names[self._rows[np.where(is_behind, others, -1).argmax()]]
 
     def _sum(self, points: dict[str, Int64Array]) -> Int64Array:
         return sum(points.values(), np.zeros(len(self._rows), np.int64))

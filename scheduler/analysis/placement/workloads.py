@@ -178,6 +178,8 @@ def _describe_spread_rules(cycle: Cycle, pods: list[Pod]) -> Iterator[str]:
 def _judge_spread(cycle: Cycle, rule: Constraint, keys: tuple[str, ...], pods: list[Pod], *, is_hard: bool) -> str:
     """Return a predicate that compares a constraint with the current counts per domain."""
     snapshot, namespace = cycle.snapshot, cycle.pod.namespace
+    if not rule.selector.requirements:
+        return "does not spread them: it has no labelSelector"
     if not rule.counts(namespace, cycle.pod):
         return f"does not spread them: its selector `{rule.selector}` does not match these pods"
     included, counts = counted_rows(cycle, rule, keys).rows, Counter[str]()
@@ -192,12 +194,7 @@ def _judge_spread(cycle: Cycle, rule: Constraint, keys: tuple[str, ...], pods: l
     listed = list_some((f"{number} in `{value}`" for value, number in counts.most_common()), _MAX_LISTED)
     if skew <= rule.max_skew:
         return f"is met: it counts {listed}"
-    why = (
-        "It is checked only when a pod is scheduled: a scale-down, a new domain, or a rollout that counts old pods "
-        "without matchLabelKeys can leave a skew"
-        if is_hard
-        else "ScheduleAnyway is a score, not a requirement"
-    )
+    why = "It is checked only when a pod is scheduled" if is_hard else "ScheduleAnyway is a score, not a requirement"
     return f"is exceeded, with a skew of {skew}: it counts {listed}. {why}"
 
 
