@@ -1,28 +1,46 @@
 """Proposes changes to a workload or its profile that would spread, pack or move running replicas."""
 
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 from math import ceil
 
 import msgspec
 
+from scheduler.analysis.placement.history import list_rules_across_revisions
 from scheduler.analysis.placement.patterns import NODE_AFFINITY_PLUGINS, POD_AFFINITY_PLUGINS, SPREAD_PLUGINS, Pattern
+from scheduler.analysis.placement.rules import IdleRule, MissingLabel, Rule, measure_breach
 from scheduler.analysis.placement.selectors import list_unused_labels
 from scheduler.analysis.workloads import get_workload
-from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.cluster.affinity_terms import incoming_terms
 from scheduler.engine.config.strategy import set_strategy
 from scheduler.engine.explain.current_node import find_matching_domains
-from scheduler.engine.formatting import format_amount, join_words
-from scheduler.engine.framework.fixes.change import CONFIGURATION, Aim, Effort, Fix, Patch, Path, Put, pod_patch
+from scheduler.engine.formatting import format_amount, join_words, list_names
+from scheduler.engine.framework.fixes.change import (
+    CONFIGURATION,
+    Aim,
+    Effort,
+    Fix,
+    Patch,
+    Path,
+    Put,
+    Restart,
+    node_patch,
+    pod_key,
+    pod_patch,
+)
+from scheduler.engine.framework.fixes.combining import join_titles
 from scheduler.engine.framework.fixes.manifests import HOSTNAME, profile_of
 from scheduler.engine.framework.fixes.requests import list_containers
-from scheduler.engine.labels import node_selector
-from scheduler.engine.objects import NodeSelector
+from scheduler.engine.framework.fixes.selectors import find_similar_key
+from scheduler.engine.labels import Selector, node_selector
+from scheduler.engine.objects import NodeSelector, Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
 from scheduler.engine.values.taints import format_taint, tolerates
 from scheduler.fixes.patches import get_path
+from scheduler.fixes.placement_review import Causes
 from scheduler.fixes.plan import find_workload
 from scheduler.fixes.right_sizing import REQUEST_STEPS
 from scheduler.fixes.usage import measure_usage
@@ -34,6 +52,7 @@ _REQUIRED, _PREFERRED = (f"{word}DuringSchedulingIgnoredDuringExecution" for wor
 _HARD = {"whenUnsatisfiable": "DoNotSchedule", "nodeTaintsPolicy": "Honor"}
 _PREFER_EMPTY = ("NodeResourcesFit", "LeastRequestedPriority")
 _JOB_LABELS = ("controller-uid", "job-name")
+RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
 _Measure = Callable[[Sequence[str]], int]
 
 
@@ -47,6 +66,7 @@ class Proposal:
     variants: Sequence[Fix]
     measure: _Measure
     is_gradual: bool = False
+    packs: bool = False  # less spread is the goal, and so no loss
 
 
 def propose_changes(pattern: Pattern) -> Iterator[Proposal]:
@@ -61,6 +81,152 @@ def propose_changes(pattern: Pattern) -> Iterator[Proposal]:
         *(_propose_selector(pattern, *label) for label in list_unused_labels(pattern.newest, usable)[:_MAX_LABELS]),
     )
     return (proposal for proposal in proposals if proposal.variants and proposal.measure(pattern.nodes))
+
+
+def propose_corrections(pattern: Pattern, causes: Causes) -> Iterator[Proposal]:
+    """Yield changes of the fields that the causes name."""
+    if causes.idle_rules:
+        yield from _correct_rules(pattern, causes.idle_rules)
+    for label in causes.missing_labels:
+        yield _label_nodes(pattern, label)
+    rules = list_rules_across_revisions(pattern) if causes.is_rollout else []
+    if puts := _select_revision(pattern, rules):
+        keys = list_names(dict.fromkeys(rule.term.key for rule in rules))
+        fix = _change_pod(
+            pattern, "spread", f"Count only pods of the same revision over {keys} (matchLabelKeys)", *puts
+        )
+        proposal = Proposal([fix], lambda nodes: sum(measure_breach(pattern, rule, None, nodes) for rule in rules))
+        if proposal.measure(pattern.nodes):
+            yield proposal
+
+
+def propose_restart(pattern: Pattern) -> Proposal | None:
+    """Return a plain restart, unless the pods are spread evenly and meet their preferences."""
+    key = find_workload(pattern.state, pattern.newest)
+    preferences = (*_require_node_preference(pattern), *_require_pod_preference(pattern))
+    measures = {*_build_skew_measures(pattern).values(), *(proposal.measure for proposal in preferences)}
+    if not key or not any(measure(pattern.nodes) for measure in measures):
+        return None
+    fix = _change_pod(pattern, "restart", f"Restart {key[0]} `{key[2]}`", _mark_restart(pattern))
+    return Proposal([fix], lambda nodes: sum(measure(nodes) for measure in measures))
+
+
+def propose_deletion(pattern: Pattern) -> Proposal | None:
+    """Return the replacement of the fewest pods, the newest first, after which a missed rule can hold."""
+    for rule in list_rules_across_revisions(pattern):
+        key, surplus = rule.term.key, list[Pod]()
+        domains: dict[str, list[Pod]] = {domain: [] for domain in pattern.list_domains(pattern.usable, key)}
+        for turn in pattern.replay.turns:
+            for domain in pattern.list_domains([turn.pod.node_name], key):
+                domains.setdefault(domain, []).append(turn.pod)
+        groups = sorted(domains.values(), key=len)
+        while groups and len(groups[-1]) - len(groups[0]) > max(rule.max_skew, 1):
+            surplus.append(groups[-1].pop())
+            groups[0].append(surplus[-1])
+            groups.sort(key=len)
+        if surplus:
+            title = f"Delete {list_names(pod.name for pod in surplus)}, to be replaced elsewhere"
+            fix = Fix("rebalance", title, tuple(Restart(pod_key(pod)) for pod in surplus), Effort.MOVE, aim=Aim.CAUSE)
+            return Proposal([fix], _build_skew_measure(pattern, key, rule.max_skew))
+    return None
+
+
+def _mark_restart(pattern: Pattern) -> Put:
+    """The input's newest time can be that of the last restart, and the same value would change nothing."""
+    return Put(("metadata", "annotations", RESTARTED_AT), to_rfc3339(pattern.state.now_us + SECOND_US))
+
+
+def _select_revision(pattern: Pattern, rules: Sequence[Rule]) -> list[Put]:
+    """Return the changes after which these rules count only the pods of one revision of a Deployment."""
+    if TEMPLATE_HASH not in pattern.newest.labels or pattern.state.settings.behavior.is_classic:
+        return []
+    manifest = pattern.state.get_manifest(pod_key(pattern.newest))
+    paths = [(*rule.path, "matchLabelKeys") for rule in rules if TEMPLATE_HASH not in rule.selected_keys]
+    return [Put(path, [*(get_path(manifest, path) or ()), TEMPLATE_HASH]) for path in paths]
+
+
+def _correct_rules(pattern: Pattern, idle_rules: list[IdleRule]) -> Iterator[Proposal]:
+    """Yield one change for all the rules. Once they count the replicas, they would also count those of a rollout."""
+    repairs = {idle.rule.path: repair for idle in idle_rules if (repair := _correct_rule(pattern, idle))}
+    repaired = [idle for idle in idle_rules if idle.rule.path in repairs]
+    if not repaired:
+        return
+    title = join_titles([title for title, _ in repairs.values()])
+    puts = [put for _, puts in repairs.values() for put in puts]
+    variants = [_change_pod(pattern, "correct-rule", title, *puts)]
+    own = [
+        idle.rule for idle in repaired if idle.rule.repels and (not idle.meant or idle.meant.matches(pattern.cycle.pod))
+    ]
+    if revision := _select_revision(pattern, own):
+        fix = _change_pod(pattern, "correct-rule", f"{title}, for each revision (matchLabelKeys)", *puts, *revision)
+        sizes = (len(set(pattern.list_domains(pattern.usable, rule.term.key))) for rule in own)
+        has_spare_domain = min(sizes) > len(pattern.pods)  # for the extra pod of a rollout
+        variants.insert(1 if has_spare_domain else 0, fix)
+    yield Proposal(
+        variants, lambda nodes: sum(measure_breach(pattern, idle.rule, idle.meant, nodes) for idle in repaired)
+    )
+
+
+def _correct_rule(pattern: Pattern, idle: IdleRule) -> tuple[str, list[Put]] | None:
+    rule, meant, path = idle.rule, idle.meant, (*idle.rule.path, "labelSelector")
+    if meant is None:
+        if not pattern.list_domains(pattern.usable, rule.term.key):
+            return None
+        selector, labels = _build_selector(pattern)
+        start = "Make" if rule.kind == "spread" else "If it should keep them apart, make"
+        return f"{start} its {rule.name} select these pods", [*labels, Put(path, selector)]
+    if meant.key != rule.term.key:
+        return f"Change the topologyKey of its {rule.kind} to `{meant.key}`", [
+            Put((*rule.path, "topologyKey"), meant.key)
+        ]
+    if meant.namespaces != rule.term.namespaces:
+        title = f"Make its {rule.kind} look in namespace {list_names(meant.namespaces)}"
+        return title, [Put((*rule.path, "namespaces"), sorted(meant.namespaces))]
+    written = get_path(pattern.state.get_manifest(pod_key(pattern.newest)), path)
+    corrected = ",".join(
+        str(part) for part in meant.selector.requirements if part not in rule.term.selector.requirements
+    )
+    title = f"Correct the selector of its {rule.name} to `{corrected}`"
+    return title, [Put(path, _rewrite_selector(written, rule.term.selector, meant.selector))]
+
+
+def _rewrite_selector(written: Manifest, old: Selector, new: Selector) -> Manifest:
+    """Return the labelSelector in its own form, with each requirement of `old` replaced by that of `new`."""
+    changes = {
+        (part.key, *sorted(part.values)): meant for part, meant in zip(old.requirements, new.requirements, strict=True)
+    }
+    labels = [changes[label] for label in (written.get("matchLabels") or {}).items()]
+    expressions = []
+    for expression in written.get("matchExpressions") or ():
+        meant = changes[(expression["key"], *sorted(expression.get("values") or ()))]
+        expressions.append(
+            expression | {"key": meant.key, "values": list(meant.values)} if meant.values else expression
+        )
+    fields = {"matchLabels": {part.key: part.values[0] for part in labels}, "matchExpressions": expressions}
+    return {name: value for name, value in fields.items() if value}
+
+
+def _label_nodes(pattern: Pattern, label: MissingLabel) -> Proposal:
+    """Take each value from a similar label of the node. Without one, try that which the fewest nodes have."""
+    sizes = Counter(pattern.list_domains(pattern.usable, label.key))
+    edits, values = list[Patch](), []
+    for name in label.nodes:
+        labels = pattern.get_node(name).labels
+        known = name if label.key == HOSTNAME else labels.get(find_similar_key(label.key, labels) or "")
+        values.append(known or min(sorted(sizes), key=sizes.__getitem__))
+        sizes[values[-1]] += 1
+        edits += node_patch(name, Put(("metadata", "labels", label.key), values[-1]))
+    revision = _select_revision(pattern, [rule for rule in list_rules_across_revisions(pattern) if rule.is_required])
+    rollout = "count only pods of the same revision (matchLabelKeys)" if revision else "restart the pods"
+    title = f"Label {list_names(label.nodes)} with `{label.key}`, and {rollout}"
+    note = f"The trial assumes {list_names(dict.fromkeys(values))}: use each node's true value."
+    restart = pod_patch(pattern.newest, *(revision or [_mark_restart(pattern)]))
+    fix = Fix("topology-label", title, (*edits, *restart), Effort.NODE, note=note, aim=Aim.CAUSE)
+    if label.attracts:
+        return Proposal([fix], _build_skew_measure(pattern, "", 1))
+    return Proposal(
+        [fix], lambda nodes: int(max(map(nodes.count, label.nodes)) <= max(map(pattern.nodes.count, label.nodes)))
+    )
 
 
 def _change_pod(pattern: Pattern, kind: str, title: str, *puts: Put, aim: Aim = Aim.CAUSE) -> Fix:
@@ -102,14 +268,14 @@ def _propose_packing(pattern: Pattern) -> Iterator[Proposal]:
     if pattern.count_outweighed([plugin])[plugin, spread] and not pattern.newest.spec.topology_spread_constraints:
         entry = {"name": spread, "args": {"defaultingType": "List", "defaultConstraints": []}}
         fix = _change_profile(pattern, "Turn off the default spread constraints", ("pluginConfig",), entry)
-        yield Proposal([fix], count_extra_nodes, is_gradual=True)
-    yield Proposal(_raise_weight(pattern, [plugin]), count_extra_nodes, is_gradual=True)
+        yield Proposal([fix], count_extra_nodes, is_gradual=True, packs=True)
+    yield Proposal(_raise_weight(pattern, [plugin]), count_extra_nodes, is_gradual=True, packs=True)
     if name := pattern.unused_packing_profile:
         title = f"If they should share nodes, set schedulerName to `{name}`"
         fix = _change_pod(pattern, "pack", title, Put(("spec", "schedulerName"), name), aim=Aim.REMEDY)
-        yield Proposal([fix], count_extra_nodes, is_gradual=True)
+        yield Proposal([fix], count_extra_nodes, is_gradual=True, packs=True)
     elif not plugin and not pattern.is_uneven:
-        yield Proposal(list(_prefer_full_nodes(pattern)), count_extra_nodes, is_gradual=True)
+        yield Proposal(list(_prefer_full_nodes(pattern)), count_extra_nodes, is_gradual=True, packs=True)
 
 
 def _prefer_full_nodes(pattern: Pattern) -> Iterator[Fix]:
@@ -126,8 +292,8 @@ def _prefer_full_nodes(pattern: Pattern) -> Iterator[Fix]:
     yield Fix("profile", title, (Patch((CONFIGURATION, "", name), puts),), Effort.NODE)
 
 
-def _propose_spreading(pattern: Pattern) -> Iterator[Proposal]:
-    """Yield a rule for each topology that the pods' own rules name, and for nodes and zones if they crowd there."""
+def _build_skew_measures(pattern: Pattern) -> dict[str, _Measure]:
+    """Return a measure for each topology that the pods' own rules name, and for nodes and zones if they crowd there."""
     terms = incoming_terms(pattern.cycle.pod, pattern.cycle.snapshot.kind("Namespace")).weighted()
     skews = {term.key: 1 for role, term, _ in terms if role == "preferred-anti" and term.matches(pattern.cycle.pod)}
     skews |= {rule.topology_key: rule.max_skew for rule in pattern.cycle.pod.pod.spec.topology_spread_constraints or ()}
@@ -136,7 +302,11 @@ def _propose_spreading(pattern: Pattern) -> Iterator[Proposal]:
         has_shared_zone = len(set(zones)) < len(zones)  # otherwise a rule for zones equals that for nodes
         labels = [HOSTNAME, pattern.zone_label] if has_shared_zone else [HOSTNAME]
         skews |= {label: 1 for label in labels if label not in skews and pattern.is_crowded(label)}
-    measures = {label: _build_skew_measure(pattern, label, skew) for label, skew in skews.items()}
+    return {label: _build_skew_measure(pattern, label, skew) for label, skew in skews.items()}
+
+
+def _propose_spreading(pattern: Pattern) -> Iterator[Proposal]:
+    measures = _build_skew_measures(pattern)
     for label, measure in measures.items():
         build_rules = _add_anti_affinity if pattern.state.settings.behavior.is_classic else _enforce_spread
         yield Proposal(list(build_rules(pattern, label)), measure)
@@ -145,7 +315,6 @@ def _propose_spreading(pattern: Pattern) -> Iterator[Proposal]:
         return sum(measure(nodes) for measure in measures.values())
 
     yield Proposal(list(_request_usage(pattern)), sum_skews, is_gradual=True)
-    yield Proposal(list(_restart_workload(pattern)), sum_skews)
     yield Proposal(_raise_weight(pattern, (*SPREAD_PLUGINS, *POD_AFFINITY_PLUGINS)), sum_skews)
 
 
@@ -187,7 +356,7 @@ def _enforce_spread(pattern: Pattern, label: str) -> Iterator[Fix]:
     title = f"Count only pods of the same revision over `{label}` (matchLabelKeys)"
     if stated[index].when_unsatisfiable == "ScheduleAnyway":
         title, fields = f"Set whenUnsatisfiable to DoNotSchedule for `{label}`", _HARD | fields
-    if fields:
+    if fields and stated[index].label_selector:  # matchLabelKeys is invalid without one
         yield _change_pod(pattern, "spread", title, *(Put((*_SPREADS, index, name), fields[name]) for name in fields))
 
 
@@ -216,15 +385,6 @@ def _request_usage(pattern: Pattern) -> Iterator[Fix]:
     if puts:
         amounts = join_words([f"**{format_amount(name, total)}** {name}" for name, total in totals.items() if total])
         yield _change_pod(pattern, "add-requests", f"Set requests to the measured usage, {amounts}", *puts)
-
-
-def _restart_workload(pattern: Pattern) -> Iterator[Fix]:
-    """Yield a restart if the cluster has changed since the pods were placed."""
-    key = find_workload(pattern.state, pattern.newest)
-    has_changed = pattern.replay.joined_after or pattern.replay.differing
-    if key and key[0] in ("Deployment", "StatefulSet") and has_changed:
-        put = Put(("metadata", "annotations", "kubectl.kubernetes.io/restartedAt"), to_rfc3339(pattern.state.now_us))
-        yield _change_pod(pattern, "restart", f"Restart {key[0]} `{key[2]}`", put, aim=Aim.REMEDY)
 
 
 def _require_node_preference(pattern: Pattern) -> Iterator[Proposal]:

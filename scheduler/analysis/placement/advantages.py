@@ -27,7 +27,8 @@ def _compare_labels(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
     affinity = cycle.pod.pod.spec.affinity and cycle.pod.pod.spec.affinity.node_affinity
     for _, term in sorted(preferred_terms(affinity.preferred if affinity else None).terms, key=lambda pair: -pair[0]):
         if term.matches(winner.name, winner.labels) and not term.matches(rival.name, rival.labels):
-            yield f"`{winner.name}` matches {describe_node_selector(NodeSelector((term,)))}, and `{rival.name}` does not"
+            labels = describe_node_selector(NodeSelector((term,)))
+            yield f"`{winner.name}` matches {labels}, and `{rival.name}` does not"
 
 
 def _compare_taints(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
@@ -56,7 +57,7 @@ def _compare_neighbors(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]
         near, far = (rival, winner) if "anti" in role else (winner, rival)
         matches = find_matching_domains(cycle, term)
         if matches[snapshot.row_of[near.name]] and not matches[snapshot.row_of[far.name]]:
-            yield f"`{near.name}` shares its `{term.key}` with a pod that has `{term.selector}`, and `{far.name}` does not"
+            yield f"`{near.name}` shares its `{term.key}` with a pod that has `{term.selector}`, unlike `{far.name}`"
     for node, noun, roles in (
         (winner, "affinity", ("required", "preferred")),
         (rival, "anti-affinity", ("preferred-anti",)),

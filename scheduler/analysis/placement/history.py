@@ -14,6 +14,7 @@ from scheduler.analysis.placement.turns import Turn
 from scheduler.analysis.reported import ReportIndex
 from scheduler.analysis.workloads import list_owners, summarize_workload
 from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
+from scheduler.engine.explain.current_node import list_unmet_preferences
 from scheduler.engine.formatting import count, list_names
 from scheduler.engine.objects import KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import get_key, read_field
@@ -30,7 +31,7 @@ _ORDINAL = re.compile(r"-(\d{1,9})(?: in StatefulSet|$)")
 
 @dataclass(frozen=True, slots=True)
 class Fact:
-    """Something that happened, as a clause. It `is_replayed` if the replay includes it, and assumes nothing for that."""
+    """Something that happened, as a clause. It `is_replayed` if the replay includes it, with known times."""
 
     kind: Literal["node", "closure", "rollout", "scale-down"]
     text: str
@@ -44,6 +45,35 @@ def list_facts(pattern: Pattern) -> list[Fact]:
         history = _WorkloadHistory(pattern)
         facts = [*history.list_closures(), *history.list_scale_downs(), *facts, *history.list_rollouts()]
     return sorted(facts, key=lambda fact: not fact.is_replayed)
+
+
+def list_past_causes(pattern: Pattern) -> list[Fact]:
+    """Return the facts that can account for what is wrong with the placement, and not just for the choice of nodes."""
+    facts = [fact for fact in list_facts(pattern) if fact.kind != "closure"]
+    if len(pattern.pods) == 1 or _has_unmet_preference(pattern):
+        return facts
+    if not pattern.is_uneven:
+        return []
+    is_open = not pattern.replay.differing or any(_adds_skew(pattern, turn) for turn in pattern.replay.differing)
+    return [fact for fact in facts if fact.kind == "node" or is_open]
+
+
+def _has_unmet_preference(pattern: Pattern) -> bool:
+    cycle = pattern.cycle
+    return any(list_unmet_preferences(cycle, (), cycle.snapshot.row_of[node]) for node in set(pattern.nodes))
+
+
+def _adds_skew(pattern: Pattern, turn: Turn) -> bool:
+    """Return whether the replicas would be spread better if the pod were where the replay puts it."""
+    rules = list(list_rules(pattern))
+    if turn.outcome == "rejected":
+        return any(pattern.measure_skew(pattern.nodes, rule.term.key) > rule.max_skew for rule in rules)
+    own, rival = turn.pod.node_name, turn.rival
+    gaps = [pattern.nodes.count(own) - pattern.nodes.count(rival)]
+    for label in {pattern.zone_label, *(rule.term.key for rule in rules)}:
+        counts, domains = Counter(pattern.list_domains(pattern.nodes, label)), pattern.list_domains([own, rival], label)
+        gaps += [counts[domains[0]] - counts[domains[1]]] if len(domains) == 2 else []
+    return max(gaps) > 1
 
 
 def was_crowded(pattern: Pattern) -> bool:
@@ -167,7 +197,7 @@ class _WorkloadHistory:
                 return f"it had {before:,} replicas at its last rollout"
         are_original = last_us <= (get_created_us(current) or 0) + SECOND_US and len(self._pattern.pods) == replicas
         was_resized = revision == 1 and (current.metadata.generation or 0) > 1
-        return "its ReplicaSet has changed since it created them" if was_resized and are_original else ""
+        return "its ReplicaSet's spec has changed, and it has no newer pod" if was_resized and are_original else ""
 
     def list_rollouts(self) -> Iterator[Fact]:
         if self._is_rolling and self._turns:

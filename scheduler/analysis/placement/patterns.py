@@ -135,6 +135,18 @@ class Pattern:
         return sorted(turns.items(), key=lambda row: (-len(row[1]), row[0]))
 
 
+def _run_first_cycle(state: Simulation, pods: list[Pod], newest: Pod) -> Cycle:
+    cycle = state.new_cycle(unbind_pod(newest), snapshot=remove_pods(state.cluster, pods).snapshot(), all_nodes=True)
+    cycle.checks_gang = False
+    cycle.run()
+    return cycle
+
+
+def measure_pattern(state: Simulation, pods: list[Pod]) -> Pattern:
+    """Return the pattern of these replicas, of which the last is the newest, with an empty replay."""
+    return Pattern(state, "", pods, Replay(), _run_first_cycle(state, pods, pods[-1]))
+
+
 def find_patterns(state: Simulation, pods: Iterable[Pod]) -> list[Pattern]:
     """Replay each group of these pods, except those whose scheduling is not simulated. Uneven groups come first."""
     patterns = []
@@ -144,10 +156,8 @@ def find_patterns(state: Simulation, pods: Iterable[Pod]) -> list[Pattern]:
         if is_static(sample) or describe_origin(state, sample) or not has_matching_profile(state, sample):
             continue
         with suppress(Refused, PluginError):
-            replay, snapshot = replay_replicas(state, members), remove_pods(state.cluster, members).snapshot()
-            cycle = state.new_cycle(unbind_pod(replay.turns[-1].pod), snapshot=snapshot, all_nodes=True)
-            cycle.checks_gang = False
-            cycle.run()
+            replay = replay_replicas(state, members)
+            cycle = _run_first_cycle(state, members, replay.turns[-1].pod)
             if not (cycle.error or cycle.unsupported_feature or uses_described(cycle)):
                 patterns.append(Pattern(state, title, members, replay, cycle))
     return sorted(patterns, key=lambda pattern: not pattern.is_uneven)

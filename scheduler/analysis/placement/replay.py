@@ -41,7 +41,8 @@ class Replay:
     are the unmet ones of the first pod that has any, by its name. `keeps_later_pods` if there were too many to remove.
 
     `passed_over` has the nodes that beat a pod's own without image scores, by the pod's key. `absences` are those that
-    the replay includes. `advantages` says what each plugin reacted to when it first decided for a node.
+    the replay includes. `advantages` says what each plugin reacted to when it first decided for a node, and
+    `rival_advantage` what favored the winner of the first turn that differs.
     """
 
     turns: list[Turn] = field(default_factory=list)
@@ -53,6 +54,7 @@ class Replay:
     passed_over: dict[str, list[str]] = field(default_factory=dict)
     absences: Sequence[Absence] = ()
     advantages: dict[tuple[str, str], str] = field(default_factory=dict)
+    rival_advantage: str = ""
 
     @property
     def differing(self) -> list[Turn]:
@@ -219,6 +221,9 @@ class _Player:
     def _record_turn(self, cycle: Cycle, pod: Pod) -> None:
         replay, ranking, node = self._replay, Ranking(cycle), pod.node_name
         turn, row = ranking.judge_pod(pod), cycle.snapshot.row_of[node]
+        if turn.outcome == "outscored" and not replay.differing:
+            plugin = ranking.find_largest_gain(turn.rival, node)
+            replay.rival_advantage = describe_advantage(cycle, plugin, turn.rival, node)
         replay.turns.append(turn)
         if better := ranking.list_better_nodes(node):
             replay.passed_over[pod.key] = better

@@ -81,7 +81,7 @@ def list_rules(pattern: Pattern) -> Iterator[Rule]:
 
 
 def measure_breach(pattern: Pattern, rule: Rule, meant: Term | None, nodes: Sequence[str]) -> int:
-    """Return how far replicas on `nodes` are from the rule, with the term `meant`, or else with one that selects them."""
+    """Return how far replicas on `nodes` are from the rule with the term `meant`. None selects the replicas."""
     key = (meant or rule.term).key
     domains = pattern.list_domains(nodes, key)
     if meant is None or meant.matches(pattern.cycle.pod):
@@ -94,9 +94,9 @@ def measure_breach(pattern: Pattern, rule: Rule, meant: Term | None, nodes: Sequ
 
 def find_idle_rules(pattern: Pattern) -> Iterator[IdleRule]:
     own = pattern.cycle.pod
+    keys = {key for node in pattern.cycle.snapshot.columns.nodes for key in node.labels}
     for rule in list_rules(pattern):
         term, start = rule.term, f"its {rule.name} has no effect"
-        keys = {key for node in pattern.cycle.snapshot.columns.nodes for key in node.labels}
         if term.key not in keys:
             if not (rule.is_required and rule.kind != "pod anti-affinity"):  # those would reject every node
                 similar = find_similar_key(term.key, sorted(keys))
@@ -108,10 +108,19 @@ def find_idle_rules(pattern: Pattern) -> Iterator[IdleRule]:
         elif rule.kind == "spread" and not term.matches(own):
             text = f"the selector `{term.selector}` of its {rule.name} does not match these pods"
             yield IdleRule(rule, text, _correct_term(term, [own]))
-        elif not term.matches(own) and not any(map(term.matches, pods := [own, *_list_others(pattern)])):
+        elif _misses_label(term, own) and not any(map(term.matches, pods := [own, *_list_others(pattern)])):
             where = f" in {list_names(sorted(term.namespaces))}" if term.namespace_selector.nothing else ""
             text = f"the selector `{term.selector}` of its {rule.name} matches no running pod{where}"
-            yield IdleRule(rule, text, _correct_term(term, pods))
+            meant = _correct_term(term, pods)
+            if meant and not meant.matches(own) and not measure_breach(pattern, rule, meant, pattern.nodes):
+                meant = None  # a guess at other pods that explains nothing
+            yield IdleRule(rule, text, meant)
+
+
+def _misses_label(term: Term, pod: PodInfo) -> bool:
+    """Return whether the term does not select the pod, although it does not exclude it, as mismatchLabelKeys do."""
+    unmet = (part for part in term.selector.requirements if not part.matches(pod.labels))
+    return not term.matches(pod) and all(part.is_positive for part in unmet)
 
 
 def is_breached(pattern: Pattern, idle: IdleRule) -> bool:
@@ -145,7 +154,7 @@ def _correct_requirement(requirement: Requirement, labels: Mapping[str, str]) ->
     if (value := labels.get(requirement.key)) is not None:
         return replace(requirement, values=tuple(find_intended(old, [value]) or old for old in requirement.values))
     keys = [key for key, value in labels.items() if value in requirement.values]
-    return replace(requirement, key=find_similar_key(requirement.key, keys) or min(keys, default=requirement.key))
+    return replace(requirement, key=find_similar_key(requirement.key, keys) or requirement.key)
 
 
 def find_missing_labels(pattern: Pattern) -> Iterator[MissingLabel]:

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from scheduler.analysis.evidence import find_start_us, get_created_us
-from scheduler.analysis.placement.history import Fact, list_facts, list_newer_nodes, was_crowded
+from scheduler.analysis.placement.history import Fact, list_facts, list_newer_nodes, list_past_causes, was_crowded
 from scheduler.analysis.placement.patterns import (
     NODE_AFFINITY_PLUGINS,
     POD_AFFINITY_PLUGINS,
@@ -22,7 +22,7 @@ from scheduler.analysis.placement.usage import find_hidden_loads
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.explain.current_node import describe_volume_ties, list_unmet_preferences
 from scheduler.engine.explain.pending.constraints import list_constraints
-from scheduler.engine.formatting import capitalize, count, format_readable, strip_markup
+from scheduler.engine.formatting import capitalize, count, format_readable, list_names, strip_markup
 from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
@@ -103,13 +103,13 @@ def summarize_patterns(state: Simulation, pods: Iterable[Pod]) -> tuple[PatternS
 
 
 def _summarize_pattern(pattern: Pattern) -> PatternSummary:
-    replay, facts = pattern.replay, list_facts(pattern)
+    replay, facts = pattern.replay, list_past_causes(pattern)
     is_supported = 4 * len(replay.differing) <= len(replay.turns)  # otherwise the agreeing turns may be chance
     flaws = [idle.text for idle in find_idle_rules(pattern) if is_breached(pattern, idle)]
     flaws += [label.text for label in find_missing_labels(pattern)]
     causes = []
     if is_supported:
-        causes += [] if replay.absences else _describe_filters(pattern)
+        causes += [] if facts or replay.absences else _describe_filters(pattern)
         causes += [*_describe_missing_requests(pattern), *_describe_outweighed(pattern)]
     is_notable = bool(flaws or facts or causes or replay.differing or pattern.is_uneven)
     headline, *details = _describe_causes(pattern, flaws, facts, causes)
@@ -126,25 +126,30 @@ def _summarize_pattern(pattern: Pattern) -> PatternSummary:
 
 
 def _describe_causes(pattern: Pattern, flaws: list[str], facts: list[Fact], causes: list[str]) -> Iterator[str]:
-    """Yield the headline, with a flaw of the rules, or else a dated fact, or else a cause in the replay. Then the rest."""
+    """Yield the headline and further causes: flaws of the rules first, then dated facts, then those in the replay."""
     shape, differing = _describe_shape(pattern), pattern.replay.differing
-    mismatch = f"The replay does not reproduce this{_format_share(pattern, len(differing))}"
-    is_remarkable = pattern.is_uneven or len(pattern.pods) == 1 or not differing
     clauses = [*flaws, *(fact.text for fact in facts), *causes]
     if differing and not (flaws or facts):
-        yield f"{shape}. {mismatch}."
-        yield from _describe_difference(pattern)
-    elif not flaws and differing and (not is_remarkable or facts[0].kind == "closure"):
-        yield f"{shape}. {mismatch}, probably because {clauses.pop(0)}."
+        mismatch = f"{shape}. The replay does not reproduce this{_format_share(pattern, len(differing))}"
+        gap = next((fact for fact in list_facts(pattern) if fact.kind != "node"), None)
+        yield f"{mismatch}, probably because {gap.text}." if gap else f"{mismatch}."
+        yield from _describe_unsimulated(pattern) if gap else _describe_difference(pattern)
     elif differing or (facts and not flaws and not facts[0].is_replayed):
         yield f"{shape}, probably because {clauses.pop(0)}."
+        yield from _describe_unsimulated(pattern)
     else:
         yield f"{shape}: {clauses.pop(0) if clauses else _describe_deciders(pattern)}."
     yield from (f"Also, {clause}." for clause in clauses[: _MAX_CAUSES - 1])
-    if facts and is_remarkable and not flaws and facts[0].kind in _LESSONS:
-        yield _LESSONS[facts[0].kind]
-    if differing and (flaws or facts):
-        yield from _describe_unsimulated(pattern)
+    if facts and not flaws:
+        is_tied = any(_is_tied(pattern, pod) for pod in pattern.pods)
+        yield (
+            "Claims tie pods to their volumes or devices, so a restart may not move them."
+            if is_tied
+            else _LESSONS[facts[0].kind]
+        )
+    if pattern.replay.absences and not facts:
+        nodes = list_names(sorted({absence.node for absence in pattern.replay.absences}))
+        yield f"The replay leaves out {nodes}, which probably took no pods at the time."
 
 
 def _format_share(pattern: Pattern, turns: int) -> str:
@@ -268,7 +273,8 @@ def _describe_difference(pattern: Pattern) -> Iterator[str]:
     if turn.outcome == "rejected":
         yield f"The filters reject the node of `{turn.pod.name}`: {pattern.replay.rejections['rejected']}."
     else:
-        yield f"`{turn.pod.name}` would have gone to `{turn.rival}`, not to `{turn.pod.node_name}`."
+        reason = f", as {pattern.replay.rival_advantage}" if pattern.replay.rival_advantage else ""
+        yield f"`{turn.pod.name}` would have gone to `{turn.rival}`, not to `{turn.pod.node_name}`{reason}."
     if preemptor := _find_waiting_rival(pattern.state, turn):
         yield (
             f"`{preemptor.key}` has a higher priority, was waiting then, and got `{turn.rival}` later. "

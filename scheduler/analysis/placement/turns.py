@@ -44,6 +44,10 @@ class Turn:
         return self.plugin or "only feasible node"
 
 
+def _find_largest_gain(points: dict[str, Int64Array], here: int, rival: int) -> str:
+    return max(points, key=lambda name: int(points[name][here] - points[name][rival]))
+
+
 class Ranking:
     """The scores of a finished attempt.
 
@@ -84,6 +88,11 @@ class Ranking:
         own = totals[self._rows == self._row_of[node]].max(initial=-1)
         return [self._names[row] for row in self._rows[totals > own].tolist()]
 
+    def find_largest_gain(self, winner: str, loser: str) -> str:
+        """Return the plugin that favors one feasible node most over another."""
+        here, there = (int((self._rows == self._row_of[name]).argmax()) for name in (winner, loser))
+        return _find_largest_gain(self._points, here, there)
+
     def find_loser(self, node: str, plugin: str) -> str:
         """Return the node that would do best without the plugin, among those that it scores below `node`."""
         points = self._points[plugin]
@@ -95,9 +104,6 @@ class Ranking:
         return sum(points.values(), np.zeros(len(self._rows), np.int64))
 
     def _explain_win(self, pod: Pod, here: int, points: dict[str, Int64Array], totals: Int64Array) -> Turn:
-        def find_largest_gain(rival: int) -> str:
-            return max(points, key=lambda name: int(points[name][here] - points[name][rival]))
-
         is_behind = totals < totals[here]
         if not is_behind.any():
             return Turn(pod, "tie")
@@ -105,8 +111,8 @@ class Ranking:
         for name, row in points.items():
             favorite = int(np.where(row == row.max(), totals, -1).argmax())
             if is_behind[favorite]:
-                outweighed[name] = find_largest_gain(favorite)
+                outweighed[name] = _find_largest_gain(points, here, favorite)
         rival = int(np.where(is_behind, totals, -1).argmax())
-        plugin = next(iter(find_deciding_plugins(totals, here, points)), "") or find_largest_gain(rival)
+        plugin = next(iter(find_deciding_plugins(totals, here, points)), "") or _find_largest_gain(points, here, rival)
         is_tied = is_behind.sum() < len(totals) - 1
         return Turn(pod, "tie" if is_tied else "score", plugin, self._names[self._rows[rival]], outweighed)

@@ -1,0 +1,58 @@
+"""Runs the placement checks on a trial's copy, and says what a change leaves of the causes and of the owner's rules."""
+
+from collections.abc import Iterator
+from functools import cached_property
+
+from scheduler.analysis.placement.history import list_past_causes, list_rules_across_revisions
+from scheduler.analysis.placement.patterns import Pattern
+from scheduler.analysis.placement.rules import (
+    Rule,
+    find_idle_rules,
+    find_missing_labels,
+    is_breached,
+    list_rules,
+    measure_breach,
+)
+from scheduler.engine.cluster.affinity_terms import Term
+from scheduler.engine.formatting import list_names
+
+
+class Causes:
+    """What the explanation of a pattern blames. `idle_rules` also has evident mistakes that did no harm so far."""
+
+    def __init__(self, pattern: Pattern) -> None:
+        self._pattern = pattern
+        self.idle_rules = [idle for idle in find_idle_rules(pattern) if idle.meant or is_breached(pattern, idle)]
+        self.missing_labels = list(find_missing_labels(pattern))
+        self.facts = list_past_causes(pattern)
+
+    @cached_property
+    def is_rollout(self) -> bool:
+        return bool(self.facts) and self.facts[0].kind == "rollout"
+
+    def describe_remains(self, after: Pattern) -> Iterator[str]:
+        """Yield a sentence for each cause that the replicas still have after a change, and each rule that they miss."""
+        paths = {idle.rule.path for idle in self.idle_rules}
+        yield from (
+            f"Its {idle.rule.name} still has no effect." for idle in find_idle_rules(after) if idle.rule.path in paths
+        )
+        for label in self.missing_labels:
+            if not after.list_domains(label.nodes, label.key):
+                yield f"The label `{label.key}` is still missing on {list_names(label.nodes)}."
+        if self.is_rollout:
+            for rule in list_rules_across_revisions(after)[:1]:
+                yield f"Its {rule.name} still counts old pods in a rollout."
+        meant = {idle.rule.path: idle.meant for idle in self.idle_rules}
+        for rule in list_rules(self._pattern):
+            yield from self._check_rule(after, rule, meant.get(rule.path, rule.term))
+
+    def _check_rule(self, after: Pattern, rule: Rule, term: Term | None) -> Iterator[str]:
+        """Check an original rule as it was meant. One about other pods may be missed as far as it was before."""
+        before, missed = self._pattern, measure_breach(after, rule, term, after.nodes)
+        if term is None or term.matches(before.cycle.pod):
+            if rule.repels and missed:
+                yield f"The skew over `{(term or rule.term).key}` is then {rule.max_skew + missed:,}."
+            return
+        accepted = measure_breach(before, rule, term, before.nodes) if term == rule.term else 0
+        if rule.kind != "spread" and missed > accepted:
+            yield f"Its {rule.name} is then not met for {missed:,} of {len(after.pods):,}."
