@@ -241,7 +241,7 @@ _NOTES = (
               trial=Trial.SPREAD,
               traits=Trait.PLACEMENT),
     CauseType("unrequested-usage", "Pods use at least 80% of a node's CPU or memory, but request at most half."),
-    CauseType("idle-selector", "A workload's spread or anti-affinity rule selects no pod."),
+    CauseType("idle-selector", "A workload's spread or anti-affinity rule selects no pod.", trial=Trial.SPREAD),
     CauseType("one-node", "All replicas of a workload share a node, although they also select another.",
               trial=Trial.SPREAD),
     CauseType("reserved", "A UnitedDeployment keeps Pending pods in a full subset, and has substitutes in others."),

@@ -175,11 +175,10 @@ def try_remedies(simulation: Simulation, findings: list[Finding]) -> list[Findin
 
 def _search_spreading(simulation: Simulation, finding: Finding) -> list[Remedy]:
     pods = summarize_workload(simulation, finding.cause.subject).pods if len(simulation.pods) <= LARGE_PODS else []
-    return [
-        build_remedy(tried)
-        for pod in pods[:1]
-        for tried in find_placement_fixes(simulation, pod, ["spread", "prefer-spread"])
-    ]
+    kinds = ["spread", "prefer-spread", "correct-rule", "topology-label"]
+    if finding.cause.code == "uneven":  # it has a rule already
+        kinds += ["restart", "rebalance"]
+    return [build_remedy(tried) for pod in pods[:1] for tried in find_placement_fixes(simulation, pod, kinds)]
 
 
 def merge_remedies(finding: Finding, searched: list[Remedy]) -> list[Remedy]:

@@ -18,7 +18,7 @@ from scheduler.analysis.workloads import SERVING_KINDS, get_workload, summarize_
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import join_sentences
-from scheduler.engine.framework.fixes.change import CONFIGURATION, Fix, Patch, Put, pod_key
+from scheduler.engine.framework.fixes.change import CONFIGURATION, Delete, Fix, Patch, Put, pod_key
 from scheduler.engine.framework.fixes.manifests import apply_puts, patch_profile
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pods import is_active
@@ -43,7 +43,7 @@ from scheduler.fixes.plan import Plan, find_workload
 from scheduler.fixes.risk_levels import Drawback, Level, Risk, list_drawbacks
 from scheduler.fixes.risks import assess_risks
 from scheduler.fixes.search import Tried, ranked
-from scheduler.fixes.trial import Result, prepare_trials, simulate_fix
+from scheduler.fixes.trial import Result, prepare_trials, simulate_fix, simulate_plan
 
 _DRAWS, _MAX_REDRAWN = 4, 20
 _ENFORCED = ("spread", "require-affinity", "add-selector", "no-toleration")
@@ -188,6 +188,8 @@ class _Trials:
         risks = assess_risks(self._state, self._pod, fix, result)
         if fix.kind == "restart":
             risks += tuple(self._assess_restart())
+        elif fix.kind == "correct-rule" and any(idle.rule.is_required for idle in self._causes.idle_rules):
+            risks += (Risk(Level.LOW, "A pod that cannot meet the rule stays Pending."),)
         tried = Tried(0, fix, result, risks, tuple(self._write_commands(result.plan)))
         return _add_drawbacks(tried, *self._causes.describe_remains(self._measure_result(result)))
 
@@ -229,7 +231,11 @@ class _Trials:
     def _play_fix(self, fix: Fix, seed: int) -> Result:
         if fix.edits[0].key[0] != CONFIGURATION and self._is_rolled_out:
             self._prepared.seed = seed
-            result = simulate_fix(self._state, self._pod.key, fix.edits, self._prepared)
+            if fix.kind == "rebalance":  # the rule takes the new pods elsewhere, so no node is cordoned
+                plan = Plan([Delete(edit.key) for edit in fix.edits], list(fix.edits))
+                result = simulate_plan(self._prepared, self._pod.key, plan)
+            else:
+                result = simulate_fix(self._state, self._pod.key, fix.edits, self._prepared)
             is_known = all(name in self._pattern.cycle.snapshot.row_of for name in result.nodes)
             return replace(result, nodes=result.subset_nodes or (result.node,)) if is_known else Result("unfinished")
         if self._pod.spec.resource_claims:

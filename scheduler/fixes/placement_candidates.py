@@ -126,7 +126,9 @@ def propose_deletion(pattern: Pattern) -> Proposal | None:
             groups.sort(key=len)
         if surplus:
             title = f"Delete {list_names(pod.name for pod in surplus)}, to be replaced elsewhere"
-            fix = Fix("rebalance", title, tuple(Restart(pod_key(pod)) for pod in surplus), Effort.MOVE, aim=Aim.CAUSE)
+            fix = Fix(
+                "rebalance", title, tuple(Restart(pod_key(pod)) for pod in surplus), Effort.SETTING, aim=Aim.CAUSE
+            )
             return Proposal([fix], _build_skew_measure(pattern, key, rule.max_skew))
     return None
 

@@ -60,9 +60,7 @@ _BY_KIND = {
         Risk(Level.LOW, "A pod that cannot meet the rule stays Pending."),
     ),
     "profile": Risk(Level.MEDIUM, "Changes the scores of every pod that uses the profile."),
-    **dict.fromkeys(
-        ("restart", "prefer-spread"), Risk(Level.LOW, "Only scores spread the pods, so the result can differ.")
-    ),
+    "prefer-spread": Risk(Level.LOW, "Only scores spread the pods, so the result can differ."),
     "pack": Risk(Level.MEDIUM, "The loss of one node stops more of the replicas."),
     "add-requests": Risk(Level.LOW, "The usage is one sample: check its peaks."),
     "subset-replicas": Risk(Level.MEDIUM, "More of the replicas depend on the nodes of the other subsets."),

@@ -202,6 +202,15 @@ def simulate_fix(
         return Result("no help", message=str(error), plan=plan)
 
 
+def simulate_plan(prepared: Simulation, key: str, plan: Plan) -> Result:
+    """Play ready-made steps on the result of `prepare_trials`, until the workload of the pod `key` has settled."""
+    workload = find_workload(prepared, prepared.pods[key])
+    try:
+        return _RolloutTrial(TrialRun(prepared), key, (), workload, [], ()).try_plan(plan)
+    except PodiumError as error:
+        return Result("no help", message=str(error), plan=plan)
+
+
 def apply_edits(base: Simulation, edits: Sequence[Edit]) -> Simulation | None:
     """Return a fork with the edits applied and nothing scheduled yet, or None if they are invalid."""
     try:

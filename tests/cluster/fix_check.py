@@ -48,7 +48,9 @@ def check_fix(plane, case, kind):
         dump = site.list(*VERSIONS)
         state = load_simulation(add_metrics(dump, USAGE.get(case)), None, start_us=newest_us(dump))
         pod = min(state.pods.values(), key=lambda pod: bool(pod.node_name))
-        fixes = find_placement_fixes(state, pod) if case in PLACED else ranked(list(Search(state, pod.key).tried()))
+        fixes = (
+            find_placement_fixes(state, pod, [kind]) if case in PLACED else ranked(list(Search(state, pod.key).tried()))
+        )
         fix = next((one for one in fixes if one.fix.kind == kind and one.result.fits), None)
         assert fix, [(one.fix.kind, one.result.outcome, one.result.message) for one in fixes]
         running = site.count_running()

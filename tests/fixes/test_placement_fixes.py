@@ -30,14 +30,14 @@ def write_dump(folder, manifests):
     return written(folder, [{"apiVersion": get_kind(manifest["kind"]).api_version} | manifest for manifest in found])
 
 
-def find_fixes(manifests):
+def find_fixes(manifests, kinds=()):
     state = load(manifests)
-    return find_placement_fixes(state, next(iter(state.pods.values())))
+    return find_placement_fixes(state, next(iter(state.pods.values())), kinds)
 
 
 @pytest.mark.parametrize("case", PLACED)
 def test_the_fixes_that_work_on_a_real_control_plane_move_a_pod(case):
-    tried = find_fixes(PLACED[case][0])[0]
+    tried = find_fixes(PLACED[case][0], [PLACED[case][1]])[0]
     assert (tried.fix.kind, bool(tried.commands)) == (PLACED[case][1], True)
     assert "b" in (tried.result.nodes or [tried.result.node])
 
@@ -79,7 +79,9 @@ def test_a_united_deployment_is_replayed_and_spread_by_subset(capsys, tmp_path, 
     (report,) = json.loads(run(capsys, "explain", "uniteddeployment/x", "--fixes", "-o", "json", *files).out)
     replays = report["workload"]["placement"]["replays"]
     assert [(replay["group"], replay["reproduced"]) for replay in replays] == [("Subset b", False), ("Subset a", True)]
-    assert [fix["pods_by_node"] for fix in report["fixes"]] == [{"b": 1, "c": 1}]
+    assert [fix["pods_by_node"] for fix in report["fixes"]] == [{"b": 1, "c": 1}] * 2
+    assert [fix["kind"] for fix in report["fixes"]] == ["restart", "spread"]
+    assert "A restart alone does as well." in report["fixes"][1]["risks"]
 
 
 def test_pods_that_need_no_change_say_so(capsys, tmp_path):

@@ -83,7 +83,7 @@ def _compare_balance(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
         " and ".join(f"{_measure_share(cycle, node, resource):.0%}" for resource in _RESOURCES)
         for node in (winner, rival)
     )
-    yield f"with the pod, requests take {here} of the cpu and memory of `{winner.name}`, but {there} of `{rival.name}`"
+    yield f"requests would take {here} of the cpu and memory of `{winner.name}`, but {there} of `{rival.name}`"
 
 
 def _compare_requests(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:

@@ -207,10 +207,11 @@ class _WorkloadHistory:
         if not turns:
             return
         start = f"the rollout at {_format_time(find_start_us(turns[0].pod) or 0)} counted old pods, which then left,"
-        if rules := list_rules_across_revisions(self._pattern):
-            yield Fact("rollout", f"{start} toward its {rules[0].name}")
-        elif not self._deployment:  # a StatefulSet's default spreading selects every revision
-            yield Fact("rollout", f"{start} in the scores")
+        rules = list_rules_across_revisions(self._pattern)
+        if rule := next((rule for rule in rules for turn in turns if self._could_rule_decide(rule, turn)), None):
+            yield Fact("rollout", f"{start} toward its {rule.name}")
+        elif not (self._deployment or self._pattern.newest.spec.topology_spread_constraints):
+            yield Fact("rollout", f"{start} toward default spreading")  # of a StatefulSet, for all revisions
         elif all(map(self._could_requests_decide, turns)):
             yield Fact("rollout", f"{start} toward the nodes' requests")
 
@@ -236,6 +237,11 @@ class _WorkloadHistory:
         conditions = read_field((manifest.get("status") or {}).get("conditions"), list[dict[str, Any]], [])
         ends = (parse_time(item.get("lastUpdateTime")) for item in conditions if item.get("type") == "Progressing")
         return from_us, next(ends, None) or from_us + duration_us
+
+    def _could_rule_decide(self, rule: Rule, turn: Turn) -> bool:
+        if turn.outcome == "rejected":  # more pods never make an anti-affinity accept a node
+            return rule.is_required and rule.kind == "spread"
+        return len(set(self._pattern.list_domains([turn.pod.node_name, turn.rival], rule.term.key))) > 1
 
     def _could_requests_decide(self, turn: Turn) -> bool:
         """Return whether old pods of the same size could have filled the rival, or cost it its lead."""

@@ -2,12 +2,14 @@
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Literal
 
 from scheduler.analysis.placement.patterns import SPREAD_PLUGINS, Pattern
 from scheduler.engine.cluster.affinity_terms import Term, incoming_terms
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_names
 from scheduler.engine.framework.fixes.change import Path
 from scheduler.engine.framework.fixes.selectors import find_similar_key
@@ -61,6 +63,11 @@ class MissingLabel:
 
 
 def list_rules(pattern: Pattern) -> Iterator[Rule]:
+    with suppress(Invalid):  # an attempt that skips scoring does not read every selector
+        yield from _compile_rules(pattern)
+
+
+def _compile_rules(pattern: Pattern) -> Iterator[Rule]:
     pod, places = pattern.cycle.pod, Counter[str]()
     for index, stated in enumerate(pod.pod.spec.topology_spread_constraints or ()):
         selector = label_selector(stated.label_selector)

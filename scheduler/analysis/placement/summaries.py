@@ -107,7 +107,7 @@ def _summarize_pattern(pattern: Pattern) -> PatternSummary:
     is_supported = 4 * len(replay.differing) <= len(replay.turns)  # otherwise the agreeing turns may be chance
     flaws = [idle.text for idle in find_idle_rules(pattern) if is_breached(pattern, idle)]
     flaws += [label.text for label in find_missing_labels(pattern)]
-    causes = []
+    causes: list[str] = []
     if is_supported:
         causes += [] if facts or replay.absences else _describe_filters(pattern)
         causes += [*_describe_missing_requests(pattern), *_describe_outweighed(pattern)]

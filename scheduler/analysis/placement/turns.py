@@ -98,7 +98,7 @@ class Ranking:
         points = self._points[plugin]
         is_behind = points < points[self._rows == self._row_of[node]]
         others = self._sum({name: row for name, row in self._certain.items() if name != plugin})
-        return self._names[self._rows[np.where(is_behind, others, -1).argmax()]]
+        return self._names[int(self._rows[np.where(is_behind, others, -1).argmax()])]
 
     def _sum(self, points: dict[str, Int64Array]) -> Int64Array:
         return sum(points.values(), np.zeros(len(self._rows), np.int64))
