@@ -50,8 +50,12 @@ class Causes:
         """Check an original rule as it was meant. One about other pods may be missed as far as it was before."""
         before, missed = self._pattern, measure_breach(after, rule, term, after.nodes)
         if term is None or term.matches(before.cycle.pod):
+            key = (term or rule.term).key
+            unlabeled = len(after.nodes) - len(after.list_domains(after.nodes, key))
             if rule.repels and missed:
-                yield f"The skew over `{(term or rule.term).key}` is then {rule.max_skew + missed:,}."
+                yield f"The skew over `{key}` is then {rule.max_skew + missed:,}."
+            elif rule.repels and unlabeled > 1 and after.list_domains(after.usable, key):
+                yield f"{unlabeled:,} of them then run on nodes without `{key}`."
             return
         accepted = measure_breach(before, rule, term, before.nodes) if term == rule.term else 0
         if rule.kind != "spread" and missed > accepted:

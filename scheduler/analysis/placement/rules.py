@@ -132,10 +132,12 @@ def _misses_label(term: Term, pod: PodInfo) -> bool:
 
 def is_breached(pattern: Pattern, idle: IdleRule) -> bool:
     """Return whether the pods are not where the rule was probably meant to put them."""
-    if idle.meant is None and not pattern.list_domains(pattern.usable, idle.rule.term.key):
-        return pattern.is_uneven
+    if idle.meant and not any(map(idle.meant.matches, (pattern.cycle.pod, *_list_others(pattern)))):
+        return False
     if idle.meant is None and not idle.rule.repels:
         return False
+    if idle.meant is None and not pattern.list_domains(pattern.usable, idle.rule.term.key):
+        return pattern.is_uneven
     return measure_breach(pattern, idle.rule, idle.meant, pattern.nodes) > 0
 
 
@@ -186,6 +188,8 @@ def find_missing_labels(pattern: Pattern) -> Iterator[MissingLabel]:
             continue
         is_piled = fullest in nodes and pattern.is_crowded()
         is_avoided = max(counts[name] for name in nodes) < len(turns) - 1
+        if pattern.replay.differing and pattern.is_crowded(key, nodes):
+            continue  # something else has crowded them
         if is_piled if attracts else is_avoided:
             text = f"{list_names(nodes)} {'have' if nodes[1:] else 'has'} no label `{key}`, {effect}"
             yield MissingLabel(key, nodes, text, attracts)
