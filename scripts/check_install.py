@@ -82,11 +82,13 @@ def start_podium(podium: Path, env: dict[str, str]) -> Iterator[str]:
 
 
 def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None:
-    """Log in by link, import a real dump, step a pod through Celery and see its heatmap."""
+    """Log in by link, step the tour, import a real dump, step a pod through Celery and see its heatmap."""
     with start_podium(podium, env) as link, browser.new_context(base_url=urljoin(link, "/")) as context:
         context.set_default_timeout(TIMEOUT_MS)
         page = context.new_page()
         page.goto(link)
+        page.get_by_role("button", name="Step", exact=True).click()
+        expect(page.locator("#step-last")).to_contain_text("shop/checkout goes to node-a1", timeout=TIMEOUT_MS)
         page.goto("/import/")
         page.get_by_label("Cluster file").set_input_files(DUMP)
         page.get_by_label("Name of the new cluster").fill("real")

@@ -20,7 +20,7 @@ from tests.browser.pages import press_and_wait
 from tests.scheduler.mirror.feed import Feed
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-SCHEDULING, DIAGNOSING = (DOCS / "tutorial.md").read_text().split("\n## 4. ")
+SCHEDULING, DIAGNOSING = (DOCS / "tutorial.md").read_text().split("\n## 5. ")
 PICTURES = os.environ.get("TEST_PICTURES")
 
 
@@ -51,7 +51,9 @@ def open_section(page, name):
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name=name))
 
 
-def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_and_to_kubernetes_1_16(visit, writer, start_worker):
+def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_kubernetes_1_16(
+    visit, writer, start_worker
+):
     if PICTURES:
         start_worker()
         elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
@@ -73,8 +75,17 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_and_to_kubernetes
     open_section(page, next(phrases))
     press_and_wait(page, *"s" * 7)
     expect(page.locator("#step-last")).to_contain_text(next(phrases))
-    for _ in range(3):
-        expect(page.get_by_role("button", name=next(phrases), exact=True)).to_be_enabled()
+
+    page.get_by_role("button", name=next(phrases), exact=True).click()
+    expect(page.locator("#step-last")).to_contain_text("adds shop/payments")
+    page.locator("#board-edit > summary", has_text=next(phrases)).click()
+    page.locator("#board-edit").get_by_text(next(phrases)).click()
+    click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
+    expect(page.locator(".forecast-heading")).to_contain_text(next(phrases), timeout=30_000)
+    save_picture(page, "edit")
+    press_and_wait(page, "s")
+    expect(page.locator("#step-last")).to_contain_text(next(phrases))
+    click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
 
     page.get_by_role("banner").locator("summary").first.click()
     click_and_load(page.get_by_role("banner").get_by_role("link", name=next(phrases)))
@@ -84,7 +95,7 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_and_to_kubernetes
     assert next(phrases, None) is None
 
 
-def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_an_edit_and_a_release(visit, writer):
+def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, writer):
     phrases = read_bold_phrases(DIAGNOSING)
     page = open_demos(visit, next(phrases)).page
 
@@ -109,14 +120,6 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_an_edit_and_a_release(vi
     expect(page.locator(".cluster-map")).to_contain_text("added before")
     expect(page.get_by_role("button", name="Replay on the board")).to_be_visible()
     save_picture(page, "result")
-
-    open_section(page, next(phrases))
-    click_and_load(page.get_by_role("link", name=next(phrases)))
-    page.get_by_role("spinbutton", name="Replicas").fill("6")
-    click_and_load(page.get_by_role("button", name=next(phrases)))
-    expect(page.locator(".forecast-heading")).to_contain_text(next(phrases), timeout=30_000)
-    save_picture(page, "edit")
-    click_and_load(page.get_by_role("button", name=next(phrases)))
 
     open_section(page, next(phrases))
     click_and_load(page.get_by_role("link", name=next(phrases)))
@@ -170,11 +173,17 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
 
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the animation of the README")
-def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, start_worker):
+def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, writer, start_worker):
     start_worker()
     elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
     page, animation = open_demos(visit, "tour").page, Animation()
-    page.set_viewport_size({"width": 1280, "height": 720})
+    page.set_viewport_size({"width": 1280, "height": 820})
+
+    def point_and_click(control):
+        control.evaluate("element => element.animate({outline: ['4px solid orange', '4px solid orange']}, 900)")
+        page.wait_for_timeout(900)
+        control.click()
+        page.wait_for_timeout(700)
 
     def play(steps, milliseconds):
         for _ in range(steps):
@@ -185,18 +194,16 @@ def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, st
     with animation.record(page):
         play(len(MAIN_PHASES), 700)
         expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
-        page.wait_for_timeout(1_200)
-        page.get_by_role("spinbutton", name="Fit").fill("2")
-        page.wait_for_timeout(800)
     page.get_by_role("switch", name="by phase").uncheck()
-    open_section(page, "Queue")
-    play(1, 1_200)
+    play(15, 300)
     with animation.record(page):
-        play(5, 1_400)
-    open_section(page, "Board")
-    play(9, 100)
-    with animation.record(page):
-        play(1, 800)
+        play(1, 4_000)
         expect(page.locator("#step-last")).to_contain_text("preempts")
+        point_and_click(page.get_by_role("button", name="Back", exact=True))
+        point_and_click(page.locator("#board-edit > summary"))
+        point_and_click(page.locator("#board-edit").get_by_text("Add a node"))
+        point_and_click(page.get_by_role("button", name="Save", exact=True))
+        expect(page.locator(".forecast-heading")).to_contain_text("no longer preempted", timeout=30_000)
+        page.wait_for_timeout(1_500)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES

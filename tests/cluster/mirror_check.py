@@ -43,9 +43,7 @@ class Watch(ExitStack):
     def __init__(self, plane, name, environment, *, server="", token_seconds=86_400):
         super().__init__()
         self.plane, self.name, self.token_seconds = plane, name, token_seconds
-        role = re.search(
-            r"```yaml\n(apiVersion: rbac.*?)```", (ROOT / "docs/operate/cluster-access.md").read_text(), re.DOTALL
-        )[1]
+        role = (ROOT / "docs/examples/reader-role.yaml").read_text()
         plane.kubectl("apply", "-f", "-", stdin=role)
         self.account = plane.request("POST", "/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": name}})
         plane.kubectl(

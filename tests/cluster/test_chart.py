@@ -64,9 +64,7 @@ def objects(control_plane):
 
 
 def test_only_the_mirror_has_credentials_and_its_role_is_the_documented_one(objects):
-    roles = re.findall(
-        r"```yaml\n(apiVersion: rbac.*?)```", (ROOT / "docs/operate/cluster-access.md").read_text(), re.DOTALL
-    )
+    roles = [(ROOT / f"docs/examples/{name}-role.yaml").read_text() for name in ("reader", "custom-reader")]
     documented = [rule for role in roles for rule in yaml.safe_load(role)["rules"]]
     assert objects["ClusterRole", "ops-podium-mirror"]["rules"] == documented
     pods = {

@@ -19,6 +19,7 @@ from tests.scheduler.commands import run
 from tests.services import ROOT
 
 DOCS = (ROOT / "docs/operate/cluster-access.md").read_text()
+ROLE = (ROOT / "docs/examples/reader-role.yaml").read_text()
 PODS = "/api/v1/namespaces/default/pods"
 
 
@@ -47,7 +48,7 @@ def placements(items):
 
 
 def test_the_documented_role_imports_all_that_an_administrator_does(cluster, db, capsys):
-    cluster.kubectl("apply", "-f", "-", stdin=re.search(r"```yaml\n(apiVersion: rbac.*?)```", DOCS, re.DOTALL)[1])
+    cluster.kubectl("apply", "-f", "-", stdin=ROLE)
     *_, token = map(cluster.shell, re.findall(r"^    (kubectl create .*)", DOCS, re.MULTILINE))
     reports = {}
     for name, kubeconfig in (
@@ -130,7 +131,7 @@ def test_a_dump_under_the_released_role_names_what_it_could_not_read(cluster, ca
         }
     )
     cluster.kubectl("wait", "--for=condition=Established", f"crd/{metadata['name']}")
-    role = re.search(r"```yaml\n(apiVersion: rbac.*?)```", DOCS, re.DOTALL)[1]
+    role = ROLE
     role = re.sub(".*configmaps.*\n", "", role)
     cluster.kubectl(
         "apply", "-f", "-", stdin=role.replace(", workloadspreads", "").replace("podium-reader", "released")

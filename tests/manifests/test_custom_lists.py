@@ -2,7 +2,6 @@
 
 # ruff: noqa: F811
 import json
-import re
 
 import pytest
 import yaml
@@ -144,9 +143,7 @@ def test_a_broken_metrics_server_does_not_end_the_read(api):
 
 
 def test_the_documented_role_allows_the_well_known_kinds(settings):
-    role = re.findall(
-        r"```yaml\n(.*?)```", (settings.BASE_DIR / "docs/operate/cluster-access.md").read_text(), re.DOTALL
-    )[1]
+    role = (settings.BASE_DIR / "docs/examples/custom-reader-role.yaml").read_text()
     rules = yaml.safe_load(role)["rules"]
     assert {rule["apiGroups"][0]: tuple(rule["resources"]) for rule in rules} == WELL_KNOWN
 

@@ -138,9 +138,7 @@ def test_the_wait_for_an_answer_can_be_cancelled(api):
 
 
 def test_the_documented_role_allows_just_what_is_listed(settings):
-    role = yaml.safe_load(
-        (settings.BASE_DIR / "docs/operate/cluster-access.md").read_text().split("```")[1].removeprefix("yaml")
-    )
+    role = yaml.safe_load((settings.BASE_DIR / "docs/examples/reader-role.yaml").read_text())
     status = {"resources": ["configmaps"], "resourceNames": ["cluster-autoscaler-status"], "verbs": ["get"]}
     assert role["rules"].pop(1) == {"apiGroups": [""], **status}
     assert role["rules"] == [

@@ -66,6 +66,12 @@ def save(row, **values):
     row.save()
 
 
+def test_the_reference_drains_a_node_without_the_models():
+    page, names = Path(__file__).parents[2] / "docs/reference/python-api.md", {}
+    exec(re.findall(r"```python\n(.*?)```", page.read_text(), re.DOTALL)[1], names)
+    assert names["run"].deleted.keys() & names["run"].bound.keys()
+
+
 def test_the_example_of_the_reference_runs(admin_client, plain_static):
     page = Path(__file__).parents[2] / "docs/reference/python-api.md"
     call_command("shell", command=re.search(r"```python\n(.*?)```", page.read_text(), re.DOTALL)[1])
