@@ -12,7 +12,7 @@ from playwright.sync_api import Page
 
 MAX_BYTES = 1_500_000
 _FRAME_MS = 80
-_LAST_FRAME_MS = 4_000
+_LAST_FRAME_MS = 3_000
 _COLORS = 255  # one more marks the pixels that stay
 
 

@@ -177,7 +177,7 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
     start_worker()
     elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
     page, animation = open_demos(visit, "tour").page, Animation()
-    page.set_viewport_size({"width": 1280, "height": 820})
+    page.set_viewport_size({"width": 1280, "height": 860})
 
     def point_and_click(control):
         control.evaluate("element => element.animate({outline: ['4px solid orange', '4px solid orange']}, 900)")
@@ -192,8 +192,9 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
 
     page.get_by_role("switch", name="by phase").check()
     with animation.record(page):
-        play(len(MAIN_PHASES), 700)
+        play(len(MAIN_PHASES), 400)
         expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
+        page.wait_for_timeout(800)
     page.get_by_role("switch", name="by phase").uncheck()
     play(15, 300)
     with animation.record(page):
@@ -204,6 +205,7 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
         point_and_click(page.locator("#board-edit").get_by_text("Add a node"))
         point_and_click(page.get_by_role("button", name="Save", exact=True))
         expect(page.locator(".forecast-heading")).to_contain_text("no longer preempted", timeout=30_000)
-        page.wait_for_timeout(1_500)
+        expect(page.get_by_text("Without the edit", exact=True)).to_be_visible(timeout=30_000)
+        page.wait_for_timeout(3_000)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES
