@@ -64,7 +64,7 @@ def replay_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseB
     row = cluster_or_404(cluster)
     job = get_job(request, row, number)
     over_time = (job.result or {}).get("over_time")
-    profile = request.POST.get("profile", over_time["recommended"]) if over_time else ""
+    profile = request.POST.get("profile", over_time["recommended"] or "current") if over_time else ""
     identity = ("job", job.pk, profile) if profile else ("job", job.pk)
 
     def create_branch() -> Cluster:

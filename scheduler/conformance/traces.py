@@ -14,6 +14,7 @@ from scheduler.manifests.yaml_reader import read_yaml
 from scheduler.services.what_if_scenarios import plan_scenario
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.over_time.comparison import run_trial
+from scheduler.what_if.over_time.trial import ARRIVALS_PEAK
 from scheduler.what_if.question import ProfileChoice, Question
 from scheduler.what_if.solver import Task
 
@@ -39,7 +40,8 @@ def run_trace_vector(folder: Path, profile: str, recorded: dict[str, Any]) -> di
     choice = ProfileChoice("recorded", configuration)
     question = Question("profile", scenario=plan_scenario(file, baseline.source), profiles=(choice,))
     (side,) = run_trial(baseline, question, Task((choice.name,)), decide).result.sides
+    metrics = side.metrics | {"peak_nodes": side.metrics[ARRIVALS_PEAK]}  # the recording ends at the last arrival
     return {
         "placements": [*placements.values()],
-        "metrics": {name: side.metrics[name][0] for name in recorded["metrics"]},
+        "metrics": {name: metrics[name][0] for name in recorded["metrics"]},
     }

@@ -37,7 +37,7 @@ def describe_period(result: Result) -> str:
     assert result.over_time
     if result.over_time.restarts:
         return f"After {count(result.over_time.restarts, 'restart')}"
-    return f"Means over {age(result.over_time.seconds * SECOND_US)}"
+    return f"Means over {age((result.over_time.run_seconds or result.over_time.seconds) * SECOND_US)}"
 
 
 def list_main_metrics(result: Result) -> list[str]:
@@ -48,7 +48,7 @@ def list_main_metrics(result: Result) -> list[str]:
         hidden |= {"never_placed", "mean_wait", "peak_nodes"}
     if len(result.sides[0].pods_by_zone) < 2:
         hidden.add("single_zone_workloads")
-    measured = {name for side in result.sides for name, values in side.metrics.items() if any(values)}
+    measured = {name for side in result.sides for name in side.metrics if any(side.get_values(name))}
     return [name for name in LABELS if name in _ALWAYS_SHOWN or name in measured - hidden]
 
 

@@ -202,12 +202,16 @@ class Series(Struct):
     high: list[float] = []
 
 
-class OverTime(Struct):
-    """The name of the recommended side, and either the rounds of restarts or the period of a scenario's means."""
+class OverTime(Struct, omit_defaults=True):
+    """The name of the recommended side or "", and either the rounds of restarts or the periods of a scenario's means.
+
+    `seconds` ends at the last arrival, and `run_seconds` with the longest run.
+    """
 
     recommended: str
     restarts: int
     seconds: int
+    run_seconds: int = 0
 
 
 class Side(Struct, omit_defaults=True):
@@ -216,6 +220,7 @@ class Side(Struct, omit_defaults=True):
     `fragmentation` is the percentage of the free capacity that lies on nodes in use. Only a comparison over time has
     the fields with defaults, and its others describe the end of the first seed. `metrics` has a value for each seed.
     `finding` continues a sentence that begins with `title`. `version` is that of Kubernetes.
+    A scenario's means end at the last arrival in `metrics` and `series`, and cover the whole run in the `run_` fields.
     """
 
     name: str
@@ -231,6 +236,15 @@ class Side(Struct, omit_defaults=True):
     configuration: dict[str, Any] = {}
     metrics: dict[str, list[float]] = {}
     series: dict[str, Series] = {}
+    run_metrics: dict[str, list[float]] = {}
+    run_series: dict[str, Series] = {}
+
+    def get_values(self, metric: str) -> list[float]:
+        """Return each seed's value, over the whole run if the result has it."""
+        return self.run_metrics.get(metric) or self.metrics[metric]
+
+    def get_series(self, metric: str) -> Series:
+        return self.run_series.get(metric) or self.series[metric]
 
 
 class Difference(Struct):

@@ -40,6 +40,7 @@ from scheduler.engine.queue.state import SchedulingQueue
 PreEnqueue: TypeAlias = Callable[[Pod], Status]
 Gates: TypeAlias = Mapping[str, Sequence[tuple[str, PreEnqueue]]]
 """Each profile's PreEnqueue plugins as (name, hook) pairs in order, by scheduler name."""
+_Intercept: TypeAlias = Callable[[list[QueuedPod], ClusterEvent, KubernetesObject | None], list[QueuedPod]]
 
 _structs_replace = msgspec.structs.replace
 
@@ -58,6 +59,7 @@ class QueueControl:
         self.emit = emit
         self.hints = hints
         self.gates = gates
+        self.intercept: _Intercept | None = None  # a run that keeps no log may retry some candidates itself
 
     # --- operations ---------------------------------------------------------------------------------------------------
 
@@ -117,6 +119,8 @@ class QueueControl:
         candidates = waiting.all() if plugins is None else waiting.list_rejected_by(plugins)
         if accept is not None:
             candidates = [queued for queued in candidates if accept(queued.pod)]
+        if self.intercept is not None:
+            candidates = self.intercept(candidates, event, new or old)
         self._move(candidates, event, old, new)
 
     def flush_backoff_completed(self) -> None:

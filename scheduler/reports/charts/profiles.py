@@ -19,8 +19,8 @@ _LEFT, _RIGHT, _TOP, _HEIGHT, _TICKS = 11, 94, 16, 170, 4
 
 def build_series_chart(title: str, metric: str, sides: Sequence[Side], over_time: OverTime) -> Chart:
     """Return each side's mean over the seeds, and the range of the recommended side as a band."""
-    chosen = next(index for index, side in enumerate(sides) if side.name == over_time.recommended)
-    means, band = [side.series[metric].mean for side in sides], sides[chosen].series[metric]
+    chosen = next((index for index, side in enumerate(sides) if side.name == over_time.recommended), 0)
+    means, band = [side.get_series(metric).mean for side in sides], sides[chosen].get_series(metric)
     levels = _choose_levels(min(map(min, [*means, band.low])), max(map(max, [*means, band.high])))
 
     def find_y(value: float) -> float:
@@ -61,4 +61,5 @@ def _list_moments(over_time: OverTime) -> list[tuple[float, str]]:
     if rounds := over_time.restarts:
         numbers = reversed(range(rounds, 0, -math.ceil(rounds / _TICKS)))
         return [(0, "now"), *((number / rounds, str(number)) for number in numbers)]
-    return [(share, age(round(share * over_time.seconds * SECOND_US))) for share in (0, 0.5, 1)]
+    seconds = over_time.run_seconds or over_time.seconds
+    return [(share, age(round(share * seconds * SECOND_US))) for share in (0, 0.5, 1)]

@@ -1,4 +1,4 @@
-"""Retries a scenario's waiting pods oldest first, at a cost that does not grow with their number."""
+"""Retries a scenario's waiting pods oldest first, without a cycle for each of them at every departure."""
 
 from collections import deque
 from collections.abc import Hashable, Iterable
@@ -11,16 +11,19 @@ from scheduler.engine.events import CycleFinished, Event, ObjectDeleted, ObjectU
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.queue.heap import Heap
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.what_if.over_time.retries import Rank, RetryFilter
 
 
 class Backlog:
     """Of the refused pods that the scheduler cannot tell apart, it leaves only the oldest in the queue.
 
     Otherwise every departure would retry them all. The next one returns when that one has left or is nominated.
+    With `skips_retries`, the oldest too is retried only if it may fit.
     """
 
-    def __init__(self, state: Simulation) -> None:
+    def __init__(self, state: Simulation, *, skips_retries: bool = False) -> None:
         self._state = state
+        self._retries, self._skips_retries = RetryFilter(state, self._rank), skips_retries
         self._lines: dict[Hashable, deque[str]] = {}
         self._signatures: dict[str, Hashable] = {}
         self._ranks: dict[str, int] = {}
@@ -30,8 +33,10 @@ class Backlog:
         state.queue.active.heapify(waiting)
 
     def follow(self, events: Iterable[Event]) -> None:
+        """Call this after each step, before anything takes the state's changes."""
         if not self._ranks and not len(self._state.queue):
             return
+        self._retries.release_changed()
         for event in events:
             match payload := event.happening:
                 case CycleFinished() if payload.decision["outcome"] == "unschedulable":
@@ -45,11 +50,12 @@ class Backlog:
         state = self._state
         if pods := [queued.pod for queued in state.queue.backing_off if not queued.entry.consecutive_errors]:
             state.control.activate(pods)
+        self._retries.skip_to_next()
 
     def _is_before(self, first: QueuedPod, second: QueuedPod) -> bool:
         return self._rank(first) < self._rank(second)
 
-    def _rank(self, queued: QueuedPod) -> tuple[int, int, int]:
+    def _rank(self, queued: QueuedPod) -> Rank:
         if queued.key in self._ranks:
             return -queued.pod.priority, 0, self._ranks[queued.key]
         return -queued.pod.priority, 1, queued.entry.timestamp_us
@@ -68,6 +74,8 @@ class Backlog:
             if line:
                 self._state.control.remove(key)
             line.append(key)
+        if self._skips_retries and key in self._signatures:
+            self._retries.hold(key)
 
     def _forget(self, key: str) -> None:
         self._ranks.pop(key, None)

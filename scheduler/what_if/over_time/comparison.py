@@ -2,6 +2,8 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import permutations
+from statistics import fmean
 
 import msgspec
 import numpy as np
@@ -10,7 +12,7 @@ from msgspec.structs import replace
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.ignored_fields import describe_ignored_fields
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import count, join_words, list_some
+from scheduler.engine.formatting import count, join_sentences, join_words, list_some
 from scheduler.engine.objects import Node, decode
 from scheduler.engine.objects.providers import AUTO_MODE, FARGATE, identify_provider
 from scheduler.engine.simulation.driver import Decide
@@ -27,20 +29,22 @@ from scheduler.what_if.over_time.contenders import (
     list_changes,
     list_contenders,
 )
-from scheduler.what_if.over_time.meter import PLOTTED
+from scheduler.what_if.over_time.meter import PLOTTED, Reading
 from scheduler.what_if.over_time.player import find_period_us, play_scenario
 from scheduler.what_if.over_time.recommendation import is_clearly_lower, recommend_profile
 from scheduler.what_if.over_time.restarts import play_restarts
-from scheduler.what_if.over_time.trial import Trial
+from scheduler.what_if.over_time.timeline import extend_means
+from scheduler.what_if.over_time.trial import ARRIVALS_PEAK, PODS_REPLACED, Trial
 from scheduler.what_if.profile import measure_side
 from scheduler.what_if.question import Question
 from scheduler.what_if.removal.scale_down import simulate_scale_down
 from scheduler.what_if.result import OverTime, Result, Series, Side, decide_verdict
-from scheduler.what_if.run import Run, build_step_caveat
+from scheduler.what_if.run import Run
 from scheduler.what_if.solver import Part, Solver, Task
 
 _STEPS_PER_ARRIVAL = 100
 _EKS = frozenset({"EKS", AUTO_MODE.name, FARGATE.name})
+_NO_MOVE = "Restarts replace no pod, so none could move. Play a scenario, or schedule the pods from scratch."
 _LISTS = {
     "restart-stuck": "{profiles}, restarts can leave pods Pending or missing: {workloads}.",
     "never-moved": "{profiles}, some pods never moved: {workloads}.",
@@ -61,11 +65,14 @@ def run_trial(baseline: Baseline, question: Question, task: Task, decide: Decide
         run.max_steps = question.max_steps or run.max_steps * question.restarts
         _configure(run, contender, grace_periods=baseline.source.settings.grace_periods)
         trial = play_restarts(baseline, run, question.restarts)
-    if trial.is_exhausted:
-        trial.caveats.append(build_step_caveat("A run did not end", run.max_steps))
-    elif question.restarts and baseline.autoscalers and not question.no_autoscaler:
+    if question.restarts and baseline.autoscalers and not (question.no_autoscaler or trial.is_exhausted):
         _consolidate(baseline, trial)
-    result = Result("ok", exhausted=trial.is_exhausted, sides=[_measure_trial(contender, trial)])
+    result = Result("ok")
+    if trial.is_exhausted:
+        result.exhausted = not any(caveat.code in ("time-limit", "pod-limit") for caveat in trial.caveats)
+    else:
+        result.sides = [_measure_trial(contender, trial)]
+        result.over_time = OverTime("", question.restarts, 0, trial.run_seconds)
     ignored = (Caveat.assumption("ignored-fields", str(notice)) for notice in describe_ignored_fields(trial.state))
     extenders = (Caveat.unknown("extender", text) for text in trial.state.profiles.not_modelled)
     doubts = select_level(baseline.caveats, Level.UNKNOWN)
@@ -97,6 +104,8 @@ def _measure_trial(contender: Contender, trial: Trial) -> Side:
     side = measure_side(contender.name, trial.state)
     side.metrics = {name: [round(value, 3)] for name, value in trial.metrics.items()}
     side.series = {name: Series([getattr(reading, name) for reading in trial.readings]) for name in PLOTTED}
+    for name in Reading._fields if trial.run_readings else ():
+        side.run_series[name] = Series([getattr(reading, name) for reading in trial.run_readings])
     return side
 
 
@@ -121,21 +130,27 @@ def _list_assumptions(baseline: Baseline, question: Question) -> Iterator[Caveat
 
 def _combine_trials(state: Simulation, question: Question, parts: Sequence[Part]) -> Part:
     contenders = list_contenders(state, question)
-    if unfinished := next((part for part in parts if part[1].exhausted), None):
-        result = Result("unknown", "The profiles were not compared: a run reached the step limit.", exhausted=True)
+    if unfinished := next((part for part in parts if part[1].exhausted or not part[1].sides), None):
+        reason = "reached the step limit" if unfinished[1].exhausted else "did not end"
+        result = Result(
+            "unknown", f"The profiles were not compared: a run {reason}.", exhausted=unfinished[1].exhausted
+        )
         result.set_caveats(select_level(unfinished[1].caveats, Level.UNKNOWN))
         return Task(unfinished[0].target), result
-    sides = [_merge_seeds(contenders[0], contender, parts) for contender in contenders]
+    lengths = [_get_run_seconds(result) for _, result in parts]
+    run_seconds = max(lengths) if all(lengths) else 0  # one period for all, or a slower run would seem to need less
+    sides = [_merge_seeds(contenders[0], contender, parts, run_seconds) for contender in contenders]
     seeds = len(parts) // len(sides)
     result = Result("ok", sides=sides)
     providers = {provider.name for node in list_nodes(state) if (provider := identify_provider(node))}
     result.set_caveats([*_merge_caveats(contenders, parts), *_judge_limits(providers, seeds)])
-    if reason := _explain_no_placement(question, sides):
+    if reason := _explain_no_placement(question, sides) or _explain_no_move(parts, sides):
         result.add_caveats(Caveat.unknown("nothing-placed", reason))
-        chosen, result.summary = sides[0], "There is nothing to compare."
+        recommended, result.summary = "", "There is nothing to compare."
     else:
         result.add_caveats(*_judge_unplaced(sides))
         chosen, result.summary = _choose_side(contenders, sides, is_eks=bool(providers & _EKS))
+        recommended = chosen.name
         if result.unknowns:
             result.summary = f"The comparison is uncertain. As far as it is simulated: {result.summary}"
     result.verdict = decide_verdict(result.caveats)
@@ -143,25 +158,43 @@ def _combine_trials(state: Simulation, question: Question, parts: Sequence[Part]
         result.verdict = "fails"
     result.seeds = [result.verdict] * seeds
     start_us, end_us = find_period_us(question.scenario) if question.scenario else (0, 0)
-    result.over_time = OverTime(chosen.name, question.restarts, round((end_us - start_us) / SECOND_US))
-    return Task((chosen.name,)), result
+    result.over_time = OverTime(recommended, question.restarts, round((end_us - start_us) / SECOND_US), run_seconds)
+    return Task((recommended or sides[0].name,)), result
 
 
-def _merge_seeds(current: Contender, contender: Contender, parts: Sequence[Part]) -> Side:
-    runs = [result.sides[0] for task, result in parts if task.target == (contender.name,)]
-    series = {}
-    for name in PLOTTED:
-        values = np.array([run.series[name].mean for run in runs])
-        series[name] = Series(*(row.round(2).tolist() for row in (values.mean(0), values.min(0), values.max(0))))
-    return replace(
+def _merge_seeds(current: Contender, contender: Contender, parts: Sequence[Part], run_seconds: int) -> Side:
+    results = [result for task, result in parts if task.target == (contender.name,)]
+    runs = [result.sides[0] for result in results]
+    names = [name for name in runs[0].metrics if name not in (ARRIVALS_PEAK, PODS_REPLACED)]
+    side = replace(
         runs[0],
         title=contender.title,
         about=describe_contender(current, contender),
         configuration=contender.configuration,
         version=contender.settings.behavior.version,
-        metrics={name: [run.metrics[name][0] for run in runs] for name in runs[0].metrics},
-        series=series,
+        metrics={name: [run.metrics[name][0] for run in runs] for name in names},
+        series={name: _merge_series([run.series[name].mean for run in runs]) for name in PLOTTED},
+        run_metrics={},
+        run_series={},
     )
+    for name in Reading._fields if run_seconds else ():
+        means = [
+            extend_means(result.sides[0].run_series[name].mean, _get_run_seconds(result), run_seconds)
+            for result in results
+        ]
+        side.run_metrics[name] = [round(fmean(values), 3) for values in means]
+        if name in PLOTTED:
+            side.run_series[name] = _merge_series(means)
+    return side
+
+
+def _get_run_seconds(result: Result) -> int:
+    return result.over_time.run_seconds if result.over_time else 0
+
+
+def _merge_series(runs: list[list[float]]) -> Series:
+    values = np.array(runs)
+    return Series(*(row.round(2).tolist() for row in (values.mean(0), values.min(0), values.max(0))))
 
 
 def _explain_no_placement(question: Question, sides: list[Side]) -> str:
@@ -169,11 +202,19 @@ def _explain_no_placement(question: Question, sides: list[Side]) -> str:
     unplaced = sides[0].metrics["never_placed"]
     if any(any(side.metrics["pods_placed"]) or side.metrics["never_placed"] != unplaced for side in sides):
         return ""
-    if any(unplaced):
-        return "No waiting pod gets a node under any profile."
+    waiting = "No waiting pod gets a node under any profile." if any(unplaced) else ""
     if question.scenario:
-        return "The scenario adds no pod to schedule."
-    return "Restarts replace no pod. Play a scenario, or schedule the pods from scratch."
+        return waiting or "The scenario adds no pod to schedule."
+    return join_sentences(waiting, _NO_MOVE)
+
+
+def _explain_no_move(parts: Sequence[Part], sides: list[Side]) -> str:
+    """Pods that are Pending today can show that profiles differ, but not that they would place the others alike."""
+    if any(result.sides[0].metrics.get(PODS_REPLACED) != [0] for _, result in parts):
+        return ""
+    metrics = ("nodes_in_use", "cores_in_use", "never_placed")
+    differs = any(is_clearly_lower(side, other, name) for side, other in permutations(sides, 2) for name in metrics)
+    return "" if differs else _NO_MOVE
 
 
 def _choose_side(contenders: list[Contender], sides: list[Side], is_eks: bool) -> tuple[Side, str]:

@@ -79,6 +79,7 @@ class Meter:
         self._state = state
         self._waiting_since_us: dict[str, int] = {}
         self._bound: dict[str, _BoundPod] = {}
+        self._bound_since_us: dict[str, int] = {}
         self._requested = defaultdict[str, Counter[str]](Counter)
         self._users = Counter[str]()
         self._uses: dict[str, tuple[int, ...]] = {}
@@ -123,6 +124,10 @@ class Meter:
         """Count a pod that was placed before any update saw it wait."""
         self._placed += 1
 
+    def find_last_start_us(self) -> int:
+        """Return when the newest of the running pods was first seen on its node, or 0."""
+        return max(self._bound_since_us.values(), default=0)
+
     def summarize_waits(self) -> dict[str, float]:
         return {
             "pods_placed": self._placed,
@@ -136,10 +141,12 @@ class Meter:
             self._count_pod(self._bound.pop(key), -1)
         pod = self._state.pod(key)
         if pod is None or not is_active(pod):
+            self._bound_since_us.pop(key, None)
             if self._waiting_since_us.pop(key, None) is not None:
                 self._withdrawn += 1
         elif pod.node_name:
             self._end_wait(key)
+            self._bound_since_us.setdefault(key, self._state.now_us)
             self._bound[key] = self._describe_pod(pod)
             self._count_pod(self._bound[key], 1)
         else:

@@ -1,8 +1,7 @@
 """Plays a scenario's arrivals and departures, and keeps only metrics: no events and no finished pods."""
 
+import math
 from collections.abc import Iterator
-
-import numpy as np
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.settling import Ending
@@ -21,20 +20,18 @@ from scheduler.engine.state.parts import Departures
 from scheduler.what_if import unknowns
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.over_time.backlog import Backlog
-from scheduler.what_if.over_time.meter import Meter, Reading
-from scheduler.what_if.over_time.trial import Trial, count_preempted
+from scheduler.what_if.over_time.meter import Meter
+from scheduler.what_if.over_time.timeline import Timeline
+from scheduler.what_if.over_time.trial import ARRIVALS_PEAK, UNFINISHED, Trial, count_preempted
 from scheduler.what_if.question import Scenario
-from scheduler.what_if.run import Run
+from scheduler.what_if.run import Run, build_step_caveat
 
-_POINTS = 100
 _REPORT_EVERY = 500
-_INSTANT_US = 1000
-"""Simultaneous steps are microseconds apart, so a state that lasts less than this is no peak."""
 _SHORTEST_TAIL_US = 60 * SECOND_US
 
 
 def find_period_us(scenario: Scenario) -> tuple[int, int]:
-    """Return the times between which means are taken: those of the first and the last arrival.
+    """Return the period of `Side.metrics` and `Side.series`: the times of the first and the last arrival.
 
     If all arrive at once, or the last step is another change, the period goes on so that its effect counts.
     """
@@ -46,41 +43,6 @@ def find_period_us(scenario: Scenario) -> tuple[int, int]:
     return first.at_us, last.at_us + max(length_us // len(steps), _SHORTEST_TAIL_US)
 
 
-class _Timeline:
-    """Sums readings, weighted by time, in equal parts of a period."""
-
-    def __init__(self, start_us: int, end_us: int) -> None:
-        self.peak_nodes = 0.0
-        self.end_us = end_us
-        self._edges_us = [start_us + (end_us - start_us) * part // _POINTS for part in range(_POINTS + 1)]
-        self._sums = np.zeros((_POINTS, len(Reading._fields)))
-        self._now_us, self._part = start_us, 0
-        self._readings: list[Reading] = []
-        self._lengths_us: list[int] = []
-
-    def extend(self, until_us: int, reading: Reading) -> None:
-        """Record that the reading has held since the last call."""
-        until_us = min(until_us, self.end_us)
-        if until_us - self._now_us >= _INSTANT_US:
-            self.peak_nodes = max(self.peak_nodes, reading.nodes_in_use)
-        while self._now_us < until_us:
-            edge_us = self._edges_us[self._part + 1]
-            next_us = min(until_us, edge_us)
-            self._readings.append(reading)
-            self._lengths_us.append(next_us - self._now_us)
-            self._now_us = next_us
-            if next_us == edge_us:
-                self._sums[self._part] = np.dot(list(zip(*self._readings, strict=True)), self._lengths_us)
-                self._readings, self._lengths_us = [], []
-                self._part += 1
-
-    def compute_mean(self) -> Reading:
-        return Reading(*(self._sums.sum(axis=0) / (self.end_us - self._edges_us[0])).tolist())
-
-    def list_means(self) -> list[Reading]:
-        return [Reading(*row) for row in (self._sums / np.diff(self._edges_us)[:, None]).tolist()]
-
-
 def play_scenario(baseline: Baseline, run: Run, scenario: Scenario) -> Trial:
     """Play the scenario on the run's state, until the last departure. The run records nothing of it."""
     run.change("pause")
@@ -88,28 +50,49 @@ def play_scenario(baseline: Baseline, run: Run, scenario: Scenario) -> Trial:
     state.departures = _restore_departures(baseline)
     for step in scenario.schedule_steps(state.now_us):
         state.agenda.add(step)
-    timeline = _Timeline(*(state.now_us + after_us for after_us in find_period_us(scenario)))
-    meter, backlog = Meter(state), Backlog(state)
+    start_us, end_us = (state.now_us + after_us for after_us in find_period_us(scenario))
+    meter, backlog = Meter(state), Backlog(state, skips_retries=not _changes_workloads(scenario))
+    timeline = Timeline(meter.read())
     preempted = 0
     ending = Ending(state)
     driver = Driver(state, wait=ending.find_next_us, decide=run.decide)
     refusals: list[ScenarioStepPlayed] = []
     for number, events in enumerate(_iterate_steps(driver, run, meter)):
-        timeline.extend(state.now_us, meter.read())
         backlog.follow(events)
         preempted += count_preempted(events)
         meter.update()
+        timeline.record(state.now_us - start_us, meter.read())
         for event in events:
             if isinstance(event.happening, ScenarioStepPlayed) and event.happening.refused:
                 refusals.append(event.happening)
         if baseline.progress and number % _REPORT_EVERY == 0:
             baseline.progress(run.stage, len(scenario.steps) - len(state.agenda), len(scenario.steps))
-    timeline.extend(timeline.end_us, meter.read())
-    metrics = timeline.compute_mean()._asdict() | meter.summarize_waits() | {"peak_nodes": timeline.peak_nodes}
+    period_us = end_us - start_us
+    seconds = _measure_run(timeline, period_us, meter.find_last_start_us() - start_us)
+    metrics = timeline.list_means(period_us, parts=1)[0]._asdict() | meter.summarize_waits()
+    metrics["peak_nodes"] = timeline.find_peak_nodes(seconds * SECOND_US)
+    metrics[ARRIVALS_PEAK] = timeline.find_peak_nodes(period_us)
     metrics["pods_preempted"] = preempted
     caveats = [*_judge_refusals(refusals), *_judge_unplaced(baseline, state)]
+    if driver.outcome is RunOutcome.EXHAUSTED:
+        caveats.append(build_step_caveat(UNFINISHED, run.max_steps))
+    elif ending.is_out_of_time:
+        caveats.append(Caveat.unknown("time-limit", f"{UNFINISHED}. {ending.describe_rest(state)}"))
     is_cut_short = driver.outcome is RunOutcome.EXHAUSTED or ending.is_out_of_time
-    return Trial(state, metrics, timeline.list_means(), caveats, is_cut_short)
+    run_readings = [*timeline.list_means(seconds * SECOND_US), timeline.last]
+    return Trial(state, metrics, timeline.list_means(period_us), caveats, is_cut_short, seconds, run_readings)
+
+
+def _changes_workloads(scenario: Scenario) -> bool:
+    """A controller chooses between equal pods by their names, which depend on the number of events before them."""
+    return any(step.action != "add" and step.kind not in ("Pod", "Node", "Job") for step in scenario.steps)
+
+
+def _measure_run(timeline: Timeline, period_us: int, last_start_us: int) -> int:
+    """Return the seconds up to the last change. Each pod that never ends runs for at least half of them."""
+    lasting_us = last_start_us + max(last_start_us, _SHORTEST_TAIL_US) if last_start_us >= 0 else 0
+    length_us = max(timeline.last_change_us, period_us, lasting_us)
+    return math.ceil(round(length_us / SECOND_US, 2))  # simultaneous steps have added microseconds
 
 
 def _iterate_steps(driver: Driver, run: Run, meter: Meter) -> Iterator[list[Event]]:

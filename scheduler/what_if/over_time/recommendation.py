@@ -31,7 +31,7 @@ class _Range(NamedTuple):
 
 
 def get_range(side: Side, metric: str) -> _Range:
-    values = side.metrics[metric]
+    values = side.get_values(metric)
     return _Range(*(round(value, 2 if value < 1 else 1) for value in (min(values), max(values))))
 
 
@@ -90,13 +90,13 @@ def _list_benefits(side: Side, current: Side, stage: str) -> Iterator[str]:
             yield f"uses about {cores:.0%} fewer cores"
     if is_clearly_lower(side, current, "never_placed"):
         yield "places more pods"
-    elif is_clearly_lower(side, current, "pods_waiting"):
+    elif is_clearly_lower(side, current, "pods_waiting") or _waits_longer(current, side):
         yield "shortens waiting"
 
 
 def _measure_saved_share(side: Side, current: Side, metric: str) -> float:
-    before = fmean(current.metrics[metric])
-    return 1 - fmean(side.metrics[metric]) / before if before else 0
+    before = fmean(current.get_values(metric))
+    return 1 - fmean(side.get_values(metric)) / before if before else 0
 
 
 def _list_drawbacks(side: Side, current: Side, cores: str) -> list[str]:
@@ -104,9 +104,18 @@ def _list_drawbacks(side: Side, current: Side, cores: str) -> list[str]:
     if "never_placed" in risks and "pods_waiting" in risks:
         risks.remove("pods_waiting")
     drawbacks = [_describe_risk(side, current, metric) for metric in risks]
-    if cores and fmean(side.metrics[cores]) > max(current.metrics[cores]):
+    if not risks and _waits_longer(side, current):
+        drawbacks.append("would make pods wait longer")
+    if cores and fmean(side.get_values(cores)) > max(current.get_values(cores)):
         drawbacks.append("uses more cores")
     return drawbacks
+
+
+def _waits_longer(side: Side, current: Side) -> bool:
+    """One long-lived pod can stretch a run until the mean of its waiting pods rounds to 0."""
+    if not side.run_metrics or is_clearly_lower(side, current, "never_placed"):
+        return False
+    return is_clearly_lower(current, side, "mean_wait")
 
 
 def _list_reservations(side: Side, current: Side, cores: str) -> list[str]:

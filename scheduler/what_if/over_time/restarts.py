@@ -22,7 +22,7 @@ from scheduler.engine.values.draw import draw
 from scheduler.what_if import unknowns
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.over_time.meter import MAX_POINTS, Meter
-from scheduler.what_if.over_time.trial import Trial, count_preempted
+from scheduler.what_if.over_time.trial import PODS_REPLACED, UNFINISHED, Trial, count_preempted
 from scheduler.what_if.run import Run, Step, needs_copy
 
 _RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
@@ -47,6 +47,7 @@ def play_restarts(baseline: Baseline, run: Run, rounds: int) -> Trial:
         run.change("recreate", get_key("Pod", pod))
     run.change("pause")
     run.settle()
+    placed_before = meter.summarize_waits()["pods_placed"]
     turns = [workload for number in range(rounds) for workload in _shuffle(workloads, run.seed, number)]
     for done, workload in enumerate(turns):
         if run.is_exhausted:
@@ -62,8 +63,9 @@ def play_restarts(baseline: Baseline, run: Run, rounds: int) -> Trial:
     metrics = final._asdict() | meter.summarize_waits() | {"pods_preempted": preempted}
     metrics["never_placed"] = final.pods_waiting  # a stuck rollout replaces its Pending pods in every round
     metrics["peak_nodes"] = max(reading.nodes_in_use for reading in readings)
+    metrics[PODS_REPLACED] = metrics["pods_placed"] - placed_before
     points = np.linspace(0, len(readings) - 1, min(len(readings), MAX_POINTS))
-    caveats = [] if run.is_exhausted else list(_judge_workloads(baseline, run))
+    caveats = [run.explain_cut(UNFINISHED)] if run.is_exhausted else list(_judge_workloads(baseline, run))
     return Trial(state, metrics, [readings[round(point)] for point in points], caveats, run.is_exhausted)
 
 
