@@ -4,10 +4,10 @@ import yaml
 from django.http import HttpRequest
 
 from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.manifests.admit import kind_of
 from scheduler.models import Cluster
 from scheduler.selectors.past import is_past, objects_of
 from scheduler.services.access import mask_for_user
-from scheduler.services.admit import kind_of
 from scheduler.services.projection.tables import load_manifest
 
 

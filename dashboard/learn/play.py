@@ -22,9 +22,9 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.scenario import read_scenario
+from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.selectors.attempts import Attempt, recompute_attempt
 from scheduler.selectors.cycles import CycleRecord
-from scheduler.services.scenarios import plan_steps
 
 START_US = 1_735_689_600_000_000
 MAX_ATTEMPTS, MAX_TIMERS, MAX_PODS = 200, 20_000, 1_000

@@ -7,12 +7,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from scheduler.engine import config
-from scheduler.engine.config.adapt import convert_classic
 from scheduler.engine.config.policy import check_priorities_apply
+from scheduler.engine.config.scheduler_names import index_profiles
 from scheduler.engine.errors import Invalid
+from scheduler.engine.notices import Notice
 from scheduler.engine.objects import copy_without_nulls
-from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavior
-from scheduler.manifests.configuration import read_pasted_configuration
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
+from scheduler.manifests.configuration_reader import read_configuration_text
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.manifests.locate import field_line
@@ -30,6 +31,8 @@ class Document:
     text: str
     saved: str
     errors: list[str] = field(default_factory=list)
+    notices: list[Notice] = field(default_factory=list)
+    adds_default: bool = True  # a cluster from which the user has removed that profile does not get it back
 
     @property
     def rows(self) -> int:
@@ -42,8 +45,9 @@ class Document:
             self.errors = ["Must be no larger than 1 MiB." if text.strip() else "Paste a configuration."]
             return {}
         try:
-            configuration = convert_classic(read_pasted_configuration(_NAME, self.text))
-            config.read(configuration, NEWEST_BEHAVIOR)
+            configuration, self.notices = read_configuration_text(
+                _NAME, self.text, adds_default=self.adds_default, drops_unknown_plugins=False
+            )
             check_priorities_apply(configuration, behavior)
         except config.InvalidConfiguration as error:
             self.errors = [self._located(one) for one in error.errors[:MAX_ERRORS]]
@@ -72,4 +76,4 @@ def normalize_configuration(configuration: Mapping[str, Any]) -> dict[str, Any]:
 
 def build_document(configuration: Mapping[str, Any]) -> Document:
     text = yaml_text(normalize_configuration(configuration))
-    return Document(text, text)
+    return Document(text, text, adds_default=config.DEFAULT_SCHEDULER_NAME in index_profiles(dict(configuration)))

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any
 
+from django.contrib import messages
 from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
@@ -90,6 +91,8 @@ def _load_editor_state(row: Cluster) -> Edited:
 def _save_yaml(request: HttpRequest, edited: Edited) -> HttpResponse | None:
     """Save the submitted YAML configuration and return a redirect. On failure, record the errors and return None."""
     document = edited.document
+    if "try" in request.POST:
+        document.adds_default = False  # the comparison decides which profile those pods get
     desired = document.read(request.POST["document"], edited.shared.first.behavior)
     if request.POST.get("base", edited.base) != edited.base:
         document.errors.append("Another user saved changes since you opened this page. Saving again overwrites them.")
@@ -103,6 +106,8 @@ def _save_yaml(request: HttpRequest, edited: Edited) -> HttpResponse | None:
         document.errors.append(str(error))
         return None
     announce_change(request, "Saved. The next cycle uses this configuration.", committed, edited.row)
+    for notice in document.notices:
+        messages.warning(request, str(notice))
     return redirect("profiles", cluster=edited.row.name)
 
 

@@ -27,10 +27,10 @@ from scheduler.engine.formatting import age, count, join_words
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.karpenter import CATALOG_KIND, SUPPLIED_TYPES
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.admit import kind_of
 from scheduler.models.objects import ObjectModel
 from scheduler.services import objects_delete
 from scheduler.services.access import may_view_sensitive
-from scheduler.services.admit import kind_of
 from scheduler.services.dependents import count_by_kind, find_dependents
 from scheduler.services.history import edit_undo, versions
 from scheduler.services.objects import ObjectModified, save_objects

@@ -11,9 +11,9 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.manifests.admit import kind_of
 from scheduler.manifests.reading import about
 from scheduler.manifests.sensitive import restore_values
-from scheduler.services.admit import kind_of
 from scheduler.services.projection.tables import load_manifests, table_of
 
 

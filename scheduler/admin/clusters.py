@@ -1,11 +1,13 @@
 """Admin page to create clusters, edit their descriptions, and pause or delete them. Imports have their own page."""
 
+from collections.abc import Sequence
 from typing import Any
 
 import msgspec
 from django import forms
 from django.contrib import admin
 from django.core.exceptions import PermissionDenied
+from django.core.validators import MaxLengthValidator
 from django.db import models
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
 from django.urls import reverse
@@ -20,12 +22,16 @@ from scheduler.admin.lists import format_sentence
 from scheduler.admin.node_pools import NodePoolRows, build_nodes
 from scheduler.admin.redirects import STAYS, link
 from scheduler.admin.rows import Rows
+from scheduler.engine.config.policy import check_priorities_apply
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import count
+from scheduler.engine.notices import Notice
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.state.tally import TallyData
 from scheduler.engine.versions import CLASSIC_VERSIONS, DEFAULT_VERSION, RECORDED_PATCHES, get_behavior
+from scheduler.manifests.configuration_reader import read_configuration_text
+from scheduler.manifests.limits import MIB
 from scheduler.manifests.starter import STARTER_CLASS, STARTER_SIZE, STARTER_ZONES, build_starter_class
 from scheduler.models import Cluster
 from scheduler.services import cluster_create, cluster_delete, run_pause
@@ -39,13 +45,18 @@ SLOWEST = 0.01  # a cycle takes 10 ms of virtual time
 
 
 class ClusterForm(ModelForm):
+    notices: Sequence[Notice] = ()
+
     seed = forms.IntegerField(
         initial=1, min_value=0, max_value=_MAX_SEED, help_text="Random seed for breaking ties between nodes."
     )
-    configuration = YamlField(
+    configuration = forms.CharField(
+        widget=YamlField.widget,
+        strip=False,
+        validators=[MaxLengthValidator(MIB, "Must be no larger than 1 MiB.")],
         required=False,
         label="Scheduler configuration",
-        help_text="A KubeSchedulerConfiguration (v1); empty means kube-scheduler's defaults.",
+        help_text="A KubeSchedulerConfiguration, also from AKS, OpenShift or Talos; empty means the defaults.",
     )
 
     class Meta:
@@ -53,11 +64,13 @@ class ClusterForm(ModelForm):
         fields = ("name", "description")
 
     def clean_configuration(self) -> dict[str, Any]:
-        configuration: dict[str, Any] = self.cleaned_data["configuration"]
+        if not (text := self.cleaned_data["configuration"]).strip():
+            return {}
+        behavior = get_behavior(self.cleaned_data.get("version") or DEFAULT_VERSION)
         try:
-            Profiles.from_configuration(
-                configuration, get_behavior(self.cleaned_data.get("version") or DEFAULT_VERSION)
-            )
+            configuration, self.notices = read_configuration_text("YAML", text, drops_unknown_plugins=False)
+            Profiles.from_configuration(configuration, behavior)
+            check_priorities_apply(configuration, behavior)
         except Invalid as error:
             raise forms.ValidationError(str(error)) from None
         return configuration
@@ -148,6 +161,8 @@ class ClusterAdmin(ServiceAdmin):
         obj.pk = cluster_create(
             obj.name, [*classes, *form.cleaned_data["nodes"]], actor=actor_of(request), settings=settings, **options
         ).pk
+        for notice in form.notices:
+            self.message_user(request, str(notice), "warning")
 
     def delete_model(self, request: HttpRequest, obj: Cluster) -> None:
         cluster_delete(obj.pk)

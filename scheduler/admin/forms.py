@@ -33,6 +33,7 @@ from scheduler.engine.objects import api_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.admit import Admission, InvalidObject, kind_of
 from scheduler.manifests.drafts import list_names
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.limits import check_copies
@@ -40,7 +41,6 @@ from scheduler.manifests.paths import Path, dotted, found, put
 from scheduler.manifests.sensitive import mask_values, restore_values
 from scheduler.models import Cluster
 from scheduler.services import merge
-from scheduler.services.admit import Admission, InvalidObject, kind_of
 from scheduler.services.node_changes import MAX_CLONES, new_names
 from scheduler.services.workloads import explain_replica_override
 from scheduler.store.visibility import reveal_values

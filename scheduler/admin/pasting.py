@@ -10,7 +10,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.manifests.file_errors import InputProblem
 from scheduler.manifests.reading import DUPLICATE_KEY, Reader
 from scheduler.manifests.sources import Source
-from scheduler.services.apply import LIMITS, check_objects
+from scheduler.services.apply import LIMITS, MISPLACED_CONFIGURATION, check_objects
 
 
 class ManifestField(YamlField):
@@ -39,6 +39,8 @@ def read_new_objects(text: str, kube_version: str, *, takes_any_kind: bool) -> P
     paste = _import_text(text, kube_version, not takes_any_kind)
     if paste.manifests:
         return paste
+    if MISPLACED_CONFIGURATION in paste.errors:
+        raise ValidationError(MISPLACED_CONFIGURATION)
     try:
         return Paste([_read_mapping(text)], errors=paste.errors)
     except ValidationError:

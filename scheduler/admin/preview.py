@@ -12,7 +12,7 @@ from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.masking import Masker
-from scheduler.services.admit import Admission
+from scheduler.manifests.admit import Admission
 from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.steps import load_snapshot_facts

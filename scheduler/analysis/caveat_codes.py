@@ -282,7 +282,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "not-simulated": ({_UNKNOWN}, "The preview of a drain or deletion was not simulated."),
         "one-seed": ({_ASSUMED}, "Each profile ran once, so there are no ranges."),
         "never-placed": ({_ASSUMED}, "Some pods get no node under any of the compared profiles."),
-        "nothing-placed": ({_UNKNOWN}, "Restarts or a scenario placed no pod, so the profiles were not compared."),
+        "nothing-placed": ({_UNKNOWN}, "Restarts moved no pod, or a scenario placed none. Nothing is recommended."),
         "over-time": ({_ASSUMED}, "How restarts or a scenario were played, and how often."),
         "real-fault": ({_UNKNOWN}, "An affected workload has a problem in the snapshot that is not simulated."),
         "real-usage": ({_UNCHECKED}, "Profiles are compared by requests, not by what pods use."),
@@ -293,6 +293,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "trace-note": ({_ASSUMED}, "How a trace was read, such as the rounding of GPU shares."),
         "unknown-edit": ({_UNKNOWN}, "The effect of an edit between the two states is in doubt."),
         "unsupported-version": ({_UNKNOWN}, "The version to compare with is not supported."),
+        "unused-profile": ({_ASSUMED}, "The compared configuration and the pods name different profiles."),
     },
 }
 """The levels and the meaning of each code, by the headings of the reference page."""

@@ -10,8 +10,8 @@ from scheduler.engine.simulation.batch import break_tie, load_simulation
 from scheduler.manifests.configuration import configuration_document
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.scenario import read_scenario
+from scheduler.manifests.what_if_scenarios import plan_scenario
 from scheduler.manifests.yaml_reader import read_yaml
-from scheduler.services.what_if_scenarios import plan_scenario
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.over_time.comparison import run_trial
 from scheduler.what_if.over_time.trial import ARRIVALS_PEAK

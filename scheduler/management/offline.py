@@ -40,10 +40,11 @@ from scheduler.management.version_option import add_version_option
 from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.configuration import (
     OVERRIDDEN,
+    find_only_place,
     list_extender_notices,
-    read_pasted_configuration,
     select_configuration,
 )
+from scheduler.manifests.configuration_reader import read_configuration_text
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
 from scheduler.manifests.kinds import CLUSTER_RECIPE, DUMP, is_never_stored
@@ -324,12 +325,11 @@ def _is_live_pod(manifest: Manifest) -> bool:
 
 
 def _build_configuration_error(reader: Reader, kube_version: str) -> Unreadable:
-    (place, document), *others = reader.configurations.items()
-    if others:
+    if (place := find_only_place(reader.configurations)) is None:
         return Unreadable(["error: found several scheduler configurations, and no cluster"])
     try:
         behavior = reader.build_settings(kube_version).behavior
-        document, warnings = adapt_document(document)
+        document, warnings = adapt_document(reader.configurations[place])
         profiles = Profiles.from_configuration(document, behavior)
     except Invalid as error:
         return Unreadable([f"error: {place}: {error}"])
@@ -421,7 +421,7 @@ def check_namespace(simulation: Simulation, namespace: str) -> None:
 
 
 def read_configuration_file(
-    path: Path | None, behavior: Behavior | None = None
+    path: Path | None, behavior: Behavior | None = None, *, adds_default: bool = True
 ) -> tuple[dict[str, Any], Profiles, list[Notice]]:
     """Read a scheduler configuration file, and return the document, its profiles and warnings. Raises `Unreadable`.
 
@@ -439,20 +439,8 @@ def read_configuration_file(
         raise Unreadable(
             [InputProblem(str(path), 0, "not UTF-8 text, expected a KubeSchedulerConfiguration")]
         ) from None
-    reader = Reader()
-    reader.read([Source(str(path), content=data)])
-    found, warnings = list(reader.configurations.values()), reader.warnings.notices()
-    if len(found) > 1:
-        raise Unreadable([InputProblem(str(path), 0, f"found {len(found)} scheduler configurations, expected one")])
-    if not found and "ConfigMap" in reader.report.kinds:
-        missing = InputProblem(str(path), 0, "the ConfigMap contains no valid KubeSchedulerConfiguration")
-        raise Unreadable([missing, *(f"warning: {warning}" for warning in warnings)])
-    if found and reader.report.faults:
-        raise Unreadable(reader.report.faults)
-    if "ConfigMap" not in reader.report.kinds and any(warning.code == "duplicate-key" for warning in warnings):
-        found = []  # unlike kubectl, kube-scheduler refuses duplicate keys, and so does the strict reader below
     try:
-        document, changes = adapt_document(found[0] if found else read_pasted_configuration(str(path), text))
+        document, warnings = read_configuration_text(str(path), text, adds_default=adds_default)
         profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)
     except InvalidConfiguration as error:
         raise Unreadable(_format_configuration_errors(str(path), text, error.errors)) from None
@@ -464,7 +452,7 @@ def read_configuration_file(
         profiles = Profiles.from_configuration(document, behavior) if behavior else profiles
     except Invalid as error:
         raise Unreadable([f"error: {path}: {error}"]) from None
-    return document, profiles, [*warnings, *changes, *list_extender_notices(profiles)]
+    return document, profiles, [*warnings, *list_extender_notices(profiles)]
 
 
 def _format_configuration_errors(name: str, text: str, messages: Sequence[str]) -> Iterator[str]:

@@ -11,9 +11,10 @@ from scheduler.engine.formatting import join_words
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management.offline import Unreadable, read_configuration_file
-from scheduler.management.offline_command import ensure_django
+from scheduler.management.scenario_files import scenario_of
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.manifests.scenario import ScenarioError
+from scheduler.manifests.what_if_scenarios import plan_scenario
 from scheduler.reports.profile_comparison import export_profile
 from scheduler.what_if.question import ProfileChoice, Scenario, build_profile_fields
 from scheduler.what_if.result import Result
@@ -28,17 +29,13 @@ def read_profiles(paths: list[Path], is_over_time: bool) -> dict[str, Any]:
         elif is_over_time and not path.exists():
             raise Invalid(f"{path} is neither a file nor a preset ({join_words(PRESET_NAMES, 'or')})", "to")
         else:
-            configuration, _, notices = read_configuration_file(path)
+            configuration, _, notices = read_configuration_file(path, adds_default=False)
             choices.append(ProfileChoice(path.stem, configuration))
             omissions += format_omissions(notices)
     return build_profile_fields(choices, is_over_time) | {"unsimulated": tuple(omissions)}
 
 
 def read_scenario_file(path: Path, state: Simulation) -> Scenario:
-    ensure_django()
-    from scheduler.management.commands.scenario import scenario_of  # both import the models
-    from scheduler.services.what_if_scenarios import plan_scenario
-
     try:
         return plan_scenario(scenario_of(path), state)
     except ScenarioError as error:

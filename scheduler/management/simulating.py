@@ -53,6 +53,7 @@ from scheduler.management.offline import Input, Unreadable
 from scheduler.management.run_journal import Journal
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile
+from scheduler.manifests.scenario_plan import plan_steps
 
 FINISHED = ("Succeeded", "Failed")
 MAX_ATTEMPTS_PER_POD = 1000
@@ -389,7 +390,6 @@ def _collect_workloads(run: Run) -> None:
 
 def _plan(run: Run, scenario: ScenarioFile, given: Input) -> None:
     """Load a scenario's steps into the simulation, and record the pods that it adds so that they are reported."""
-    from scheduler.services.scenarios import plan_steps  # imports the models
 
     manifests = {key_of(kind, manifest): manifest for kind, manifest in given.admit_objects()}
     try:

@@ -9,6 +9,7 @@ from scheduler.engine.config import DEFAULT_DOCUMENT, DEFAULT_SCHEDULER_NAME, In
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.config.decode import KIND
 from scheduler.engine.config.policy import POLICY, is_policy
+from scheduler.engine.config.scheduler_names import add_default_profile
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import Notice, build_omission
@@ -18,12 +19,12 @@ from scheduler.engine.profile import Profiles
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavior
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.limits import DEFAULT, MIB, Limits
-from scheduler.manifests.scheduler_logs import find_logged_configuration
 from scheduler.manifests.yaml_reader import read_yaml
 
 _KIND_FIELD = re.compile(rf"""kind"?: *["']?({KIND}|{POLICY}\b)""")
 _AKS = ("aks.azure.com", "SchedulerConfiguration")
 _OPENSHIFT = ("config.openshift.io", "Scheduler")
+_TALOS = "KubeSchedulerConfig"
 _NO_PLUGINS = {"disabled": [{"name": "*"}]}
 # What cluster-kube-scheduler-operator configures for each value of `spec.profile`.
 _OPENSHIFT_PROFILES: dict[str, Manifest] = {
@@ -61,19 +62,6 @@ def configuration_document(name: str, text: str, limits: Limits = DEFAULT) -> An
     return items[0].value
 
 
-def read_pasted_configuration(name: str, text: str) -> Any:
-    """Return the one configuration in a text of any accepted form, unvalidated. Raises `InvalidConfiguration`."""
-    try:
-        logged = find_logged_configuration(name, text)
-        document = configuration_document(name, logged[1] if logged else text)
-        documents = find_configurations(document) or [document]
-    except FileError as error:
-        raise InvalidConfiguration("load", [Invalid(error.fault.text)]) from None
-    if len(documents) > 1:
-        raise InvalidConfiguration("load", [Invalid(f"{name}: found several scheduler configurations, expected one")])
-    return documents[0]
-
-
 def find_configurations(value: Any) -> list[Any]:
     """Return the object if it is a configuration, or those that it contains or stands for. Raises FileError."""
     if not isinstance(value, dict):
@@ -86,6 +74,8 @@ def find_configurations(value: Any) -> list[Any]:
         return _read_aks(_get_mapping(value, "spec"))
     if _has_type(value, *_OPENSHIFT) and REDUCED_ANNOTATION not in _get_mapping(value, "metadata", "annotations"):
         return [_convert_openshift(_get_mapping(value, "spec"))]
+    if value.get("kind") == _TALOS and "/" not in str(value.get("apiVersion")):
+        return [_read_talos(value.get("config") or {})]
     if "kind" not in value and (talos := _get_mapping(value, "cluster", "scheduler", "config")):
         return [DEFAULT_DOCUMENT | talos]
     return []
@@ -129,6 +119,12 @@ def _read_aks(spec: Manifest) -> list[Any]:
     return documents
 
 
+def _read_talos(config: Any) -> Manifest:
+    if not isinstance(config, dict):
+        raise FileError(InputProblem("config", 0, f"expected the fields of a {KIND}"))
+    return DEFAULT_DOCUMENT | config
+
+
 def _convert_openshift(spec: Manifest) -> Manifest:
     profile = _OPENSHIFT_PROFILES.get(str(spec.get("profile") or "LowNodeUtilization"))
     if profile is None:
@@ -146,29 +142,36 @@ def select_configuration(found: dict[str, Any]) -> tuple[dict[str, Any], list[No
     """Return the configuration to use among those found with the objects (by location), and warnings."""
     if not found:
         return {}, []
-    candidates = {place: document for place, document in found.items() if document != DEFAULT_DOCUMENT} or found
-    place, document = next(iter(candidates.items()))
-    if not all(_are_equivalent(document, other) for other in candidates.values()):
+    if (place := find_only_place(found)) is None:
         places = ", ".join(list(found)[:3])
         return {}, [_build_fallback(f"Found {len(found)} scheduler configurations ({places}).")]
     try:
-        document, warnings = adapt_document(document)
-        if DEFAULT_SCHEDULER_NAME not in Profiles.from_configuration(document, NEWEST_BEHAVIOR).by_name:
-            # A second scheduler runs alongside the default one.
-            sort = document["profiles"][0].get("plugins", {}).get("queueSort", {})
-            document["profiles"].insert(0, {"schedulerName": DEFAULT_SCHEDULER_NAME, "plugins": {"queueSort": sort}})
+        document, warnings = adapt_document(found[place])
         profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)
         for profile in profiles:
             if problem := get_enabled_plugins(profile).fault:
                 raise Invalid(str(problem))
     except Invalid as error:
         return {}, [_build_fallback(f"Invalid scheduler configuration at {place}: {error}.")]
-    # Extenders are never called, and a stored configuration is readable by every user.
-    for extender in document.get("extenders", ()):
-        extender.pop("tlsConfig", None)
-        extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", extender.get("urlPrefix", ""))
+    document, additions = add_default_profile(document)
+    remove_extender_credentials(document)
+    warnings += additions
     warnings += list_extender_notices(Profiles.from_configuration(document, NEWEST_BEHAVIOR))
     return document, [Notice(f"Using the scheduler configuration at {place}.", code="configuration-found"), *warnings]
+
+
+def find_only_place(found: dict[str, Any]) -> str | None:
+    """Return where the configuration is, or None if several differ. One that sets nothing yields to the others."""
+    candidates = {place: document for place, document in found.items() if document != DEFAULT_DOCUMENT} or found
+    place, document = next(iter(candidates.items()))
+    return place if all(_are_equivalent(document, other) for other in candidates.values()) else None
+
+
+def remove_extender_credentials(document: Manifest) -> None:
+    """Extenders are never called, and a stored configuration is readable by every user."""
+    for extender in filter(None, document.get("extenders", ())):
+        extender.pop("tlsConfig", None)
+        extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", extender.get("urlPrefix", ""))
 
 
 def _are_equivalent(first: Any, second: Any) -> bool:

@@ -152,6 +152,7 @@ class Reader:
         self._grace_periods = True
         self._kubelet_versions: set[str] = set()
         self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
+        self.configuration_errors: list[str] = []  # mere warnings, unless the configuration was asked for
         self._described: list[DescribedItem] = []
         self._generated: Counter[str] = Counter()
         self._reduced_kinds: set[str] = set()
@@ -517,6 +518,8 @@ class Reader:
             if isinstance(problem, DuplicateKey):
                 example = f"{item.file}:{problem.line}: {problem.message.rpartition(' (')[0]}"
                 self.warnings.add(DUPLICATE_KEY, example, "duplicate-key")
+                if _kind(item) != "ConfigMap":  # unlike kubectl, kube-scheduler refuses duplicate keys
+                    self.configuration_errors.append(InputProblem(item.file, *problem).text)
         item.faults = [problem for problem in item.faults if not isinstance(problem, DuplicateKey)]
 
     def _collect_configurations(self, item: Item) -> bool:
@@ -526,6 +529,7 @@ class Reader:
             place = f"{item.file}:{item.line('')}: {error.fault.file}: {error.fault.message}"
             message = "A scheduler configuration cannot be parsed and is not used."
             self.warnings.add(message, place, "configuration-unused", is_omission=True)
+            self.configuration_errors.append(place)
             return False
         for document in found:
             place = f"{item.file}:{item.line('')}"

@@ -18,6 +18,7 @@ from scheduler.manifests.documents import strip_surroundings
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item, type_name
+from scheduler.manifests.kinds import describe_wrong_kind, why_ignored
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.text import decode_text
 from scheduler.manifests.traces import TRACE_COLUMNS, read_trace
@@ -237,7 +238,13 @@ def _object(file: ScenarioFile, path: str, value: dict[str, Any]) -> dict[str, A
 
 def _check_fields(file: ScenarioFile, path: str, value: Any) -> None:
     manifest = value.get("object") if isinstance(value, dict) else None
-    if isinstance(manifest, dict) and value.get("action", "add") in WRITING:
+    if not isinstance(manifest, dict):
+        return
+    api_version, kind = str(manifest.get("apiVersion") or ""), str(manifest.get("kind") or "")
+    is_unknown = kind and why_ignored(api_version, kind)
+    if is_unknown and (problem := describe_wrong_kind(api_version, kind, is_manifest=False)):
+        file.add_error(f"{path}.object.kind", problem)
+    if value.get("action", "add") in WRITING:
         for error in refused_fields(copy_without_nulls(manifest)):  # a patch may take a field away
             file.add_error(f"{path}.object.{error.path}", error.message)
 

@@ -44,6 +44,7 @@ _DECIDING = (
     "out-of-service",
     "stranded-from-scratch",
     "tie-breaks",
+    "unused-profile",
     *("no-restarts", "never-moved", "never-placed", "restart-stuck", "refused-steps", "trace-note", "one-seed"),
 )
 """The codes of the assumptions without which the verdict would be another, or would be misread."""

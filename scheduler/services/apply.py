@@ -11,17 +11,18 @@ from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.manifests.admit import InvalidObject
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.order import rank_of
 from scheduler.manifests.reading import Reader, about
 from scheduler.manifests.sensitive import restore_values
 from scheduler.manifests.sources import Source
-from scheduler.services.admit import InvalidObject
 from scheduler.services.objects import objects_apply
 from scheduler.what_if.releases.merge import merge_workload
 
 LIMITS = Limits(total_bytes=4 * MIB, objects=1_000, files=100)
 _UNRESTORABLE = f"contains {MASK}, but there is no stored value to keep. Replace it with the real value."
+MISPLACED_CONFIGURATION = "The scheduler configuration was not applied. It belongs on the Profiles page, as YAML."
 
 
 def read_manifests(text: bytes) -> tuple[dict[ObjectKey, Manifest], list[str]]:
@@ -49,7 +50,7 @@ def check_objects(reader: Reader, kube_version: str | None = None) -> list[str]:
     warnings = [f"Skipped {kind} ({count}): {why}." for (kind, why), count in reader.report.ignored.items()]
     warnings += map(str, [*reader.warnings.notices(), *reader.unknown.list_notices()])
     if reader.configurations:
-        warnings.append("The scheduler configuration was not applied.")
+        warnings.append(MISPLACED_CONFIGURATION)
     return warnings
 
 

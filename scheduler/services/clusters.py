@@ -17,15 +17,15 @@ from scheduler.engine.events import Event as Happened
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.manifests.admit import Admission
 from scheduler.manifests.order import rank_of
 from scheduler.manifests.scenario import ScenarioFile
+from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.models import Cluster, Event
-from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, record_new_cluster, write
 from scheduler.services.notifications import publish
 from scheduler.services.objects import OnInvalid
 from scheduler.services.past import load_settled_state
-from scheduler.services.scenarios import plan_steps
 from scheduler.services.staging import Staging
 
 Progress = Callable[[str, int, int], None]

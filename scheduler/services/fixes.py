@@ -19,8 +19,8 @@ from scheduler.fixes.plan import Plan, Recreate, Resize, plan_fix
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.scaling import needs_autoscaler
 from scheduler.fixes.search import Search
+from scheduler.manifests.admit import Admission
 from scheduler.models import Cluster
-from scheduler.services.admit import Admission
 from scheduler.services.branch import BranchEdit, cluster_branch
 from scheduler.services.past import load_settled_state
 from scheduler.services.settling import MAX_STEPS

@@ -13,13 +13,13 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.settings import Settings
+from scheduler.manifests.admit import InvalidObject, kind_of
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.paths import found
 from scheduler.manifests.sensitive import restore_values
 from scheduler.models import Cluster
 from scheduler.models.objects import ObjectModel
-from scheduler.services.admit import InvalidObject, kind_of
 from scheduler.services.clusters import save_empty_cluster
 from scheduler.services.commit import ReadOnly
 from scheduler.services.merge import overlay_change

@@ -9,8 +9,8 @@ from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import build_node_copy, list_taken_node_names
 from scheduler.engine.values.quantity import compare
+from scheduler.manifests.admit import Admission
 from scheduler.manifests.limits import check_copies
-from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, write
 from scheduler.services.objects import manifest_of, objects_change
 

@@ -25,7 +25,7 @@ from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import separate_arrival
 from scheduler.engine.state.policies import explain_refusal
-from scheduler.services.admit import Admission, kind_of
+from scheduler.manifests.admit import Admission, kind_of
 from scheduler.services.commit import Committed, write
 from scheduler.services.projection.tables import load_manifest
 

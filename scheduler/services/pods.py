@@ -9,8 +9,8 @@ from scheduler.engine.events import Event as Happened
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.manifests.admit import Admission
 from scheduler.manifests.limits import check_copies
-from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, execute, write
 from scheduler.services.objects import manifest_of
 

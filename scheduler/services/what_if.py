@@ -3,7 +3,6 @@
 A job only reads its cluster, so it also works on a mirror. `what_if_tasks` runs the tasks.
 """
 
-import re
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import partial
@@ -17,20 +16,19 @@ from msgspec.structs import replace
 
 from scheduler import store
 from scheduler.analysis.caveats import format_title
-from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.config.presets import PRESET_NAMES, get_preset
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import KubernetesObject, merge_patch
-from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, read_digests
 from scheduler.engine.objects.karpenter import CatalogSpec
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, fill_placeholders, mask_placeholders
 from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.manifests.configuration import read_pasted_configuration
+from scheduler.manifests.configuration import remove_extender_credentials
+from scheduler.manifests.configuration_reader import read_configuration_text
 from scheduler.manifests.instance_types.catalog import ListObjects, build_catalog
 from scheduler.manifests.instance_types.files import TypeFiles, receive_type_input
 from scheduler.manifests.limits import MAX_EXPANDED_BYTES, MIB
@@ -39,13 +37,13 @@ from scheduler.manifests.release import read_release
 from scheduler.manifests.scenario import ScenarioError, read_scenario
 from scheduler.manifests.sensitive import is_masked, mask_values
 from scheduler.manifests.sources import Source
+from scheduler.manifests.what_if_scenarios import plan_scenario
 from scheduler.models import Cluster
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState
 from scheduler.services import what_if_tasks
 from scheduler.services.access import may_view_sensitive
 from scheduler.services.branch import BranchEdit, cluster_branch
 from scheduler.services.coverage import list_unlogged_omissions
-from scheduler.services.what_if_scenarios import plan_scenario
 from scheduler.services.what_if_storage import UNREAD_TYPES
 from scheduler.services.withholding import WITHHELD, may_view_inputs
 from scheduler.store.visibility import limit_values, reveal_values
@@ -211,15 +209,12 @@ def _read_profiles(texts: list[str], is_over_time: bool) -> dict[str, Any]:
 
 def _read_configuration(text: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     try:
-        document, warnings = adapt_document(read_pasted_configuration("configuration", text))
+        document, warnings = read_configuration_text("configuration", text, adds_default=False)
     except Invalid as error:
         raise Invalid(str(error), "to") from None
-    if not isinstance(document, dict) or not document:
+    if not document:
         raise Invalid("expected a KubeSchedulerConfiguration", "to")
-    for extender in read_field(document.get("extenders"), list[Any], []):  # never called, and may hold credentials
-        if isinstance(extender, dict):
-            extender.pop("tlsConfig", None)
-            extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", str(extender.get("urlPrefix", "")))
+    remove_extender_credentials(document)
     return document, format_omissions(warnings)
 
 

@@ -36,6 +36,7 @@ from scheduler.what_if.question import DEFAULT_RESTARTS, Question
 from scheduler.what_if.result import Difference, Result, Side, WorkloadResult, decide_verdict, sort_workloads
 from scheduler.what_if.run import Run, build_step_caveat
 from scheduler.what_if.solver import Solver
+from scheduler.what_if.unused_profiles import adopt_unused_profile
 
 _TRY_RESTARTS = Caveat.assumption(
     "no-restarts",
@@ -83,6 +84,7 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> TaskR
     current = _start_side(baseline, pods, state.configuration, state.settings, seed, "Scheduling as now")
     current.settle()
     configuration = state.configuration if question.configuration is None else question.configuration
+    configuration, adoptions = adopt_unused_profile(baseline.source, question, configuration)
     settings = build_target_settings(state, question)
     proposed = _start_side(baseline, pods, configuration, settings, seed, "Scheduling as proposed")
     causes: dict[str, Cause] = {}
@@ -114,7 +116,7 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> TaskR
         "present placement. DaemonSet pods, static pods and bound volumes stay where they are."
     )
     ignored = (Caveat.assumption("ignored-fields", str(notice)) for notice in describe_ignored_fields(proposed.after))
-    result.add_caveats(Caveat.assumption("from-scratch", text), _TRY_RESTARTS, *ignored)
+    result.add_caveats(*adoptions, Caveat.assumption("from-scratch", text), _TRY_RESTARTS, *ignored)
     result.summary = _summarize(result, len(pods), _name_change(state, proposed.after, question))
     is_close = result.verdict == "fails" or any(side.pending for side in result.sides)
     return TaskResult(result, proposed.steps, bool(pods) and (is_close or not baseline.is_large))

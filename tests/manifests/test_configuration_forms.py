@@ -6,16 +6,23 @@ from textwrap import indent
 
 import pytest
 import yaml
+from django.core.exceptions import ValidationError
 from django.core.management import call_command
 
-from dashboard.profiles.document import Document
+from dashboard.profiles.document import Document, build_document
+from scheduler import store
+from scheduler.admin.pasting import read_new_objects
 from scheduler.analysis.configuration_changes import describe_configuration, list_configuration_warnings
 from scheduler.engine import plugins
 from scheduler.engine.config import DEFAULT_DOCUMENT
+from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.plugin import Plugin
 from scheduler.engine.profile import Profiles
 from scheduler.engine.versions import get_behavior
 from scheduler.management import offline
+from scheduler.models import Cluster
+from scheduler.services.apply import read_manifests
+from tests.dashboard.roles import ApiClient
 
 PACKING = DEFAULT_DOCUMENT | yaml.safe_load("""
 profiles:
@@ -39,6 +46,9 @@ FORMS = {
     "talos": yaml.safe_dump(
         {"cluster": {"token": "secret", "scheduler": {"config": {"profiles": PACKING["profiles"]}}}}
     ),
+    "talos-1.14": "apiVersion: v1alpha1\nkind: KubeSchedulerConfig\nconfig:\n" + indent(PLAIN, "  "),
+    "two-documents": PLAIN + "---\napiVersion: v1alpha1\nkind: HostnameConfig\n",
+    "markdown": f"Use this:\n```yaml\n{PLAIN}```\n",
     "log": LOG,
     "log-with-spaces": LOG.expandtabs(),
     "log-with-timestamps": indent(LOG, "2026-01-02T10:00:00Z stderr F "),
@@ -79,6 +89,38 @@ def test_each_form_gives_the_same_profile_everywhere(write, form):
     assert offline.read([str(cluster)], configuration).profiles.by_name == expected
     assert offline.read([str(cluster), str(configuration)], None).profiles.by_name == expected
     assert Profiles.from_configuration(Document("", "").read(FORMS[form])).by_name == expected
+
+
+@pytest.mark.usefixtures("plain_static")
+def test_a_named_profile_runs_beside_the_default_one_everywhere(write, admin_client, admin_user):
+    text = FORMS["aks"].replace("default-scheduler", "packing")
+    cluster, configuration = write(CLUSTER, text)
+    expected = offline.read([str(cluster), str(configuration)], None).configuration
+    assert [profile["schedulerName"] for profile in expected["profiles"]] == ["default-scheduler", "packing"]
+    given = offline.read([str(cluster)], configuration)
+    assert given.configuration == Document("", "").read(text) == expected
+    assert "assumed to run beside it" in " ".join(given.notes)
+    form = {"name": "form", "seed": 1, "configuration": text}
+    admin_client.post("/admin/scheduler/cluster/add/", form, SERVER_NAME="localhost")
+    for name, value in ("text", text), ("object", json.loads(text)):
+        ApiClient(admin_user).send("/clusters", {"name": name, "configuration": value})
+    for name in "form", "text", "object":
+        with store.reading(Cluster.objects.get(name=name).pk) as state:
+            assert state.configuration == expected
+
+
+def test_saving_unchanged_yaml_adds_no_profile():
+    own = DEFAULT_DOCUMENT | {"profiles": [{"schedulerName": "own"}]}
+    document = build_document(own)
+    assert document.read(document.saved) == own
+
+
+@pytest.mark.parametrize("text", [PLAIN, FORMS["aks"], FORMS["talos-1.14"], LOG], ids=range(4))
+def test_add_says_where_a_configuration_belongs(text):
+    with pytest.raises(ValidationError, match="belongs on the Profiles page"):
+        read_new_objects(text, "1.34", takes_any_kind=True)
+    with pytest.raises(Invalid, match="belongs on the Profiles page"):
+        read_manifests(text.encode())
 
 
 @pytest.mark.parametrize("other", [LOG, FORMS["openshift"], OPENSHIFT % ""], ids=range(3))

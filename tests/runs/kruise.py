@@ -17,7 +17,7 @@ from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_L
 from scheduler.engine.objects.uniteddeployment_status import read_updated_revision
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.scenario import ScenarioError, read_scenario
-from scheduler.services.scenarios import plan_steps
+from scheduler.manifests.scenario_plan import plan_steps
 from tests.engine.workload_world import START_US, World
 from tests.runs.recordings import KRUISE, read_runs
 from tests.what_if.asking import load

@@ -11,8 +11,8 @@ from scheduler.engine.commands import CreateObject, UpdateObject
 from scheduler.engine.events import to_plain_data
 from scheduler.engine.simulation.driver import Budget, Driver
 from scheduler.engine.simulation.fork import fork
+from scheduler.manifests.admit import Admission
 from scheduler.manifests.sources import Source
-from scheduler.services.admit import Admission
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.sampling import sample_cases

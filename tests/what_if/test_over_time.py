@@ -1,6 +1,7 @@
 """Profiles compared through restarts or a scenario."""
 
 import json
+import random
 
 import pytest
 
@@ -12,18 +13,20 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import set_version
 from scheduler.engine.versions import DEFAULT_BEHAVIOR
-from scheduler.manifests.scenario import read_scenario
-from scheduler.reports.profile_comparison import export_profile
-from scheduler.services.what_if_scenarios import plan_scenario
+from scheduler.manifests.scenario import ScenarioError, read_scenario
+from scheduler.manifests.what_if_scenarios import plan_scenario
+from scheduler.reports.profile_comparison import build_metrics_table, export_profile
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.branch import start_branch
 from scheduler.what_if.over_time.meter import Meter
 from scheduler.what_if.over_time.recommendation import recommend_profile
+from scheduler.what_if.over_time.timeline import extend_means
 from scheduler.what_if.question import ProfileChoice, Question
 from scheduler.what_if.result import Side
 from scheduler.what_if.solver import Task
 from tests.engine.vectors import ROOT
 from tests.sampling import sample_cases
+from tests.scheduler.commands import run
 from tests.what_if.asking import ask, load
 from tests.what_if.manifests import ZONE, deployment, node, pod, priority_class, running, workload, zoned_nodes
 from tests.what_if.test_profiles import configuration
@@ -88,7 +91,9 @@ def test_each_profile_places_the_pods_that_are_pending_today():
 
 
 def test_a_profile_that_stalls_rollouts_fails_and_is_not_recommended():
-    other = ProfileChoice("other", configuration(schedulerName="other"))
+    nowhere = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "absent", "operator": "Exists"}]}]}
+    arguments = {"addedAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": nowhere}}
+    other = ProfileChoice("other", configuration(pluginConfig=[{"name": "NodeAffinity", "args": arguments}]))
     result = ask([*zoned_nodes(), *spread_singles("StatefulSet")], "profile", restarts=1, profiles=(other,))
     assert (result.verdict, result.over_time.recommended) == ("fails", "current")
     assert "saves 3 nodes, but would leave more pods without a node" in result.summary
@@ -119,9 +124,14 @@ def test_a_profile_that_places_more_pods_on_the_same_nodes_is_recommended():
 
 
 def test_nothing_is_recommended_without_evidence():
-    for workloads, reason in (([], "Restarts replace no pod"), ([deployment("full", 3, "3")], "No waiting pod gets")):
+    for workloads, reason in (
+        ([], "Restarts replace no pod"),
+        ([deployment("full", 3, "3")], "No waiting pod gets"),
+        ([*(pod(f"on-{on}", on) for on in ("a1", "b1", "c1")), pod("pending")], "none could move"),
+    ):
         result = ask([*zoned_nodes(), *workloads], "profile", restarts=1, profiles=PACKING)
         assert (result.verdict, result.summary) == ("unknown", "There is nothing to compare.")
+        assert not result.over_time.recommended
         assert reason in read_caveats(result, "nothing-placed")
     cut_short = ask([*zoned_nodes(), *spread_singles()], "profile", restarts=3, max_steps=12, profiles=PACKING)
     assert (cut_short.verdict, cut_short.exhausted, cut_short.sides) == ("unknown", True, [])
@@ -218,6 +228,96 @@ def test_a_traces_means_are_weighted_by_time_and_departures_come_first():
     expected = {"idle_cpu": 0.8, "pods_waiting": 0.45, "single_node_workloads": 0.5, "hot_nodes": 0.6}
     expected |= {"pods_delayed": 1, "mean_wait": 6.25, "never_placed": 1, "peak_nodes": 1}
     assert {name: metrics[name][0] for name in expected} == expected
+
+
+@pytest.mark.parametrize("duration", ["8h", ""])
+def test_the_last_arrivals_count_for_as_long_as_they_run(duration):
+    rows = "".join(f"p{number},{second},{duration},1,1Gi,0,\n" for number, second in enumerate([0, 5, 5]))
+    result = play(zoned_nodes(), HEADER + rows)
+    assert [side.metrics["peak_nodes"] for side in result.sides] == [[3], [1]]
+    assert (result.over_time.seconds, result.sides[0].metrics["nodes_in_use"]) == (5, [1])
+    assert (result.over_time.recommended, result.over_time.run_seconds) == ("bin-packing", 28_805 if duration else 65)
+    assert build_metrics_table(result).rows[0] == ["Nodes in use", "3" if duration else "2.8", "1"]
+    assert result.sides[0].get_series("nodes_in_use").mean[50] == 3
+
+
+def test_all_profiles_are_measured_over_the_longest_run():
+    result = play([node("a"), node("b")], HEADER + "a,0,100,1,1Gi,0,\nb,0,100,1,1Gi,0,\nwhole,10,100,4,1Gi,0,\n")
+    assert result.over_time.run_seconds == 200  # with packing, the last pod ends after 110 s
+    assert [side.run_metrics["nodes_in_use"] for side in result.sides] == [[1.5], [1]]
+    assert extend_means([4, 2, 1], 10, 20) == [3, 1]
+
+
+def test_a_long_run_does_not_hide_longer_waits():
+    current, new = build_side("current", mean_wait=[0, 0]), build_side("new", mean_wait=[60, 60])
+    new.run_metrics = {"nodes_in_use": [3, 3]}
+    assert recommend_profile(current, [new], ())[0] is current
+
+
+@pytest.mark.parametrize("seed", sample_cases(range(40), every=20))
+def test_the_peak_is_that_of_the_events_of_simulate(seed, capsys, tmp_path):
+    """Pods arrive in even seconds and end in odd ones. A trace with a tie is drawn again."""
+    rng, trace = random.Random(seed), tmp_path / "trace.csv"
+    nodes = [node(f"n{cores}", cpu=str(cores)) for cores in (5, 7, 9, 12, 17)]
+    (tmp_path / "nodes.json").write_text(json.dumps(nodes))
+    inputs = "-f", tmp_path / "nodes.json", "--scenario", trace
+    for _ in range(20):
+        rows = [(second, rng.randrange(1, 99, 2), rng.randint(1500, 4000)) for second in rng.sample(range(0, 60, 2), 7)]
+        trace.write_text(HEADER + "".join("p{0},{0},{1},{2}m,1Gi,0,\n".format(*row) for row in rows))
+        steps = json.loads(run(capsys, "simulate", *inputs, "-o", "json").out)["steps"]
+        if all(len(step["best"]) == 1 for step in steps):
+            break
+    else:
+        pytest.fail("every trace has a tie")
+    durations_ms = {f"default/p{second}": 1000 * duration for second, duration, _ in rows}
+    stays = [(step["now_ms"], step["now_ms"] + durations_ms[step["pod"]], step["bound_to"]) for step in steps]
+    peak = max(len({on for start, end, on in stays if start <= now < end}) for now, _, _ in stays)
+    answer = json.loads(run(capsys, "what_if", "profile", *inputs, "--to=default", "--seeds=1", "-o", "json").out)
+    assert [answer["sides"][0]["metrics"][name] for name in ("peak_nodes", "pods_delayed")] == [[peak], [0]]
+
+
+@pytest.mark.parametrize("method", ["restarts", "scenario"])
+def test_a_wait_beyond_the_horizon_is_not_blamed_on_the_steps(method):
+    slow = workload("Deployment", "web", 2, fields={"minReadySeconds": 9_000_000, "progressDeadlineSeconds": 9_900_000})
+    if method == "restarts":
+        result = ask([*zoned_nodes(), slow], "profile", restarts=1, profiles=PACKING)
+    else:
+        result = play(zoned_nodes(), json.dumps([{"at": "1s", "object": slow}]))
+    assert (result.verdict, result.exhausted, read_caveats(result, "step-limit")) == ("unknown", False, "")
+    assert result.summary == "The profiles were not compared: a run did not end."
+    assert "Still to come" in read_caveats(result, "time-limit")
+
+
+@pytest.mark.parametrize("fields", [{"kind": "POD"}, {"kind": "pod", "apiVersion": None}, {"apiVersion": "apps/v1"}])
+def test_a_scenarios_misspelt_kind_is_refused(fields):
+    with pytest.raises(ScenarioError, match=r"did you mean Pod|expected v1"):
+        read_scenario("steps", json.dumps([{"at": "1s", "object": pod("p") | fields}]))
+
+
+@pytest.mark.parametrize("restarts", [0, 1])
+@pytest.mark.parametrize(
+    ("others", "nodes", "text"),
+    [
+        ([], 1, "It is compared as if the pods of default-scheduler did."),
+        ([{"schedulerName": "default-scheduler"}], 1, "It is compared as if the pods of default-scheduler did."),
+        ([{"schedulerName": "default-scheduler", "percentageOfNodesToScore": 90}], 3, "To compare it, give it alone."),
+    ],
+)
+def test_a_profile_that_no_pod_uses_is_compared_as_if_they_did(restarts, others, nodes, text):
+    document = get_preset("bin-packing").build_configuration(configuration(schedulerName="packing"), DEFAULT_BEHAVIOR)
+    document["profiles"] += others
+    objects = [*zoned_nodes(), *(deployment(name, 1, "500m") for name in "ab"), pod("bare", "a1", "2")]
+    result = ask(objects, "profile", restarts=restarts, configuration=document)
+    assert (result.verdict, result.sides[1].nodes_used) == ("ok", nodes)
+    assert read_caveats(result, "unused-profile") == f"No pod uses the profile packing. {text}"
+
+
+def test_a_profile_that_some_pods_use_is_not_given_to_the_others():
+    document = get_preset("bin-packing").build_configuration(configuration(schedulerName="packing"), DEFAULT_BEHAVIOR)
+    objects = [*zoned_nodes(), *spread_singles(), deployment("opted-in", 1, schedulerName="packing")]
+    result = ask(objects, "profile", configuration=document)
+    assert result.sides[1].nodes_used == 3
+    assert "assumed to run beside it" in read_caveats(result, "unused-profile")
 
 
 def test_a_backlog_takes_a_few_steps_for_each_pod():

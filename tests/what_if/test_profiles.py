@@ -57,7 +57,6 @@ def test_a_profile_that_strands_pods_fails():
     result = ask([*zoned_nodes(), deployment("web", 6)], "profile", configuration=narrow)
     assert judged(result, "web") == ("fails", "degraded", 6, 4)
     assert "NodeAffinity" in {one.plugin for one in result.differences}
-    assert ask(CLUSTER, "profile", configuration=configuration(schedulerName="other")).verdict == "fails"
 
 
 def test_a_version_that_is_not_simulated_is_unknown():

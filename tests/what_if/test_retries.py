@@ -7,7 +7,7 @@ import pytest
 
 from scheduler.engine.settings import set_version
 from scheduler.manifests.scenario import read_scenario
-from scheduler.services.what_if_scenarios import plan_scenario
+from scheduler.manifests.what_if_scenarios import plan_scenario
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.over_time.comparison import run_trial
 from scheduler.what_if.over_time.retries import RetryFilter

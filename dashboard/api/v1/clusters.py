@@ -1,5 +1,6 @@
 """List, create, branch and delete clusters."""
 
+import json
 from datetime import datetime
 from typing import Any, Literal
 
@@ -22,6 +23,7 @@ from dashboard.api.v1.parameters import (
 from scheduler import services
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.settings import Settings
+from scheduler.manifests.configuration_reader import read_configuration_text
 from scheduler.models import Cluster, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.moves import tally_of
@@ -74,7 +76,9 @@ class NewCluster(Input):
     name: str = Field(pattern=NAME_PATTERN)
     description: str = Field("", max_length=200, pattern=TEXT_PATTERN)
     seed: int = Field(1, ge=0, le=MAX_INTEGER, description="Random seed for breaking ties between nodes.")
-    configuration: dict[str, Any] | None = Field(None, description="A KubeSchedulerConfiguration.")
+    configuration: dict[str, Any] | str | None = Field(
+        None, description="A scheduler configuration in any form that `--config` takes, as an object or as text."
+    )
     keyed_draws: bool = Field(False, description="Draw names and ties per pod, so that an edit redraws no others.")
 
 
@@ -134,6 +138,10 @@ def create_cluster(request: HttpRequest, body: NewCluster) -> Any:
     check_cluster_name(request.user, body.name)
     options = body.model_dump()
     settings = Settings().switch_keyed_draws(on=options.pop("keyed_draws"))
+    if body.configuration:
+        text = body.configuration if isinstance(body.configuration, str) else json.dumps(body.configuration)
+        options["configuration"], notices = read_configuration_text("configuration", text, drops_unknown_plugins=False)
+        settings = settings.replace_coverage(settings.get_coverage().add_omissions(notices))
     created = services.cluster_create(**options, settings=settings, actor=request.user.get_username())
     return Status(201, describe_cluster(created.pk))
 

@@ -11,9 +11,9 @@ from ninja.errors import AuthenticationError, HttpError, ValidationError
 
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import strip_markup
+from scheduler.manifests.admit import InvalidObject
 from scheduler.models import Cluster
 from scheduler.services import Busy
-from scheduler.services.admit import InvalidObject
 
 MAX_DETAILS = 100
 STATUSES = {

@@ -26,11 +26,11 @@ from scheduler.engine.validation.immutable import find_forbidden_changes, find_p
 from scheduler.management.assistant.answers import Answer, Arguments, Row, join_lines
 from scheduler.management.assistant.cluster import LoadedCluster, hide_values
 from scheduler.management.assistant.questions import Workload
+from scheduler.manifests.admit import kind_of
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, Step, read_scenario
 from scheduler.manifests.sensitive import restore_values
-from scheduler.services.admit import kind_of
 from scheduler.services.objects import apply_manifests
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.what_if import MAX_TEXT_BYTES

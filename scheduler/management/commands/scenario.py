@@ -9,7 +9,8 @@ from django.core.management.base import CommandError
 from scheduler.engine.formatting import count
 from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
-from scheduler.manifests.scenario import ScenarioError, ScenarioFile, read_scenario
+from scheduler.management.scenario_files import scenario_of
+from scheduler.manifests.scenario import ScenarioError
 from scheduler.services import scenario_cancel, scenario_load
 
 
@@ -39,13 +40,3 @@ class Command(PodiumCommand):
         for note in file.notes:
             self.stderr.write(note)
         self.stdout.write(f"Loaded {count(len(file.steps), 'step')} from {file.name} at event {committed.last_seq}.")
-
-
-def scenario_of(path: Path) -> ScenarioFile:
-    """Read and parse a scenario file. Raises `ScenarioError` if it is invalid, and
-    `CommandError` if it is unreadable.
-    """
-    try:
-        return read_scenario(str(path), path.read_bytes())
-    except OSError as error:
-        raise CommandError(f"{path}: {error.strerror or error}") from None

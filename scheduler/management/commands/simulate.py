@@ -17,8 +17,9 @@ from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.autoscaler_options import add_autoscaler_options
 from scheduler.management.node_option import NODES_HINT
 from scheduler.management.offline import Input, Unreadable, add_draws_option, add_grace_option
-from scheduler.management.offline_command import OfflineCommand, add_fail_option, ensure_django
+from scheduler.management.offline_command import OfflineCommand, add_fail_option
 from scheduler.management.progress import show_progress
+from scheduler.management.scenario_files import scenario_of
 from scheduler.management.simulate_text import format_run, line, list_run_notes
 from scheduler.management.simulating import Run, attempts, prepare
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile
@@ -165,9 +166,6 @@ def _parse_duration(text: str) -> int:
 
 
 def _read_scenario(path: Path) -> ScenarioFile:
-    ensure_django()
-    from scheduler.management.commands.scenario import scenario_of
-
     try:
         return scenario_of(path)
     except ScenarioError as error:

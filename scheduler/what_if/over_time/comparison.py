@@ -76,7 +76,9 @@ def run_trial(baseline: Baseline, question: Question, task: Task, decide: Decide
     ignored = (Caveat.assumption("ignored-fields", str(notice)) for notice in describe_ignored_fields(trial.state))
     extenders = (Caveat.unknown("extender", text) for text in trial.state.profiles.not_modelled)
     doubts = select_level(baseline.caveats, Level.UNKNOWN)
-    result.set_caveats([*doubts, *_list_assumptions(baseline, question), *trial.caveats, *extenders, *ignored])
+    result.set_caveats(
+        [*doubts, *contender.caveats, *_list_assumptions(baseline, question), *trial.caveats, *extenders, *ignored]
+    )
     return TaskResult(result, [] if task.seed else run.steps, repeat=not trial.is_exhausted)
 
 

@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from scheduler.analysis.caveats import Caveat
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.config.presets import PACKING_PRESETS, get_preset, select_presets
 from scheduler.engine.config.strategy import list_strategies
@@ -16,6 +17,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.profile import build_target_settings, check_target
 from scheduler.what_if.question import ProfileChoice, Question
+from scheduler.what_if.unused_profiles import adopt_unused_profile
 
 _STRATEGY, _WEIGHTS, _OTHER = "the strategy", "plugin weights", "other settings"
 
@@ -25,6 +27,7 @@ class Contender(NamedTuple):
     title: str
     configuration: Manifest
     settings: Settings
+    caveats: tuple[Caveat, ...] = ()
 
 
 def list_contenders(state: Simulation, question: Question) -> list[Contender]:
@@ -33,9 +36,12 @@ def list_contenders(state: Simulation, question: Question) -> list[Contender]:
     settings = build_target_settings(state, question)
     for choice in question.profiles or _list_default_choices(state, question):
         contender = _resolve_choice(choice, state.configuration, settings)
+        check_target(state, msgspec.structs.replace(question, configuration=choice.configuration))
+        if choice.configuration is not None:
+            configuration, caveats = adopt_unused_profile(state, question, contender.configuration)
+            contender = contender._replace(configuration=configuration, caveats=tuple(caveats))
         if contender in contenders:
             continue
-        check_target(state, msgspec.structs.replace(question, configuration=choice.configuration))
         while any(other.name == contender.name for other in contenders):
             number = len(contenders)
             contender = contender._replace(name=f"{contender.name}-{number}", title=f"{contender.title} ({number})")

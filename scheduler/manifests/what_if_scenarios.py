@@ -11,7 +11,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.actions import read_manifest
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.scenario import ScenarioFile, Step
-from scheduler.services.scenarios import plan_steps
+from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.what_if.question import Scenario
 
 

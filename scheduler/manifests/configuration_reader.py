@@ -1,0 +1,62 @@
+"""Reads a text that must hold one scheduler configuration, for `--config`, `--to`, the pages and the API.
+
+It finds the configuration as an import does, so that every form means the same everywhere.
+"""
+
+from typing import Any
+
+from scheduler.engine import config
+from scheduler.engine.config import InvalidConfiguration
+from scheduler.engine.config.adapt import adapt_document, convert_classic
+from scheduler.engine.config.scheduler_names import add_default_profile
+from scheduler.engine.errors import Invalid
+from scheduler.engine.notices import Notice
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.versions import NEWEST_BEHAVIOR
+from scheduler.manifests.configuration import configuration_document, find_only_place
+from scheduler.manifests.reading import Reader
+from scheduler.manifests.sources import Source
+
+
+def read_configuration_text(
+    name: str, text: str, *, adds_default: bool = True, drops_unknown_plugins: bool = True
+) -> tuple[Manifest, list[Notice]]:
+    """Return a valid v1 configuration, and warnings. Raises `InvalidConfiguration`.
+
+    With `adds_default`, one without a profile `default-scheduler` gets it.
+    """
+    written, notices = _find_document(name, text)
+    if written == {}:
+        return {}, notices
+    document, changes = adapt_document(written)
+    if not drops_unknown_plugins and any(change.is_omission for change in changes):
+        document = convert_classic(written)
+    config.read(document, NEWEST_BEHAVIOR)
+    document, additions = add_default_profile(document) if adds_default else (document, [])
+    return document, [*notices, *changes, *additions]
+
+
+def read_pasted_configuration(name: str, text: str) -> Any:
+    """Return the one configuration in a text of any accepted form, unvalidated. Raises `InvalidConfiguration`."""
+    return _find_document(name, text)[0]
+
+
+def _find_document(name: str, text: str) -> tuple[Any, list[Notice]]:
+    reader = Reader()
+    reader.read([Source(name, content=text.encode(errors="replace"))])
+    documents, notices = reader.configurations, reader.warnings.notices()
+    if errors := reader.configuration_errors:
+        raise _build_error(*errors)
+    if reader.report.faults and (documents or (text.strip() and not reader.items)):
+        raise _build_error(*(problem.text for problem in reader.report.faults))
+    if not documents and "ConfigMap" in reader.report.kinds:
+        raise _build_error(f"{name}: the ConfigMap contains no valid KubeSchedulerConfiguration")
+    if not documents:
+        return configuration_document(name, text), []  # validation will say what it lacks
+    if (place := find_only_place(documents)) is None:
+        raise _build_error(f"{name}: found {len(documents)} scheduler configurations, expected one")
+    return documents[place], notices
+
+
+def _build_error(*messages: str) -> InvalidConfiguration:
+    return InvalidConfiguration("load", [Invalid(message) for message in messages])
