@@ -13,7 +13,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.check import validate_manifest
 
-KIND_LENGTH = 63
+_KIND_LENGTH = 63
 
 
 class InvalidObject(Invalid):
@@ -102,6 +102,6 @@ def kind_of(manifest: Manifest) -> str:
     if not isinstance(version, str):
         raise Invalid("must be a string, such as v1 or apps/v1", "apiVersion")
     kind = objects.kind_of(version, kind)
-    if len(kind) > KIND_LENGTH:
-        raise Invalid(f"must be no more than {KIND_LENGTH} characters", "kind")
+    if len(kind) > _KIND_LENGTH:
+        raise Invalid(f"must be no more than {_KIND_LENGTH} characters", "kind")
     return kind

@@ -2,9 +2,10 @@
 
 from bisect import bisect_left
 from collections.abc import Callable
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import BoolArray, Int64Array
@@ -146,10 +147,10 @@ class RetryFilter:
         rank = self._held[queued.key] = self._rank(queued)
         index = bisect_left(self._order, (rank, queued.key))
         self._order.insert(index, (rank, queued.key))
-        self._is_due = np.insert(self._is_due, index, False)
-        self._reach_numbers = np.insert(self._reach_numbers, index, reach_number)
+        self._is_due = _insert_item(self._is_due, index, False)
+        self._reach_numbers = _insert_item(self._reach_numbers, index, reach_number)
         for resource, amounts in self._requests.items():
-            self._requests[resource] = np.insert(amounts, index, requests.get(resource, 0))
+            self._requests[resource] = _insert_item(amounts, index, requests.get(resource, 0))
 
     def _release(self, key: str) -> None:
         index = bisect_left(self._order, (self._held.pop(key), key))
@@ -174,3 +175,8 @@ def _find_deciding_requests(cycle: Cycle) -> dict[str, int] | None:
         case [NodeResourcesFit() as fit]:
             return dict(fit.list_checked_requests(cycle.pod)) | {PODS: 1}
     return None
+
+
+def _insert_item(items: NDArray[Any], index: int, item: int) -> NDArray[Any]:
+    """`np.insert` takes several times as long for one item."""
+    return np.concatenate((items[:index], [item], items[index:]))

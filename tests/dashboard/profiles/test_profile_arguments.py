@@ -142,8 +142,9 @@ def test_pasted_yaml_is_saved_and_can_be_downloaded_as_at_any_event(admin_client
     assert admin_client.post(PAGE, pasted | {"base": "older"}).status_code == 400
     assert admin_client.post(PAGE, pasted).status_code == 302
     with store.reading(cluster.pk) as simulation:
-        assert list(simulation.profiles.by_name) == ["one", "two"]
+        assert list(simulation.profiles.by_name) == ["default-scheduler", "one", "two"]
     now, then = (yaml.safe_load(admin_client.get("/c/demo/profiles.yaml", {"at": at}).getvalue()) for at in ("", 1))
+    del now["profiles"][0]
     assert (now, then["profiles"]) == (TWO, [{"schedulerName": "default-scheduler"}])
 
 
