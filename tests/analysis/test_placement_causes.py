@@ -6,6 +6,7 @@ from scheduler.engine.objects.patch import merge_patch
 from scheduler.fixes.placement import find_pattern_fixes
 from scheduler.fixes.risk_levels import list_drawbacks
 from scheduler.manifests.events import normalize_event
+from scheduler.mirror.objects import EventIndex
 from tests.analysis.test_placement_replay import OWNER, TWO, WITH_IMAGE, format_minute, start_bare, start_pod, summarize
 from tests.engine.scenario import with_metadata
 from tests.fixes.fix_cases import HOST, LIKES_B, PREFERRED, SELECTS_X, SPOT, ZONE, node, workload
@@ -100,6 +101,7 @@ HEADLINES = {
         [*TWO, with_metadata(CACHE, namespace="data"), *deploy("a", affinity=prefer("podAffinity", "cache"))],
         "matches no running pod in `default`",
     ),
+    "no zone, one pod": ([node(), NO_ZONE, *deploy("b")], f"decided, as `b` has no label `{ZONE}`"),
     "request": ([*TWO, CACHE, *deploy("a")], "Pod `default/cache` requests 1 cpu"),
     "size": ([*BIG, *start_bare("a", cpu="1")], "`a` has 64 cpu, and `b` only 4"),
     "label": ([*TWO, *deploy("b", affinity=LIKES_B)], "as `b` matches"),
@@ -157,6 +159,13 @@ def test_only_a_change_that_removes_the_cause_is_a_fix(case, kinds):
     fixes = find_pattern_fixes([summarize(HEADLINES[case][0]).pattern])
     assert [tried.fix.kind for tried in fixes if tried.result.fits and not list_drawbacks(tried.risks)] == kinds
     assert fixes[0].fix.kind == kinds[0]
+
+
+def test_a_mirror_keeps_a_scale_down_when_a_scale_up_follows():
+    index, down = EventIndex(), scale_down("x to 2")
+    index.update(down)
+    index.update(with_metadata(down, name="up") | {"message": "Scaled up replica set x to 3"})
+    assert [event["message"] for event in index.list_newest()] == [down["message"]]
 
 
 def test_scale_ups_are_not_kept_and_each_replica_set_keeps_its_scale_down():

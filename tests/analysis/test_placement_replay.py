@@ -55,7 +55,7 @@ URGENT = with_metadata(
     start_pod("urgent", "b", "4", 11, priorityClassName="system-node-critical"), creationTimestamp=format_minute(9)
 )
 CAUSES = {
-    "tie": ([*TWO, *start_bare("b")], "Its pod is on `b`: the feasible nodes tied."),
+    "tie": ([*TWO, *start_bare("b")], "The pod is on `b`: the feasible nodes tied."),
     "order within a second": ([*TWO, *start_replicas("aabb")], "4 pods are on 2 nodes: default spreading"),
     "no requests": ([*TWO, start_pod("db", "b", "3", 1), *start_bare("aaa", cpu="0")], "request no cpu or memory"),
     "bare pods": ([*TWO, start_pod("db", "b", "3", 1), *start_bare("aaa")], "Default spreading does not apply"),

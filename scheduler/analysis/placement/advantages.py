@@ -10,6 +10,7 @@ from scheduler.engine.framework.node_labels import describe_node_selector
 from scheduler.engine.framework.parties import group_pods, name_object
 from scheduler.engine.labels import NodeSelector, preferred_terms
 from scheduler.engine.objects import Node
+from scheduler.engine.plugins.pod_topology_spread.constraints import HOSTNAME, ZONE
 from scheduler.engine.values.requests import node_allocatable
 from scheduler.engine.values.taints import PREFER_NO_SCHEDULE, format_taint, is_tolerated
 
@@ -70,6 +71,15 @@ def _compare_neighbors(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]
                     and winner.labels.get(term.key) != rival.labels.get(term.key)
                 ):
                     yield f"`{other.key}` on `{node.name}` has an {noun} to `{term.selector}`"
+
+
+def _compare_topology(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
+    """A node without the label escapes the default constraints, but scores lowest under the pod's own."""
+    stated = [rule.topology_key for rule in cycle.pod.pod.spec.topology_spread_constraints or ()]
+    unlabeled, labeled = (rival, winner) if stated else (winner, rival)
+    for key in stated or (ZONE, HOSTNAME):
+        if key in labeled.labels and key not in unlabeled.labels:
+            yield f"`{unlabeled.name}` has no label `{key}`, which {'lowers' if stated else 'raises'} its score"
 
 
 def _measure_share(cycle: Cycle, node: Node, resource: str) -> float:
@@ -136,6 +146,7 @@ def _compare_requests(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
 _COMPARISONS = {
     "NodeAffinity": _compare_labels,
     "TaintToleration": _compare_taints,
+    "PodTopologySpread": _compare_topology,
     "InterPodAffinity": _compare_neighbors,
     "ImageLocality": _compare_images,
     **dict.fromkeys(("NodeResourcesFit", "LeastRequested", "MostRequested"), _compare_requests),

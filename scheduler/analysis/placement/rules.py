@@ -178,7 +178,7 @@ def find_missing_labels(pattern: Pattern) -> Iterator[MissingLabel]:
         effect = "so its spread allows no pod there" if rule.is_required else "which gives the lowest spreading score"
         effects[rule.term.key] = effect, False
     has_defaults = not cycle.pod.pod.spec.topology_spread_constraints
-    if has_defaults and any(turn.plugin in SPREAD_PLUGINS[:1] for turn in turns[1:]):
+    if has_defaults and any(turn.plugin == "PodTopologySpread" for turn in turns[1:]):
         effects.setdefault(ZONE, ("which raises the default spreading score there", True))
     failures = cycle.trace.first_failures
     excluded = [cycle.snapshot.names[row] for row in failures if failures[row].plugin in SPREAD_PLUGINS]

@@ -161,7 +161,7 @@ def _describe_shape(pattern: Pattern) -> str:
     counts, total = Counter(pattern.nodes), len(pattern.pods)
     fullest, most = counts.most_common(1)[0]
     if total == 1:
-        return f"its pod is on `{fullest}`"
+        return f"the pod is on `{fullest}`"
     owners = {find_top_owner(pattern.state, get_key("Pod", pod)) for pod in pattern.pods[:2]}
     noun = "pod" if len(owners) == 1 else "similar pod"
     pods, nodes = count(total, f"{noun} is", f"{noun}s are"), count(len(counts), "node")
