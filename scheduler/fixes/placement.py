@@ -130,7 +130,7 @@ class _Trials:
         if self._causes.facts and not self._causes.is_rollout:
             return self._try_for_cause(proposal)
         tried = self._try_proposal(proposal)
-        if tried and self._causes.is_rollout and _is_clean(tried):
+        if tried and self._causes.can_recur and _is_clean(tried):
             return _add_drawbacks(tried, "The next rollout can undo this.")
         return tried
 

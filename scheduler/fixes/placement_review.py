@@ -30,6 +30,13 @@ class Causes:
     def is_rollout(self) -> bool:
         return bool(self.facts) and self.facts[0].kind == "rollout"
 
+    @property
+    def can_recur(self) -> bool:
+        """Whether the cause acts on new pods too: a rollout, or scores that still favor the fullest node."""
+        pattern, decision = self._pattern, self._pattern.cycle.decision
+        is_favored = decision is not None and decision.node == pattern.rows[0][0]
+        return self.is_rollout or (is_favored and not self.facts and not pattern.replay.differing)
+
     def describe_remains(self, after: Pattern) -> Iterator[str]:
         """Yield a sentence for each cause that the replicas still have after a change, and each rule that they miss."""
         paths = {idle.rule.path for idle in self.idle_rules}

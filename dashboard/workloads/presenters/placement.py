@@ -62,7 +62,12 @@ def present_fixes(state: Simulation, placement: WorkloadPlacement, context: str)
     fixes = []
     for tried in find_pattern_fixes([summary.pattern for summary in placement.replays]):
         commands = tuple(add_context(line, context) for line in tried.commands)
-        changes = () if commands else list_changes(tried.result.plan.changes, build_lookup(state))
+        changes = (
+            () if commands or not tried.result.fits else list_changes(tried.result.plan.changes, build_lookup(state))
+        )
         diff = "\n".join(line for change in changes for line in diff_change(change, masked=True))
-        fixes.append((replace(build_remedy(tried), commands=commands), diff))
+        remedy = replace(build_remedy(tried), commands=commands)
+        if remedy.works and remedy.is_workaround:  # the pods ran before, so that they all get a node is no success
+            remedy = replace(remedy, works=None)
+        fixes.append((remedy, diff))
     return fixes
