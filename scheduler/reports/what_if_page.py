@@ -121,7 +121,7 @@ def arrange_result(result: Result, max_rows: int) -> ResultPage:
 
 
 def _plot_profiles(result: Result) -> list[Panel]:
-    if not (over_time := result.over_time):
+    if not (over_time := result.over_time) or not over_time.recommended:
         return []
     note = "by restart" if over_time.restarts else "over time"
     return [

@@ -40,6 +40,8 @@ def adopt_unused_profile(state: Simulation, question: Question, document: Manife
     if unused and served:
         adopted = unused.pop(0)
         profiles = {name: written[adopted] if name in served else written[name] for name in (*served, *written)}
+        if adopted not in current:
+            del profiles[adopted]  # it would count as a further change
         document = document | {"profiles": [deepcopy(profiles[name]) | {"schedulerName": name} for name in profiles]}
         texts.append(f"No pod uses the profile {adopted}. It is compared as if the pods of {join_words(served)} did.")
     elif DEFAULT_SCHEDULER_NAME in served:

@@ -310,6 +310,8 @@ def test_a_profile_that_no_pod_uses_is_compared_as_if_they_did(restarts, others,
     result = ask(objects, "profile", restarts=restarts, configuration=document)
     assert (result.verdict, result.sides[1].nodes_used) == ("ok", nodes)
     assert read_caveats(result, "unused-profile") == f"No pod uses the profile packing. {text}"
+    if restarts and nodes == 1:
+        assert result.sides[1].about == "Changes the strategy and plugin weights"
 
 
 def test_a_profile_that_some_pods_use_is_not_given_to_the_others():

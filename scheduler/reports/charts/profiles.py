@@ -19,7 +19,7 @@ _LEFT, _RIGHT, _TOP, _HEIGHT, _TICKS = 11, 94, 16, 170, 4
 
 def build_series_chart(title: str, metric: str, sides: Sequence[Side], over_time: OverTime) -> Chart:
     """Return each side's mean over the seeds, and the range of the recommended side as a band."""
-    chosen = next((index for index, side in enumerate(sides) if side.name == over_time.recommended), 0)
+    chosen = next(index for index, side in enumerate(sides) if side.name == over_time.recommended)
     means, band = [side.get_series(metric).mean for side in sides], sides[chosen].get_series(metric)
     levels = _choose_levels(min(map(min, [*means, band.low])), max(map(max, [*means, band.high])))
 

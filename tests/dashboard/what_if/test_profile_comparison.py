@@ -60,6 +60,17 @@ def test_an_uploaded_trace_is_played_kept_and_replayed(operator):
         assert state.configuration == job.result["sides"][1]["configuration"]
 
 
+def test_a_comparison_without_a_placement_recommends_and_plots_nothing(operator):
+    trace = SimpleUploadedFile("huge.csv", f"{HEADER}huge,0,60,999,1Gi,0,\n".encode())
+    operator.post(START, FORM | {"seeds": 1, "scenario": trace})
+    address = f"/c/shop/what-if/{finish_job().pk}/"
+    page = operator.get(address).text
+    assert "nothing to compare" in page
+    assert "recommended" not in page
+    operator.post(f"{address}replay/")
+    assert Cluster.objects.filter(name="shop-profile-current").exists()
+
+
 def test_a_scenarios_values_stay_private_and_its_edits_keep_unread_fields(admin_user, admin_client):
     secret = pod("secret")
     secret["spec"]["containers"][0]["env"] = [{"name": "KEY", "value": "hunter2"}]
