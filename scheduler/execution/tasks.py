@@ -1,22 +1,23 @@
 """The Celery tasks that compute (map) and normalize (reduce) a cycle's scores. Their data is passed through Redis.
 
 They are idempotent, because only the first result of a job is stored. A task whose cycle is over does nothing.
+The coordinator sends them through `transport.py`, without `apply_async`.
 """
 
 import time
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import Any
 
 from billiard import current_process
 from celery import Task, shared_task
 
+from scheduler.engine.cycle.map_reduce import Scoring
 from scheduler.engine.cycle.score_errors import CellErrors
 from scheduler.engine.framework import Int64Array
 from scheduler.execution.exchange import Exchange, Result, pack
 
 CACHED = 2
-_prepared: OrderedDict[str, Any] = OrderedDict()
+_prepared: OrderedDict[str, Scoring] = OrderedDict()
 
 
 @shared_task(bind=True, ignore_result=True, name="podium.map")  # type: ignore[untyped-decorator]
@@ -40,7 +41,7 @@ def map_whole(self: Task, reference: str, job: str, algorithm: str, collects: bo
 def reduce_row(self: Task, reference: str, job: str, algorithm: str) -> None:
     """Normalize one plugin's raw scores across all feasible nodes."""
 
-    def reduce(prepared: Any, exchange: Exchange) -> dict[str, Int64Array]:
+    def reduce(prepared: Scoring, exchange: Exchange) -> dict[str, Int64Array]:
         row = exchange.row(algorithm)
         if row is None:
             raise LookupError("its raw scores are no longer available")
@@ -56,7 +57,7 @@ def _work(
     task: Task,
     reference: str,
     job: str,
-    compute: Callable[[Any, Exchange], dict[str, Int64Array]],
+    compute: Callable[[Scoring, Exchange], dict[str, Int64Array]],
     cells: CellErrors | None = None,
 ) -> None:
     """Run `compute` on the cycle's scoring state and store its result or error in Redis.
@@ -75,7 +76,7 @@ def _work(
     exchange.deposit(job, result)
 
 
-def _load(exchange: Exchange) -> Any | None:
+def _load(exchange: Exchange) -> Scoring | None:
     """Return the cycle's scoring state from this worker's cache or from Redis, or None if the cycle is over."""
     prepared = _prepared.get(exchange.reference)
     if prepared is None:

@@ -138,6 +138,15 @@ def test_a_walk_through_the_code_names_files_that_exist(page, heading):
     assert [path for path in paths if not (ROOT / path).exists()] == []
 
 
+def test_each_upstream_name_is_in_the_code_that_the_table_gives():
+    rows = re.findall(r"\| (.*) \| `(\S+)`: (.*) \|", read_section("docs/develop/architecture.md", "Upstream names"))
+    assert len(rows) > 5
+    for upstream, path, ours in rows:
+        files = (ROOT / "scheduler/engine").glob(path if path.endswith(".py") else f"{path}*.py")
+        words = set(re.findall(r"\w+", "".join(file.read_text() for file in files)))
+        assert set(re.findall(r"\w+", upstream + ours)) <= words
+
+
 def test_the_table_of_scripts_names_every_script():
     table = "\n".join(re.findall(r"^\|.*", read_section("CONTRIBUTING.md", "Scripts"), re.MULTILINE))
     scripts = {path.name.removesuffix(".py") for path in (ROOT / "scripts").glob("[a-z]*")}

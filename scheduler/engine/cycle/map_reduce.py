@@ -30,6 +30,7 @@ class Scoring(ScoreContext):
     """Computes one pod's raw scores (map) and normalizes them (reduce).
 
     `slim()` returns a picklable copy for workers.
+    Upstream: the Map and Reduce functions of `PrioritizeNodes`, today Score and NormalizeScore.
     """
 
     @property

@@ -23,7 +23,7 @@ from scheduler.engine.cycle.gangs import check_gang
 from scheduler.engine.cycle.map_reduce import ExtraScore, Scoring
 from scheduler.engine.cycle.phases import phase_of
 from scheduler.engine.cycle.score_errors import CellErrors, ScoreErrors
-from scheduler.engine.cycle.scores import ScoreError, Scores, score_and_select, sum_scores
+from scheduler.engine.cycle.scores import ScoreError, Scores, prioritize_nodes, score_and_select, sum_scores
 from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
@@ -110,11 +110,29 @@ class Cycle(CycleContext):
         self.decision: Decision | None = None
 
     def run(self) -> Decision:
-        """Run all phases of the scheduling attempt in this process, and return the decision."""
+        """Run all phases of the attempt in this process, and return the decision. Upstream: `schedulePod`."""
         self.pre_filter()
         self.filter()
         self.pre_score()
-        return self._end(lambda: score_and_select(self))
+        self.decision = self._decide(score_and_select)
+        return self.decision
+
+    def _decide(self, score: Callable[[Cycle], Scores]) -> Decision:
+        """Score the feasible nodes and take the best, or run PostFilter if there is none."""
+        if not len(self.snapshot):
+            return _build_no_nodes_decision(self)
+        if self.error:
+            return _build_error_decision(self)
+        try:
+            if len(self.found.feasible):
+                self.scores = score(self)
+                return build_bound_decision(self)
+            if self.profile.enabled("postFilter") and self.pre_filter_status.plugin != GANG_SCHEDULING:
+                self.post_filter_result = self.post_filter()
+            return _build_unschedulable_decision(self)
+        except (ScoreError, PluginError) as problem:
+            self.fail(phase_of(problem) if len(self.found.feasible) else "PostFilter", str(problem))
+            return _build_error_decision(self)
 
     def run_filters(self) -> Cycle:
         """Run PreFilter and Filter only, and return this cycle."""
@@ -264,35 +282,17 @@ class Cycle(CycleContext):
 
         If no node is feasible, run PostFilter instead.
         """
-        return self._end(lambda: sum_scores(self, raw, normalized))
-
-    def _end(self, score: Callable[[], Scores]) -> Decision:
-        self.decision = self._decide(score)
+        self.decision = self._decide(lambda cycle: sum_scores(cycle, raw, normalized))
         return self.decision
-
-    def _decide(self, score: Callable[[], Scores]) -> Decision:
-        if not len(self.snapshot):
-            return _build_no_nodes_decision(self)
-        if self.error:
-            return _build_error_decision(self)
-        try:
-            if len(self.found.feasible):
-                self.scores = score()
-                return build_bound_decision(self)
-            if self.profile.enabled("postFilter") and self.pre_filter_status.plugin != GANG_SCHEDULING:
-                self.post_filter_result = self.post_filter()
-            return _build_unschedulable_decision(self)
-        except (ScoreError, PluginError) as problem:
-            self.fail(phase_of(problem) if len(self.found.feasible) else "PostFilter", str(problem))
-            return _build_error_decision(self)
 
     def finish_in_process(self) -> Decision:
         """Score the feasible nodes in this process, without the score cache, and end the attempt with a decision."""
-        return self._end(lambda: sum_scores(self, *self.map_and_reduce()))
+        self.decision = self._decide(prioritize_nodes)
+        return self.decision
 
     def recompute_scores(self) -> Scores:
         """Recompute the scores and totals for display, without making a decision. Raises ScoreError or PluginError."""
-        return sum_scores(self, *self.map_and_reduce())
+        return prioritize_nodes(self)
 
     def fail(self, phase: str, message: str) -> None:
         """Record an internal error in a phase. The remaining phases are then skipped."""
@@ -376,6 +376,7 @@ def find_feasible(cycle: Cycle) -> None:
     """Run the filters on the candidate nodes, and record the feasible ones on the cycle.
 
     A filter's error fails the attempt.
+    Upstream: `findNodesThatFitPod`, after its PreFilter.
     """
     cycle.instead_of_filter = find_filter_overrides(cycle)
     everywhere = _filter_from_cache(cycle) if cycle.pod.pod.nominated_node_name else None

@@ -69,6 +69,15 @@ class Draw(NamedTuple):
     value: int
 
 
+def prioritize_nodes(cycle: Cycle) -> Scores:
+    """Map, reduce, then sum and select. Upstream: `prioritizeNodes`, formerly `PrioritizeNodes`.
+
+    `score_and_select` gets the same result from a cache, and `execution.coordinator` from workers.
+    """
+    raw, normalized = cycle.map_and_reduce()  # each plugin scores each feasible node, then rescales its own row
+    return sum_scores(cycle, raw, normalized)
+
+
 def sum_scores(cycle: Cycle, raw: Mapping[str, Int64Array], normalized: Mapping[str, Int64Array]) -> Scores:
     """Weight and sum the normalized scores, and select a node.
 
@@ -96,6 +105,7 @@ def select_node(
 
     Ties are broken by one random number, or by reservoir sampling if configured. With keyed draws, both come to
     the node with the lowest lot.
+    Upstream: `selectHost`.
     """
     tied = (totals == find_max(totals)).nonzero()[0]
     drawn = 0
@@ -194,13 +204,13 @@ def score_and_select(cycle: Cycle) -> Scores:
     scoring = cycle.scoring
     memo = scoring.columns.memo if scoring is not None and not cycle.extra_scores else None
     if scoring is None or memo is None or len(scoring.rows) * _MAX_NODES_PER_FEASIBLE < scoring.columns.size:
-        return sum_scores(cycle, *cycle.map_and_reduce())
+        return prioritize_nodes(cycle)
     try:
         scores = _score_with_cache(cycle, scoring, memo)
     except PluginError:  # possibly on an infeasible node, which is scored only to fill the cache
         scores = None
     # After an error or an out-of-range score, score again without the cache, so that the message does not depend on it.
-    return sum_scores(cycle, *cycle.map_and_reduce()) if scores is None else scores
+    return prioritize_nodes(cycle) if scores is None else scores
 
 
 def _score_with_cache(cycle: Cycle, scoring: Scoring, memo: Memo) -> Scores | None:

@@ -80,6 +80,7 @@ class QueueControl:
 
         `refused` and `pending` name the plugins that rejected it; both are empty after an internal error. `since` has
         the cluster events that occurred while it was in flight, which must be read before it is marked done.
+        Upstream: `AddUnschedulableIfNotPresent`.
         """
         present = self.queue.get_queued(pod.key)
         if present is not None:
@@ -111,6 +112,7 @@ class QueueControl:
         """Requeue every unschedulable pod that a cluster event may have made schedulable.
 
         `accept` can restrict the pods.
+        Upstream: `MoveAllToActiveOrBackoffQueue`.
         """
         if not self.hints.is_of_interest(event):
             return
@@ -124,7 +126,10 @@ class QueueControl:
         self._move(candidates, event, old, new)
 
     def flush_backoff_completed(self) -> None:
-        """Move the pods whose backoff has expired to activeQ. By default, this runs every second."""
+        """Move the pods whose backoff has expired to activeQ. By default, this runs every second.
+
+        Upstream: `flushBackoffQCompleted`.
+        """
         for heap in (self.queue.backing_off, self.queue.error_backing_off):
             while (head := heap.peek()) is not None and not self._is_backing_off(head.entry):
                 self._to_active(head.pod, head.entry, head.place, BACKOFF_COMPLETE)
@@ -133,6 +138,7 @@ class QueueControl:
         """Requeue the pods that have been unschedulable for too long.
 
         By default, the limit is 5 minutes and this runs every 30 s.
+        Upstream: `flushUnschedulablePodsLeftover`.
         """
         limit = self.clock.now_us - self.queue.settings.max_unschedulable_us
         candidates = [queued for queued in self.queue.unschedulable.all() if queued.entry.timestamp_us < limit]

@@ -35,7 +35,10 @@ _key = attrgetter("key")
 
 
 class SchedulingQueue:
-    """Holds all pending pods in their queues. Looking up a queued pod is O(1), and moving one is O(log n)."""
+    """Holds all pending pods in their queues. Looking up a queued pod is O(1), and moving one is O(log n).
+
+    Upstream: `PriorityQueue`.
+    """
 
     def __init__(self, settings: Settings, backoff: Backoff) -> None:
         order = by_expiry_then_priority if settings.pop_from_backoff else by_expiry
@@ -145,6 +148,7 @@ class SchedulingQueue:
         """Pop a pod from its queue, mark it as in flight and start a new scheduling cycle.
 
         Raise KeyError if it is not queued.
+        Upstream: `Pop`, which takes the pod that `head` returns.
         """
         queued = self._waiting.pop(key)
         self._take_out(queued)

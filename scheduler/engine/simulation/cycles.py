@@ -66,7 +66,10 @@ def finish(state: SimulationState, command: FinishCycle) -> None:
 
 
 def schedule(state: SimulationState, command: Schedule) -> None:
-    """Run a complete scheduling cycle for the next pod, or finish the cycle that is already open."""
+    """Run a complete scheduling cycle for the next pod, or finish the cycle that is already open.
+
+    Upstream: `ScheduleOne`.
+    """
     pop(state, command)
     if state.open_cycle is not None:
         _finish(state, state.cycle_for_open().run())
@@ -127,7 +130,10 @@ def _handle_bound(state: SimulationState, before: Pod) -> None:
 
 
 def _handle_failure(state: SimulationState, queued: QueuedPod, decision: Decision, since: list[Change] | None) -> None:
-    """Handle a failed attempt: requeue the pod, then apply the nomination and any asynchronous preemption."""
+    """Handle a failed attempt: requeue the pod, then apply the nomination and any asynchronous preemption.
+
+    Upstream: `handleSchedulingFailure`.
+    """
     pod = _get_pending_pod(state, queued.pod)
     if pod is None:
         state.emit(PodUnqueued(queued.key, IN_FLIGHT))

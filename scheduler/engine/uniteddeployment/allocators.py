@@ -20,6 +20,7 @@ def allocate(
 
     `existing` (the current workloads) and `found` (their schedulability) are keyed
     by subset name. Raises AllocationError.
+    Upstream: `ReplicaAllocator.Alloc`, formerly `GetAllocatedReplicas`.
     """
     if ud.reserves:
         return allocate_with_reservation(ud, existing, found)

@@ -8,7 +8,10 @@ from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 
 
 def next_partitions(ud: UnitedDeployment, next_replicas: Mapping[str, int]) -> dict[str, int]:
-    """Return each subset's partition: its value in manualUpdate (default 0), capped at its replica count."""
+    """Return each subset's partition: its value in manualUpdate (default 0), capped at its replica count.
+
+    Upstream: `calcNextPartitions`.
+    """
     asked = get_manual_partitions(ud)
     return {one.name: min(asked.get(one.name, 0), next_replicas[one.name]) for one in ud.subsets}
 

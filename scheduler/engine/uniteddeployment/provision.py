@@ -20,6 +20,7 @@ class Provision:
     `others` holds the workloads of another kind than the template's, which are deleted. `unlisted` gives the error for
     each kind whose workloads could not be read and so are not deleted. `did` is True if any creation or deletion was
     attempted. `error` is the OpenKruise controller's message, or "" on success.
+    Upstream: `manageSubsetProvision`.
     """
 
     def __init__(

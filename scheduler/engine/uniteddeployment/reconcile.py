@@ -114,23 +114,30 @@ class _Reconciler:
         self.waits: list[int] = []
         self.events: list[Event] = []
         self.time = to_rfc3339(found.now_us // SECOND_US * SECOND_US)
-        self.existing, self.duplicates = _group_by_subset([one for one in found.workloads if one.kind is kind])
-        self.result.existing = self.existing
-        self._claim(kind)
-        self.statuses = self._subset_statuses()
         self.conditions = list(ud.status.conditions)
         self.detected: dict[str, Schedulability] = {}
 
     def run(self) -> ReconcileResult:
+        """Run the phases in order. The first that fails ends the reconcile. Upstream: `Reconcile`."""
+        # 1. Find each subset's workload and status.
+        self._claim(self.kind)
+        workloads = [workload for workload in self.found.workloads if workload.kind is self.kind]
+        self.existing, duplicates = _group_by_subset(workloads)
+        self.result.existing = self.existing
+        self.statuses = self._subset_statuses()
+
+        # 2. Record the template as a revision, and delete duplicate workloads.
         try:
             self.revisions = self._sync_revisions()
         except ControllerCrash:
             raise
         except Invalid as invalid:
             return self._failed(str(invalid), warning("FailedRevisionProvision", str(invalid)))
-        if failed := self._delete_duplicates():
+        if failed := self._delete_duplicates(duplicates):
             return failed
-        self._detect()
+
+        # 3. Divide the replicas between the subsets, and decide how many of each keep the old revision.
+        self._detect_unschedulable_subsets()
         try:
             allocation = self.result.allocation = allocate(self.ud, self.existing, self.detected)
         except AllocationError as error:
@@ -138,8 +145,13 @@ class _Reconciler:
             return self._failed(str(error), warning("Failed SpecifySubsetReplicas", text))
         self._mark_scaled_up(allocation.replicas)
         self.partitions = self.result.partitions = next_partitions(self.ud, allocation.replicas)
-        failure = self._provision_and_update(allocation.replicas)
-        return self._failed(failure, warning("FailedUpdateSubset", failure)) if failure else self._succeeded()
+
+        # 4. Create, delete and update the workloads.
+        if failure := self._provision_and_update(allocation.replicas):
+            return self._failed(failure, warning("FailedUpdateSubset", failure))
+
+        # 5. Compute the status, and when to reconcile again.
+        return self._succeeded()
 
     def _claim(self, *kinds: WorkloadKind) -> None:
         claims = [self.found.claims[kind] for kind in kinds if kind in self.found.claims]
@@ -173,9 +185,9 @@ class _Reconciler:
     def _condition(self, new: Condition) -> None:
         self.conditions = with_condition(self.conditions, new)
 
-    def _delete_duplicates(self) -> ReconcileResult | None:
+    def _delete_duplicates(self, duplicates: Sequence[ExistingSubset]) -> ReconcileResult | None:
         """Delete each subset's duplicate workloads. Return the failed result at the first error, or None on success."""
-        for one in self.duplicates:
+        for one in duplicates:
             failed = one.name in self.faults.delete
             self.result.deletes = [*self.result.deletes, Delete(one.name, one.workload, one.kind, "duplicate", failed)]
             if failed:
@@ -187,7 +199,7 @@ class _Reconciler:
                 )
         return None
 
-    def _detect(self) -> None:
+    def _detect_unschedulable_subsets(self) -> None:
         if not self.ud.adaptive:
             return
         updated = find_condition(self.conditions, UPDATED)
@@ -228,6 +240,7 @@ class _Reconciler:
                 self._set(name, conditions=with_subset_condition(self._status_of(name).conditions, new))
 
     def _provision_and_update(self, replicas: Mapping[str, int]) -> str:
+        """Plan the changes to the subsets' workloads, and return the error or "". Upstream: `manageSubsets`."""
         name = self.revisions.updated.name
         subsets = {one.name: one for one in reversed(self.ud.subsets)}  # the first subset with a name wins
         found = (subsets, self.existing, self.detected)
@@ -293,7 +306,10 @@ class _Reconciler:
 
 
 def _group_by_subset(workloads: Sequence[ExistingSubset]) -> tuple[dict[str, ExistingSubset], list[ExistingSubset]]:
-    """Return the first workload (in name order) of each subset, and a list of the remaining duplicates."""
+    """Return the first workload (in name order) of each subset, and a list of the remaining duplicates.
+
+    Upstream: `getExistingSubsets`, formerly `getNameToSubset`.
+    """
     kept: dict[str, ExistingSubset] = {}
     duplicates = []
     for one in sorted(workloads, key=lambda one: one.workload):

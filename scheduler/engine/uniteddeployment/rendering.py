@@ -59,6 +59,7 @@ def render_subset(
     """Build the workload manifest for the subset `chosen`. `kind` is the template's workload kind.
 
     With `existing`, the result is an update of that manifest, and keeps its labels and annotations. Raises Invalid.
+    Upstream: `ApplySubsetTemplate`.
     """
     template, held = ud.template, (existing or {}).get("metadata") or {}
     spec = normalize_workload_spec(kind, upgrade_template(kind, template, ud.api_version)["spec"])
