@@ -78,6 +78,7 @@ def _note(cycle: Cycle, decision: Decision) -> str:
 
 def format_run(run: Run, lines: list[Line]) -> list[str]:
     lines = [Line(one.pod, one.attempt, "unknown", "", "", "") if one.pod in run.unknown else one for one in lines]
+    workloads = run.report_workloads()
     return [
         *section("Not confirmed by the cluster", _format_diagnoses(run, overriding=True)),
         *section("Attempts", align_columns([HEAD, *lines], right=(1, 3, 4)) if lines else []),
@@ -85,10 +86,10 @@ def format_run(run: Run, lines: list[Line]) -> list[str]:
         *_waiting(run),
         *section("Preempted or evicted", _format_evictions(run)),
         *section("Causes and warnings", _format_diagnoses(run, overriding=False)),
-        *format_workloads(run.report_workloads()),
+        *format_workloads(workloads),
         *_nodes(run),
         "",
-        _summary(run),
+        _summary(run, sum(workload["not_created"] for workload in workloads)),
     ]
 
 
@@ -154,7 +155,7 @@ def _format_diagnoses(run: Run, *, overriding: bool) -> list[str]:
     return lines + ([f"  and {len(groups) - MAX_PENDING_SHOWN:,} more"] if len(groups) > MAX_PENDING_SHOWN else [])
 
 
-def _summary(run: Run) -> str:
+def _summary(run: Run, uncreated: int) -> str:
     nodes, finished = run.journal.nodes, len(run.finished)
     deleted = sum(bool(nodes.get(key)) for key in run.deleted)
     placed = len(run.bindings) + deleted
@@ -165,6 +166,8 @@ def _summary(run: Run) -> str:
         parts[-1] += f" ({', '.join(details)})"
     parts += [f"{len(run.unknown):,} unknown"] if run.unknown else []
     parts += [f"{len(run.keys) - placed - len(run.unknown):,} not scheduled", f"{count(len(run.popped), 'attempt')}"]
+    if uncreated:
+        parts.append(f"{count(uncreated, 'replica')} not created")
     if refused := len(run.forbidden.keys() - set(run.keys)):
         parts.append(f"{count(refused, 'other object')} refused")
     if evictions := len(run.journal.evictions):

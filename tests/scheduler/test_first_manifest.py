@@ -129,6 +129,8 @@ def test_a_manifest_that_names_a_missing_node_gets_no_all_clear(capsys, tmp_path
 def test_the_summary_of_a_run_counts_refused_objects(capsys, tmp_path):
     ran = run(capsys, "simulate", *written(tmp_path, [node("a"), deployment("web", 1), *REFUSED_CLAIM]))
     assert ran.out.endswith("1 other object refused.\n")
+    ran = run(capsys, "simulate", *written(tmp_path, [node("a"), deployment("web", 3), quota({"pods": "1"})]))
+    assert ran.out.endswith("2 replicas not created.\n")
 
 
 @pytest.mark.django_db
