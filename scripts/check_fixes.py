@@ -1,6 +1,7 @@
 """Run the commands of every kind of suggested fix on a real control plane, and check the result.
 
-All replicas must run. Other workloads are then restarted, and one that loses pods needs a high risk.
+All replicas must run, divided among the nodes as in the trial.
+Other workloads are then restarted, and one that loses pods needs a high risk.
 
     python -m scripts.check_fixes BIN_DIR [CASE_OR_KIND ...]
 

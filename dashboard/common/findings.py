@@ -53,6 +53,11 @@ class FindingView:
         return _ICONS[self.finding.status]
 
     @property
+    def leads_with_advice(self) -> bool:
+        """Whether the cause's advice comes first, because the best remedy is only a workaround."""
+        return bool(self.finding.cause.next_step and self.remedies) and self.remedies[0].is_workaround
+
+    @property
     def unfolded_remedies(self) -> int:
         """How many remedies are in view: the best, and a second if it is of another kind and may help."""
         return 1 + any(remedy.works is not False and not remedy.is_extra for remedy in self.remedies[1:2])

@@ -35,7 +35,8 @@ def show_fix_result(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         result = simulate_remedy(cluster.pk, seq, remedy)
     except PodiumError as error:
         raise PageNotFound(str(error), source) from None
-    context, kube_context = presenters.present_fix(result, cluster, "/".join(remedy.workload)), get_context(cluster.pk)
+    context = presenters.present_fix(result, cluster, "/".join(remedy.workload), remedy.drawbacks)
+    kube_context = get_context(cluster.pk)
     query = request.GET.dict() | {"event": seq}
     rows = [FixRow(0, SuggestedFix(**remedy.as_json(kube_context)), is_shown=True)]
     for index, other in enumerate(others, 1):

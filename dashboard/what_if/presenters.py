@@ -1,5 +1,6 @@
 """View models for the What-if pages: form suggestions, a question's inputs, and its result."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -60,10 +61,10 @@ def present_answer(result: Result, cluster: Cluster | None = None) -> dict[str, 
     return {"result": result, "answer": page}
 
 
-def present_fix(result: Result, cluster: Cluster, workload: str) -> dict[str, Any]:
+def present_fix(result: Result, cluster: Cluster, workload: str, drawbacks: Sequence[str] = ()) -> dict[str, Any]:
     """Do `present_answer`, with a heading that says whether the workload `KIND/NAMESPACE/NAME` is fixed."""
     context = present_answer(result, cluster)
-    if fix := describe_fix(context["result"], workload):
+    if fix := describe_fix(context["result"], workload, drawbacks):
         page, (outcome, _, details) = context["answer"], strip_markup(fix.text).partition(". ")
         page.word = fix.word
         page.short = replace(page.short, verdict=fix.verdict, outcome=outcome.rstrip("."), reason="", details=details)

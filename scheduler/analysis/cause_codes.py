@@ -75,6 +75,7 @@ class Trait(Flag):
     MESSAGE = auto()  # its text has the scheduler's message
     FOREIGN = auto()  # the pod passed the built-in filters, so no other cause says more
     NO_PRIORITY = auto()  # a simulated replacement would get a priority that a real one does not
+    PREVENTION = auto()  # its advice prevents a repeat, and does not schedule the pod
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +104,7 @@ _PENDING = (
     CauseType("gated", "The pod has a scheduling gate."),
     CauseType("preempted", "In simulation, the pod is evicted to make room for a pending one."),
     CauseType("displaced", "The pod replaces one that was preempted, and finds no room.",
-              search=SearchRole.DIRECT, traits=Trait.NO_ROOM),
+              search=SearchRole.DIRECT, traits=Trait.NO_ROOM | Trait.PREVENTION),
     CauseType("priority-unset", "The pod would preempt, but was stored without the value of its PriorityClass.",
               search=SearchRole.NEVER, traits=Trait.NO_PRIORITY),
     CauseType("extender", "The scheduler's message has a reason from an extender, or a plugin that is not simulated.",

@@ -4,7 +4,7 @@ All sentences have names in backticks.
 """
 
 import re
-from collections.abc import Hashable
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from hashlib import sha256
@@ -16,6 +16,7 @@ from scheduler.engine.formatting import capitalize, strip_markup
 from scheduler.engine.framework.fixes.change import Clone, Delete, Fix, Patch
 from scheduler.engine.framework.parties import name_object
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.state.state import SimulationState
 
 Source: TypeAlias = Literal["reported", "simulated"]
 """Where a statement comes from: the cluster's objects and Events, or Podium's simulation and reasoning."""
@@ -98,6 +99,14 @@ class Remedy:
         """Whether a branch can show its result."""
         return self.workload != NO_SUBJECT
 
+    def add_drawbacks(self, texts: Sequence[str]) -> Self:
+        """Return the remedy as a workaround with these drawbacks, or unchanged if there are none."""
+        if not texts:
+            return self
+        risk = "medium" if self.risk == "low" else self.risk
+        drawbacks = (*self.drawbacks, *texts)
+        return replace(self, risk=risk, risks=(*self.risks, *texts), drawbacks=drawbacks, is_workaround=True)
+
     def as_json(self, context: str = "") -> dict[str, Any]:
         """Return the remedy as JSON data. `context` is the kubeconfig context for its commands."""
         return {
@@ -122,6 +131,7 @@ class RootCause:
     `requirement` names what a subset asks for and no node has. Subsets with the same one share a finding.
     `origin` is the object that the causes of several subjects go back to. They share a finding too.
     `obstacle` is equal for the conflicts of unequal pods that the same thing keeps off the same nodes.
+    `recheck` says what is left of the cause in the state after a fix, or returns "". By default it is traced again.
     """
 
     text: str
@@ -139,6 +149,7 @@ class RootCause:
     requirement: str = ""
     origin: ObjectKey | None = None
     obstacle: tuple[Hashable, ...] | None = None
+    recheck: Callable[[SimulationState], str] | None = field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         if self.type.search is SearchRole.NEVER:

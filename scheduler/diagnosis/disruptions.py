@@ -3,11 +3,14 @@
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
 from typing import Any, NamedTuple, cast
 
 from scheduler.analysis.causes import Link, Progress, RootCause, format_key
 from scheduler.analysis.evidence import MINUTE_US, STARTUP_US, Evidence, find_start_us, get_created_us, quote
 from scheduler.analysis.reported import Report, find_binding_us
+from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.explain.pending.conflict import Conflict
@@ -18,6 +21,7 @@ from scheduler.engine.objects.events import Event, InvolvedObject
 from scheduler.engine.objects.pods import has_failed, is_active
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.other_kinds import HIGHEST_USER_PRIORITY
 
 _RECREATE = "If it had no controller, nothing recreates it: run it from a Job or a Deployment."
@@ -145,8 +149,23 @@ def trace_displacement(evidence: Evidence, pod: Pod, conflict: Conflict) -> Root
     else:
         subject, source = evidence.find_owner(pod), links[0].text
         title = f"{format_key(subject)} lost a pod to preemption"
-    text = join_sentences(source, f"A victim's replacement fits nowhere: {conflict.summary}.")
-    return RootCause(text, code="displaced", subject=subject, title=title, path=links)
+    text = join_sentences(
+        source, f"A victim's replacement (priority {pod.priority:,}) fits nowhere: {conflict.summary}."
+    )
+    cause = RootCause(text, code="displaced", subject=subject, title=title, path=links)
+    preemptor = evidence.state.pod(preemption.preemptor)
+    needed = preemptor.priority if preemptor else pod.priority + 1
+    if pod.priority >= needed:
+        return cause
+    cause = replace(cause, advice=_describe_prevention(evidence, preemption))
+    if pod.spec.priority_class_name or needed > HIGHEST_USER_PRIORITY:
+        return cause  # the order is deliberate, so only room is lacking
+    return replace(cause, recheck=partial(_recheck_priority, evidence.find_owner(pod), needed))
+
+
+def _recheck_priority(owner: ObjectKey, needed: int, state: SimulationState) -> str:
+    pods = summarize_workload(state, owner).pods
+    return "" if pods and all(pod.priority >= needed for pod in pods) else "The victim can be preempted again."
 
 
 def _list_replaced(evidence: Evidence, name: str, before_us: int | None = None) -> Iterator[_Disruption]:

@@ -5,7 +5,7 @@ from collections.abc import Hashable, Iterable
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from hashlib import sha256
-from typing import Any, ClassVar, NamedTuple, Self
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Self
 
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import NO_SUBJECT, Link, Progress, Remedy, RootCause, encode_key, format_key
@@ -20,6 +20,9 @@ from scheduler.engine.formatting import age, count, join_sentences, join_words, 
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.state.work import KARPENTER
 from scheduler.engine.uniteddeployment.ignored_fields import format_subsets
+
+if TYPE_CHECKING:
+    from scheduler.fixes.together import FirstFix  # slow to import
 
 _MAX_SEPARATE, _MAX_POOLS = 3, 6
 _STATES = {
@@ -97,12 +100,16 @@ class Symptom:
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """A root cause and all its symptoms, the worst first. `age_us` is None if the input does not show it."""
+    """A root cause and all its symptoms, the worst first. `age_us` is None if the input does not show it.
+
+    `earlier` has the first fixes of the findings before it in an answer. Its own has to work after them.
+    """
 
     title: str
     symptoms: tuple[Symptom, ...]
     age_us: int | None = None
     provenance: Provenance | None = field(default=None, compare=False, repr=False)
+    earlier: "tuple[FirstFix, ...]" = field(default=(), compare=False, repr=False)
 
     @property
     def cause(self) -> RootCause:

@@ -10,6 +10,7 @@ from scheduler.analysis.causes import Remedy, RiskLevel, format_key
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.diagnosis.findings import Finding
 from scheduler.diagnosis.problems import Problem, ProblemFinder
+from scheduler.diagnosis.rechecks import recheck_cause
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.framework.fixes.change import Aim, get_aim
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
@@ -17,7 +18,9 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.placement import find_placement_fixes
 from scheduler.fixes.ranking import order_remedies
 from scheduler.fixes.report import build_remedy
-from scheduler.fixes.search import Search, Tried, extend_titles, is_recovery, ranked
+from scheduler.fixes.risk_levels import list_drawbacks
+from scheduler.fixes.search import Search, Tried, extend_titles, is_recovery
+from scheduler.fixes.together import CONFLICT, FirstFix, JointSearch, JointTrials
 from scheduler.what_if.baseline import LARGE_PODS, Baseline
 from scheduler.what_if.question import Question
 from scheduler.what_if.remedies import try_on_drain, try_on_workloads
@@ -39,22 +42,36 @@ def find_main_fixes(finder: ProblemFinder, finding: Finding, *, wants_two: bool 
 
     If nothing schedules the pods of all the finding's workloads, the fixes are for the first, and their titles say so.
     """
-    if (target := _get_search_target(finding)) is None:
+    if (search := find_search(finder, finding)) is None:
         return []
-    problem, fixes = target[0], _find_pair(finder, *target, wants_two)
-    if fixes or all(symptom.subject == problem.workload for symptom in finding.symptoms):
-        return fixes
-    suffix = f" (for {format_key(problem.workload)} only)"
-    fixes = _find_pair(finder, problem, problem.pods, wants_two)
-    return [replace(tried, fix=extend_titles(tried.fix, suffix)) for tried in fixes]
-
-
-def _find_pair(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...], wants_two: bool) -> list[Tried]:
-    fixes = _list_effective(finder, problem, pods, 1)
+    fixes = _list_effective(search, 1)
     if fixes and (wants_two or is_recovery(fixes[0].fix)):
         with suppress(Refused, PluginError):
-            fixes += filter(None, [_get_search(finder, problem, pods).find_alternative(fixes[0])])
-    return fixes
+            fixes += filter(None, [search.find_alternative(fixes[0])])
+    return [_relate_to_finding(finder, finding, tried) for tried in fixes]
+
+
+def _relate_to_finding(finder: ProblemFinder, finding: Finding, tried: Tried) -> Tried:
+    """Return the fix with what it leaves of the finding: the cause, or the pods of other workloads."""
+    if (problem := finding.searchable) and is_partly_fixed(finder, finding):
+        tried = replace(tried, fix=extend_titles(tried.fix, f" (for {format_key(problem.workload)} only)"))
+    return recheck_cause(finder.evidence, finding.cause, tried)
+
+
+def is_partly_fixed(finder: ProblemFinder, finding: Finding) -> bool:
+    """Return whether the finding has several workloads, and no fix schedules all the pods that one should."""
+    target = _get_search_target(finding)
+    if target is None or all(symptom.subject == target[0].workload for symptom in finding.symptoms):
+        return False
+    return not _list_effective(_get_search(finder, *target, finding.earlier), 1)
+
+
+def find_search(finder: ProblemFinder, finding: Finding) -> Search | None:
+    """Return the search that the finding's fixes come from, if it has one."""
+    if (target := _get_search_target(finding)) is None:
+        return None
+    problem, pods = target
+    return _get_search(finder, problem, problem.pods if is_partly_fixed(finder, finding) else pods, finding.earlier)
 
 
 def _get_search_target(finding: Finding) -> tuple[Problem, tuple[str, ...]] | None:
@@ -72,19 +89,32 @@ def _is_about_pools(finding: Finding) -> bool:
     return finding.cause.type.search is SearchRole.POOLS
 
 
-def _get_search(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) -> Search:
+def _get_joint_trials(finder: ProblemFinder) -> JointTrials:
+    return finder.evidence.remember("joint trials", lambda: JointTrials(lambda: finder.run.after))
+
+
+def _get_search(
+    finder: ProblemFinder, problem: Problem, pods: tuple[str, ...], earlier: tuple[FirstFix, ...] = ()
+) -> Search | None:
     key = problem.first_pod
-    return finder.evidence.remember(("search", key, pods), lambda: Search(finder.get_state(key), key, pods))
+
+    def create_search() -> Search | None:
+        try:
+            return JointSearch(finder.get_state(key), key, pods, _get_joint_trials(finder), earlier)
+        except Refused:
+            return None
+
+    return finder.evidence.remember(("search", key, pods, earlier), create_search)
 
 
 def find_row_fix(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) -> Tried | None:
     """Return the best simulated fix that schedules all of `pods`, starting from a row's first pod, or None."""
-    return next(iter(_list_effective(finder, problem, pods, 1)), None)
+    return next(iter(_list_effective(_get_search(finder, problem, pods), 1)), None)
 
 
-def _list_effective(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...], limit: int) -> list[Tried]:
+def _list_effective(search: Search | None, limit: int) -> list[Tried]:
     try:
-        return _get_search(finder, problem, pods).find_best(limit)
+        return search.find_best(limit) if search else []
     except (Refused, PluginError):
         return []
 
@@ -103,14 +133,49 @@ def can_simulate(finding: Finding) -> bool:
 
 def suggest_remedies(finder: ProblemFinder, finding: Finding) -> list[Remedy]:
     """Return the finding's own remedies and the best searched fixes, with their simulated results, the best first."""
-    (finding,) = try_remedies(finder.simulation, [try_pool_remedies(finder, finding)])
-    target = _get_search_target(finding)
-    if target is None or (has_pool_remedies(finding) and any(remedy.works for remedy in finding.cause.remedies)):
-        return list(finding.cause.remedies)
+    return advise_on(finder, finding)[0]
+
+
+def advise_on(finder: ProblemFinder, finding: Finding) -> tuple[list[Remedy], tuple[FirstFix, ...]]:
+    """Return the result of `suggest_remedies`, and the fixes that the next finding's has to work after."""
+    (finding,) = try_remedies(finder.simulation, [finding])
+    finding, earlier = join_answer(finder, finding)
+    problem = finding.searchable
+    if problem is None or _has_working_pool_remedy(finding):
+        return merge_remedies(finding, []), earlier
     main = find_main_fixes(finder, finding)
-    others = [tried for tried in _list_effective(finder, *target, MAX_SEARCHED) if tried not in main]
-    remedies = [_build_playable_remedy(tried, target[0], is_extra=tried in others) for tried in (*main, *others)]
-    return merge_remedies(finding, remedies[:MAX_SEARCHED])
+    remedies = [_build_playable_remedy(tried, problem, is_extra=False) for tried in main]
+    for tried in _list_effective(find_search(finder, finding), MAX_SEARCHED):
+        if all(tried.place != other.place for other in main):
+            remedies.append(_build_playable_remedy(_relate_to_finding(finder, finding, tried), problem, is_extra=True))
+    return merge_remedies(finding, remedies[:MAX_SEARCHED]), earlier
+
+
+def _has_working_pool_remedy(finding: Finding) -> bool:
+    return has_pool_remedies(finding) and any(remedy.works for remedy in finding.cause.remedies)
+
+
+def join_answer(finder: ProblemFinder, finding: Finding) -> tuple[Finding, tuple[FirstFix, ...]]:
+    """Check the first fix of a finding from `try_remedies` after the earlier ones.
+
+    Return the finding with its checked remedies, and the fixes that the next finding's has to work after.
+    """
+    finding, earlier = try_pool_remedies(finder, finding), finding.earlier
+    if not finding.status.is_problem:
+        return finding, earlier
+    own = next(iter(finding.cause.remedies), None)
+    if own and own.works and own.edits:
+        first = FirstFix.from_edits(own.id, own.edits, finder.simulation, finding.pods)
+        risks = _get_joint_trials(finder).review(earlier, first)
+        own = own.add_drawbacks([risk.text for risk in list_drawbacks(risks)])
+        own = replace(own, risks=tuple(dict.fromkeys((*own.risks, *(risk.text for risk in risks)))))
+        finding = finding.replace_remedies([own, *finding.cause.remedies[1:]])
+        return finding, earlier if CONFLICT in risks else (*earlier, first)
+    if (search := find_search(finder, finding)) is None:
+        return finding, earlier
+    leaders = search.try_scaling()[:1] if _has_working_pool_remedy(finding) else _list_effective(search, 1)
+    usable = (tried for tried in leaders if tried.result.fits and CONFLICT not in tried.risks)
+    return finding, (*earlier, *(FirstFix.from_tried(search, tried) for tried in usable))
 
 
 def has_pool_remedies(finding: Finding) -> bool:
@@ -122,12 +187,12 @@ def try_pool_remedies(finder: ProblemFinder, finding: Finding) -> Finding:
     """Return the finding with the tried changes of a pool, a group or its pods as its remedies, if there are any."""
     if not has_pool_remedies(finding) or (problem := finding.searchable) is None:
         return finding
+    if (search := _get_search(finder, problem, finding.pods, finding.earlier)) is None:
+        return finding
     try:
-        search = _get_search(finder, problem, finding.pods)
-        found = ranked(search.try_scaling())
+        found = search.try_scaling()
     except (Refused, PluginError):
         return finding
-    found.sort(key=lambda tried: (tried.result.outcome == "no help", get_aim(tried.fix) is Aim.LAST_RESORT))
     sound = (tried for tried in reversed(found) if tried is found[0] or get_aim(tried.fix) is not Aim.LAST_RESORT)
     main = {search.changes_workload(tried.fix): tried for tried in sound}.values()
     remedies = [_build_playable_remedy(tried, problem, is_extra=tried not in main) for tried in found]

@@ -27,8 +27,9 @@ from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.storage import CLASS
 from scheduler.engine.state.attachments import attaches_to_one_node
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.listing import is_missing
+from scheduler.engine.state.listing import is_known, is_missing
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
 from scheduler.engine.volumes.parties import find_binding_parties
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
@@ -104,9 +105,11 @@ def trace_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> RootCause |
     if claim.spec.storage_class_name is None and CLASS not in claim.annotations and not default_class(classes):
         if any(_is_free_without_class(volume) for volume in state.objects("PersistentVolume")):
             return None  # it is meant for an existing volume
-        choices = f" ({list_names(choice.name for choice in classes)})" if classes else ""
+        if not classes:
+            return _trace_absent_storage(state, claim, cause)
+        choices = list_names(choice.name for choice in classes)
         text = f"Claim `{claim.name}` names no StorageClass, and there is no default StorageClass."
-        advice = f"Mark a StorageClass{choices} as the default. The existing claim then gets that class."
+        advice = f"Mark a StorageClass ({choices}) as the default. The existing claim then gets that class."
         return replace(cause, text=text, advice=advice)
     if not found or found.provisioner == NO_PROVISIONER:
         return None
@@ -115,6 +118,21 @@ def trace_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> RootCause |
     if faults:
         return _quote_fault(cause, faults[0])
     return _trace_provisioner(evidence, claim, found, cause)
+
+
+def _trace_absent_storage(state: SimulationState, claim: PersistentVolumeClaim, cause: RootCause) -> RootCause:
+    """Return the cause for a claim without a class, where there is no StorageClass to make the default."""
+    install = "a storage provisioner with a default StorageClass. The existing claim then gets that class."
+    if is_known(state, "StorageClass"):
+        place, advice = "cluster", f"Install {install}"
+    else:
+        place, advice = "input", f"If the cluster has none either, install {install}"
+    text = f"Claim `{claim.name}` names no StorageClass, and the {place} has no StorageClass at all."
+    return replace(cause, text=text, advice=advice, recheck=_recheck_storage)
+
+
+def _recheck_storage(state: SimulationState) -> str:
+    return "" if any(state.objects("StorageClass")) else "Every new claim then needs a volume made by hand."
 
 
 def _is_free_without_class(volume: KubernetesObject) -> bool:

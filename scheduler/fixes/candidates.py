@@ -67,12 +67,16 @@ def _settled_by_one(near: NearMisses) -> Iterator[Fix]:
 
 
 def _list_new_nodes(near: NearMisses, known: list[Fix]) -> list[Fix]:
-    """Return a plugin's new node for nodes that also lack resources, which an empty one may have."""
+    """Return a plugin's new node for nodes that also lack resources, which an empty one may have.
+
+    A corrected typo comes with it. The search adds the nodes that it needs.
+    """
     for names, rows in () if any(fix.new_node for fix in known) else near.signatures(2):
         if FIT in names:
             plugin = near.plugin(next(name for name in names if name != FIT))
-            if found := [fix for fix in plugin.fixes(near.cycle, rows) if fix.new_node]:
-                return found[:1]
+            fixes = plugin.fixes(near.cycle, rows)
+            if new_nodes := [fix for fix in fixes if fix.new_node]:
+                return [new_nodes[0], *(fix for fix in fixes if fix.effort is Effort.SLIP)]
     return []
 
 

@@ -1,6 +1,6 @@
 """Apply the steps of a fix's plan to a simulation, for a dry run or a branch."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, cast
 
 import msgspec
@@ -70,18 +70,25 @@ def apply_plan(state: Simulation, key: str, plan: Plan, handle: Callable[[Comman
     Only the pods that a step waits for are bound: moved pods, and DaemonSet pods of new nodes. Raises PodiumError.
     """
     target = restore_withdrawn_pod(state, key).pods[key]
-    workload, execution = find_workload(state, target), _Execution(state, handle)
-    if is_withdrawn(target):  # it only stands in for the pod that the controller will create
-        execution.apply(Delete(pod_key(target)))
-    for step in plan.steps:
-        execution.apply(step)
-    if claims := tuple(step.key for step in plan.steps if isinstance(step, Recreate) and step.key[0] == CLAIM):
-        handle(InitializeObjects(claims))
-    execution.start_daemons([step for step in plan.steps if isinstance(step, Clone) and step.key[0] == "Node"])
-    if any(step.key[0] in MANAGED or isinstance(step, Delete) for step in plan.steps):
-        execution.run_controllers()
+    workload = find_workload(state, target)
+    # A withdrawn pod only stands in for the one that the controller will create.
+    if is_withdrawn(target):
+        _Execution(state, handle).apply(Delete(pod_key(target)))
+    apply_steps(state, plan.steps, handle)
     keys = [pod.key for pod in summarize_workload(state, workload).pending] if workload else [key]
     handle(ActivatePods(tuple(one for one in keys if state.queued(one))))
+
+
+def apply_steps(state: Simulation, steps: Sequence[Step], handle: Callable[[Command], object]) -> None:
+    """Apply a plan's steps through `handle`, and let the controllers react. Raises PodiumError."""
+    execution = _Execution(state, handle)
+    for step in steps:
+        execution.apply(step)
+    if claims := tuple(step.key for step in steps if isinstance(step, Recreate) and step.key[0] == CLAIM):
+        handle(InitializeObjects(claims))
+    execution.start_daemons([step for step in steps if isinstance(step, Clone) and step.key[0] == "Node"])
+    if any(step.key[0] in MANAGED or isinstance(step, Delete) for step in steps):
+        execution.run_controllers()
 
 
 def apply_edits(state: Simulation, edits: Iterable[Step], handle: Callable[[Command], object]) -> None:

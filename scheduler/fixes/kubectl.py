@@ -76,7 +76,8 @@ def _write_step(state: Simulation, step: Step) -> Iterator[str]:
         case Resize(puts=puts):
             yield format_kubectl("patch", key, "--subresource=resize", *_build_patch(before, puts))
         case Create(manifest=manifest):
-            yield f"printf %s {shlex.quote(_encode(manifest))} | kubectl create -f -"
+            verb = "apply" if is_repeatable(step) else "create"
+            yield f"printf %s {shlex.quote(_encode(manifest))} | kubectl {verb} -f -"
         case Clone():
             patch = _build_patch(before, [Put(("metadata", "name"), step.name), *step.puts])
             yield f"{format_kubectl('get', key, '-o', 'json')} | {_patch_locally('-', patch)} | kubectl create -f -"
@@ -234,3 +235,8 @@ def _recreate(step: Recreate, before: Manifest) -> Iterator[str]:
     is_expected = "[[ $error =~ AlreadyExists|'exceeded quota' ]]"
     yield f'(error=$({dry_run}) || {is_expected} || {{ echo "$error" >&2; exit 1; }})'
     yield " | ".join([*stages, f"kubectl replace --force{cascade} -f -"])
+
+
+def is_repeatable(step: Create) -> bool:
+    """Return whether two fixes may both create the object. A new PriorityClass is named after its value."""
+    return step.key[0] == "PriorityClass"

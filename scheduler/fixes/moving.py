@@ -19,6 +19,7 @@ from scheduler.engine.framework.fixes.change import Candidate, Delete, Effort, F
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.plugins.default_preemption.victims import Victims, select_victims
+from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.requests import PODS
 from scheduler.fixes.near_misses import NearMisses
 
@@ -45,11 +46,18 @@ def make_room(near: NearMisses) -> list[Candidate]:
         return []
     budgets = Budgets(cycle.snapshot)
     ways = [*_by_room(near, budgets), *_by_trial(near, budgets)]
+    ways = [way for way in ways if not all(_is_twin(pod, cycle.pod) for pod in way.pods)]
     ways.sort(key=lambda one: (len(one.pods), sum(pod.priority for pod in one.pods), _size(cycle, one.pods)))
     movable = [_moved(cycle, one) for one in ways if one.places_elsewhere][:WAYS]
     lowest = sorted(ways, key=lambda one: max(pod.priority for pod in one.pods))
     deleted = [_deleted(cycle, one) for one in lowest[:1]]
     return [(*movable, *deleted)] if ways else []
+
+
+def _is_twin(pod: PodInfo, pending: PodInfo) -> bool:
+    """Return whether the pod's replacement would be just like the Pending one, and would wait in its place."""
+    owner = controller_of(pod.pod)
+    return owner is not None and owner[0] == "ReplicaSet" and owner == controller_of(pending.pod)
 
 
 def suggest_waiting(near: NearMisses) -> list[Candidate]:

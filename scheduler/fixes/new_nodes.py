@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from scheduler.engine.cycle.schedule_one import Cycle
 
 
+_MAX_GROWTH = 6
 _CURED_BY_A_COPY = ("NodeResourcesFit", "NodeUnschedulable", "TaintToleration", "NodePorts", "NodeVolumeLimits")
 
 
@@ -53,6 +54,13 @@ def suggest_new_nodes(near: NearMisses) -> list[Candidate]:
     first = int(large[0])
     others = large[_differs(cycle, large, first)][:1].tolist()
     return [(_added(cycle, first, 1), *(_added(cycle, row, 1) for row in others), _added(cycle, first, 2))]
+
+
+def suggest_growing_nodes(near: NearMisses, pods: int) -> Iterator[Fix]:
+    """Yield fixes that add more and more nodes, up to one for each of this many pods."""
+    for candidate in suggest_new_nodes(near):
+        row = near.cycle.snapshot.row_of[candidate[0].edits[0].key[2]]
+        yield from (_added(near.cycle, row, nodes) for nodes in range(1, min(pods, _MAX_GROWTH) + 1))
 
 
 def _asked(cycle: Cycle) -> Mapping[str, int]:

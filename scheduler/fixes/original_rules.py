@@ -9,7 +9,7 @@ from typing import NamedTuple, cast
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.spread import count_by_domain, find_domain, measure_skew
 from scheduler.analysis.subsets import find_composite
-from scheduler.analysis.workloads import build_sample_pod, find_top_owner, get_workload, summarize_workload
+from scheduler.analysis.workloads import build_sample_pod, get_workload, summarize_workload
 from scheduler.engine.cluster.affinity_terms import Term, get_valid_terms, incoming_terms
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.errors import Invalid
@@ -18,7 +18,8 @@ from scheduler.engine.framework.fixes.change import pod_key
 from scheduler.engine.framework.node_labels import HOSTNAME
 from scheduler.engine.framework.taint_sources import is_temporary_taint
 from scheduler.engine.labels import RequiredNodeAffinity, label_selector
-from scheduler.engine.objects import ObjectKey, Pod, TopologySpreadConstraint
+from scheduler.engine.objects import Node, ObjectKey, Pod, TopologySpreadConstraint
+from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_daemon
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
@@ -79,7 +80,7 @@ def _list_active(state: Simulation, namespace: str) -> list[Pod]:
 
 
 def _format_domain(label: str, value: str) -> str:
-    return {HOSTNAME: f"`{value}`", _ZONE: f"zone `{value}`"}.get(label, f"`{label}={value}`")
+    return {HOSTNAME: f"`{value}`", _ZONE: f"the zone `{value}`"}.get(label, f"`{label}={value}`")
 
 
 def _get_strictness(rule: TopologySpreadConstraint) -> tuple[object, ...]:
@@ -136,8 +137,8 @@ class _Replicas:
                 yield self._describe_sharing(term.key, counts)
             matches = self._find_matches(term)
             for domain in filter(matches.__contains__, counts):
-                other = format_key(find_top_owner(self._after, pod_key(matches[domain])))
-                yield f"{self._name or 'It'} then shares {_format_domain(term.key, domain)} with {other}."
+                owners = sorted(_find_owner(self._after, pod) for pod in (self._changed, matches[domain]))
+                yield f"{' and '.join(map(format_key, owners))} then share {_format_domain(term.key, domain)}."
 
     def _check_skew(self) -> Iterator[str]:
         kept = set(map(_get_strictness, self._changed.spec.topology_spread_constraints or ()))
@@ -182,9 +183,10 @@ class _Replicas:
         """Report replicas that end up on one node or in one zone, or in fewer domains of a rule than before."""
         asked = [rule.topology_key for rule in self._original.spec.topology_spread_constraints or ()]
         asked += [term.key for _, term in self._terms.preferred_anti]
+        running = [pod for pod in self._old if _is_on_live_node(self._before, pod)]
         for label in dict.fromkeys((HOSTNAME, _ZONE, *asked)):
             counts = count_by_domain(self._after, self._new, label)
-            possible = min(len(count_by_domain(self._before, self._old, label)), counts.total())
+            possible = min(len(count_by_domain(self._before, running, label)), counts.total())
             if len(counts) < possible and (len(counts) == 1 or label in asked):
                 yield self._describe_sharing(label, counts)
 
@@ -197,7 +199,7 @@ class _Replicas:
                 domains = {domain for domain, _ in count_by_domain(self._after, self._new, term.key).most_common(1)}
             if apart := sum(find_domain(self._after, pod, term.key) not in domains for pod in self._new):
                 verb = "runs" if apart == 1 else "run"
-                yield f"{self._name_pods(apart)} then {verb} apart from the pods with `{term.selector}`."
+                yield f"{self._name_pods(apart)} then {verb} without a nearby pod with `{term.selector}`."
 
     def _check_subset(self) -> Iterator[str]:
         composite = find_composite(self._after, find_workload(self._after, self._changed)) if self._subset else None
@@ -215,3 +217,8 @@ class _Replicas:
 def _is_pinned(pod: Pod) -> bool:
     affinity = RequiredNodeAffinity.of(pod)
     return bool(affinity.affinity or affinity.labels.requirements)
+
+
+def _is_on_live_node(state: Simulation, pod: Pod) -> bool:
+    node = state.cluster.get("Node", "", pod.node_name)
+    return isinstance(node, Node) and not is_down(node)

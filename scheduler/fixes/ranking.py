@@ -1,11 +1,19 @@
-"""Decides which of the fixes that fit come first."""
+"""Decides the order of fixes, for every command and page."""
+
+from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from enum import IntEnum
+from typing import TYPE_CHECKING
 
 from scheduler.analysis.causes import Remedy
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, get_aim
 from scheduler.fixes.risk_levels import InherentRisk, Level, Risk, list_drawbacks, loses_data
+
+if TYPE_CHECKING:
+    from scheduler.fixes.search import Tried
+
+ORDER = {"fits": 0, "unfinished": 1, "no help": 2}
 
 
 class _Step(IntEnum):
@@ -77,6 +85,25 @@ def rank_fix(fix: Fix, risks: Sequence[Risk], *, is_detour: bool = False) -> tup
     tier = get_tier(fix, risks)
     is_detour &= tier is not Tier.ROOT_CAUSE and step is not _Step.FINISH_OPERATION
     return int(tier), weigh_harm(risks), int(is_detour), int(step), int(level), int(fix.effort)
+
+
+def cost(one: Tried) -> tuple[float, ...]:
+    """Return a tested fix's sort key: its rank, then its size."""
+    return *rank_fix(one.fix, one.risks, is_detour=one.is_detour), one.fix.size
+
+
+def ranked(found: list[Tried]) -> list[Tried]:
+    """Sort tested fixes for display: those that work first, then in the order of `cost`."""
+    return sorted(found, key=lambda tried: (ORDER[tried.result.outcome], *cost(tried), tried.place))
+
+
+def rank_pool_fixes(fixes: list[Tried]) -> list[Tried]:
+    """Sort fixes that rely on an autoscaler. Such trials are often inconclusive, which still beats a last resort."""
+
+    def rank_outlook(tried: Tried) -> tuple[bool, bool]:
+        return tried.result.outcome == "no help", get_tier(tried.fix, tried.risks) >= Tier.LAST_RESORT
+
+    return sorted(ranked(fixes), key=rank_outlook)
 
 
 def order_remedies(remedies: Iterable[Remedy]) -> list[Remedy]:

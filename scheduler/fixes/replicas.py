@@ -1,12 +1,14 @@
 """Suggest fixes for a whole workload: unblock its rollout, or scale up a fix that helps only some replicas."""
 
 from collections.abc import Iterator, Sequence
+from itertools import count, islice
 from math import ceil
 
 from msgspec.structs import replace
 
 from scheduler.analysis.subsets import CompositeWorkload, split_by_subset
 from scheduler.analysis.workloads import get_workload, summarize_workload
+from scheduler.engine.cluster.affinity_terms import get_valid_terms
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework.fixes.change import Aim, Candidate, Clone, Effort, Fix, Patch, Put, add_nodes
 from scheduler.engine.framework.fixes.combining import combine_fixes
@@ -80,6 +82,7 @@ def extend_to_replicas(
     pod, first = cycle.pod.pod, fix.edits[0]
     if result.outcome != "no help":
         return
+    yield from _unblock_other_rollouts(state, pod, fix)
     needed, left = 1 + len(others), len(result.left)
     if result.replicas and (key := find_workload(state, pod)):
         summary = summarize_workload(state, key)
@@ -104,6 +107,18 @@ def extend_to_replicas(
         for divisor in sorted({2, ceil(needed / (needed - left))}):
             targets = {name: value // divisor for name, value in find_reduced_requests(pod, fix).items()}
             yield from suggest_requests(cycle, targets, 1 - (1 - fix.size) / divisor)
+
+
+def _unblock_other_rollouts(state: Simulation, pod: Pod, fix: Fix) -> Iterator[Fix]:
+    """Yield a change of a neighbour's anti-affinity with strategies that stop the old pods, which repel new ones."""
+    patches = (edit for edit in fix.edits if isinstance(edit, Patch) and edit.key[0] == "Pod")
+    changed = (patch.key for patch in patches if any("podAntiAffinity" in put.path for put in patch.puts))
+    owners = {find_workload(state, other) for key in changed if (other := state.pod("/".join(key[1:])))}
+    if "rollout" in fix.kind or owners <= {find_workload(state, pod)}:
+        return
+    strategies = (change_strategy(state, key, is_own=True, by_one=True) for key in sorted(filter(None, owners)))
+    if changes := [change for options in strategies for change in islice(options, 1)]:
+        yield combine_fixes([fix, *changes])
 
 
 def _count_wanted(composite: CompositeWorkload, pods: list[Pod]) -> int:
@@ -140,7 +155,21 @@ def _fit_every_node(cycle: Cycle, fix: Fix, others: Sequence[Pod]) -> Iterator[F
 
 
 def _add_more_nodes(cycle: Cycle, fix: Fix, model: Clone, nodes: int) -> Iterator[Fix]:
-    if nodes <= MAX_NEW_NODES:
-        clones = tuple(replace(model, name=name_node_copy(cycle, model.key[2], number + 1)) for number in range(nodes))
-        larger = add_nodes(fix.kind, fix.new_node, clones, fix.size + nodes - len(fix.edits), fix.note)
-        yield replace(larger, settles=fix.settles, effort=fix.effort)
+    if nodes > MAX_NEW_NODES:
+        return
+    clones = tuple(replace(model, name=name_node_copy(cycle, model.key[2], number + 1)) for number in range(nodes))
+    larger = add_nodes(fix.kind, fix.new_node, clones, fix.size + nodes - len(fix.edits), fix.note)
+    larger = replace(larger, settles=fix.settles, effort=fix.effort)
+    keys = {term.key for term in get_valid_terms(cycle.pod).required_anti}
+    keys |= {rule.topology_key for rule in cycle.pod.pod.spec.topology_spread_constraints or () if rule.min_domains}
+    is_one_per_domain = fix.kind == "add-domain" and model.puts[-1].path[-1] in keys
+    yield _separate_domains(larger, clones) if is_one_per_domain else larger
+
+
+def _separate_domains(fix: Fix, clones: tuple[Clone, ...]) -> Fix:
+    """Return a fix that adds nodes in a new domain, with a domain of its own for each."""
+    first, *others = clones
+    *puts, label = first.puts
+    values = (f"{label.value}-{number}" for number in count(2))
+    moved = (replace(clone, puts=(*puts, Put(label.path, next(values)))) for clone in others)
+    return replace(fix, edits=(first, *moved), title=fix.title.replace(" in another", ", each in another"), note="")

@@ -19,17 +19,16 @@ from scheduler.engine.framework.fixes.manifests import profile_of, with_argument
 from scheduler.engine.framework.reasons import FitError, decode_fit_error
 from scheduler.engine.objects import ObjectKey
 from scheduler.fixes.manifest_editor import Lookup, ManifestEditor
+from scheduler.fixes.ranking import ORDER, cost
 from scheduler.fixes.risk_levels import ClientRisk, Drawback, Level, deletes_data, list_drawbacks, loses_data
 from scheduler.fixes.scaling_trial import describe_added
-from scheduler.fixes.search import Tried, cost, is_recovery
+from scheduler.fixes.search import Tried, is_recovery
 from scheduler.fixes.trial import Moved, Result
 
 Action: TypeAlias = Literal["change", "add", "delete", "restart"]
 
 
 MAX_MOVES = 3
-
-ORDER = {"fits": 0, "unfinished": 1, "no help": 2}
 _NODE_KEYS = ("name", "autoscaler", "pool", "instance_type", "price")
 
 

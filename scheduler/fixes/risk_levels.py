@@ -48,3 +48,8 @@ def loses_data(risks: Iterable[Risk]) -> bool:
 
 def deletes_data(risks: Iterable[Risk]) -> bool:
     return any(isinstance(risk, DataLoss) for risk in risks)
+
+
+def order_risks(risks: Iterable[Risk]) -> tuple[Risk, ...]:
+    """Return the distinct risks, the worst first."""
+    return tuple(sorted(dict.fromkeys(risks), key=lambda risk: (-risk.level, not isinstance(risk, Drawback))))

@@ -25,7 +25,16 @@ from scheduler.fixes.kubectl import describe_ownership
 from scheduler.fixes.patches import get_path
 from scheduler.fixes.plan import Recreate, Resize, find_workload
 from scheduler.fixes.request_risks import assess_cuts
-from scheduler.fixes.risk_levels import ClientRisk, DataLeftBehind, DataLoss, Drawback, InherentRisk, Level, Risk
+from scheduler.fixes.risk_levels import (
+    ClientRisk,
+    DataLeftBehind,
+    DataLoss,
+    Drawback,
+    InherentRisk,
+    Level,
+    Risk,
+    order_risks,
+)
 from scheduler.fixes.scaling_risks import assess_scaling
 from scheduler.fixes.subsets import ADAPTIVE_RISK
 from scheduler.fixes.trial import Result
@@ -85,7 +94,7 @@ def assess_risks(state: Simulation, pod: Pod, fix: Fix, result: Result) -> tuple
         risks.append(Risk(Level.MEDIUM, "The trial did not end, so the effect on other workloads is unknown."))
     if missing := [_CHECKS[kind] for kind in result.effects.missing_kinds]:
         risks.append(Risk(Level.LOW, f"Not in the input, so not checked: {join_words(missing)}."))
-    return tuple(sorted(dict.fromkeys(risks), key=lambda risk: (-risk.level, not isinstance(risk, Drawback))))
+    return order_risks(risks)
 
 
 def _assess_steps(state: Simulation, fix: Fix, result: Result) -> Iterator[Risk]:

@@ -15,7 +15,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.explain.pending.narrowing import narrow_nodes
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
-from scheduler.engine.framework.fixes.change import Candidate, Clone, Edit, Effort, Fix, Patch, pod_key
+from scheduler.engine.framework.fixes.change import Aim, Candidate, Clone, Edit, Effort, Fix, Patch, pod_key
 from scheduler.engine.framework.fixes.combining import combine_fixes
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod
@@ -25,12 +25,13 @@ from scheduler.fixes.candidates import MAX_CANDIDATES, candidates, in_order, sug
 from scheduler.fixes.execution import get_daemon_node
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.near_misses import NearMisses
+from scheduler.fixes.new_nodes import suggest_growing_nodes
 from scheduler.fixes.other_pods import repeat_for_others
 from scheduler.fixes.partners import suggest_more_partners
-from scheduler.fixes.ranking import Tier, get_tier, rank_fix, weigh_harm
+from scheduler.fixes.ranking import Tier, cost, get_tier, rank_fix, rank_pool_fixes, ranked, weigh_harm
 from scheduler.fixes.replicas import extend_to_replicas, suggest_rollout_fixes
 from scheduler.fixes.right_sizing import suggest_right_sizing
-from scheduler.fixes.risk_levels import Level, Risk
+from scheduler.fixes.risk_levels import Level, Risk, order_risks
 from scheduler.fixes.risks import assess_risks
 from scheduler.fixes.scaling import extend_fix, join_parts, needs_autoscaler
 from scheduler.fixes.scaling_candidates import suggest_scaling_fixes
@@ -61,6 +62,9 @@ class Tried:
     @property
     def risk(self) -> Level:
         return max((one.level for one in self.risks), default=Level.LOW)
+
+    def add_risks(self, risks: Sequence[Risk]) -> Tried:
+        return replace(self, risks=order_risks((*self.risks, *risks)))
 
 
 class Search:
@@ -117,9 +121,10 @@ class Search:
         return suggest_scaling_fixes(self.simulation, self.cycle) if self._is_filtered else []
 
     def try_scaling(self) -> list[Tried]:
-        """Test only the candidates that rely on a node autoscaler."""
+        """Test only the candidates that rely on a node autoscaler, and return them with the best first."""
         candidates = enumerate(self.candidates if self._scaling_fixes else ())
-        return [self.try_candidate(place) for place, candidate in candidates if needs_autoscaler(candidate[0])]
+        places = [place for place, candidate in candidates if needs_autoscaler(candidate[0])]
+        return rank_pool_fixes([self.try_candidate(place) for place in places])
 
     @property
     def _is_filtered(self) -> bool:
@@ -229,6 +234,25 @@ class Search:
             yield from self._try_further(*last)
             return
         yield from map(self._try, candidate[1:])
+        yield from self._try_stronger(candidate, last)
+        if not self._scaling_fixes:
+            yield from self._try_with_new_nodes(*last)
+
+    def _try_with_new_nodes(self, fix: Fix, result: Result) -> Iterator[tuple[Fix, Result]]:
+        """Yield a corrected typo together with more and more nodes, if the pods then lack room."""
+        if fix.effort is not Effort.SLIP or result.outcome != "no help" or get_daemon_node(self.pod):
+            return
+        attempt = _attempt_after(self.simulation, self.pod, fix) if self.changes_workload(fix) else None
+        if attempt is None:
+            return
+        lacking = result.replicas.desired - result.replicas.scheduled if result.replicas else 1
+        for nodes in suggest_growing_nodes(NearMisses.of(attempt[1]), max(lacking, 1) * (1 + len(self.others))):
+            trial = self._try(structs.replace(combine_fixes([fix, nodes]), aim=Aim.CAUSE))
+            yield trial
+            if trial[1].fits:
+                return
+
+    def _try_stronger(self, candidate: Candidate, last: tuple[Fix, Result]) -> Iterator[tuple[Fix, Result]]:
         for _ in range(EXTENSIONS):
             stronger, left = list(extend_to_replicas(self._prepared, self.cycle, *last, self.others)), last[1].left
             for fix in stronger:
@@ -262,7 +286,8 @@ class Search:
 
 def is_recovery(fix: Fix) -> bool:
     """Return whether the fix needs a failed node to come back, which may be impossible."""
-    return "recover" in fix.kind.split("+")
+    brings_back_disk = fix.kind == "add-node" and fix.aim is Aim.LAST_RESORT
+    return brings_back_disk or "recover" in fix.kind.split("+")
 
 
 def _name_subset(fix: Fix, subset: str) -> Fix:
@@ -335,17 +360,6 @@ def _with_more(simulation: Simulation, pod: Pod, fix: Fix, depth: int) -> list[C
         besides = [candidate for candidate in besides if all(edit.key[0] != "Node" for edit in candidate[0].edits)]
     more = [candidate for candidate in besides if candidate[0].title != fix.title][:BESIDES]
     return [tuple(combine_fixes([fix, one]) for one in candidate) for candidate in more] or [(fix,)]
-
-
-def ranked(found: list[Tried]) -> list[Tried]:
-    """Sort tested fixes for display: those that work first, then in the order of `cost`."""
-    order = {"fits": 0, "unfinished": 1, "no help": 2}
-    return sorted(found, key=lambda one: (order[one.result.outcome], *cost(one), one.place))
-
-
-def cost(one: Tried) -> tuple[float, ...]:
-    """Return a tested fix's sort key: its rank, then its size."""
-    return *rank_fix(one.fix, one.risks, is_detour=one.is_detour), one.fix.size
 
 
 def _get_lowest_cost(candidate: Candidate) -> tuple[float, ...]:

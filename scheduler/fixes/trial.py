@@ -482,7 +482,8 @@ class _RolloutTrial(_Trial):
         replaced: dict[ObjectKey, list[Pod]] = {}
         for old in self.others:
             pod, key = self.state.pod(old.key), find_workload(self.run.before, old)
-            if key is None or (pod and not is_reserved(pod)):
+            has_successors = key is not None and key[0].endswith("StatefulSet")  # they come once it is ready
+            if key is None or (pod and not is_reserved(pod) and not has_successors):
                 yield from () if pod and pod.node_name else (old.key,)
             else:
                 replaced.setdefault(key, []).append(old)

@@ -1,5 +1,6 @@
 """Builds the report of `podium diagnose`."""
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from scheduler.diagnosis.audit import audit_cluster
@@ -11,12 +12,14 @@ from scheduler.diagnosis.suggestions import (
     find_main_fixes,
     find_row_fix,
     is_fixed_as_one,
-    try_pool_remedies,
+    is_partly_fixed,
+    join_answer,
     try_remedies,
 )
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.search import Tried
+from scheduler.fixes.together import FirstFix
 from scheduler.management import offline
 from scheduler.management.explaining import MAX_ROLLOUT_STEPS
 from scheduler.management.offline import Input
@@ -62,13 +65,12 @@ def build_report(
     audit = replace(audit_cluster(finder, forbidden, namespace), edit_warnings=given.load_edit_warnings())
     shown = select_worst(audit.findings, fail_on, takes_all=takes_all)
     if fixes:
-        progress("Searching for fixes", 0, len(shown))
-        tried = try_remedies(simulation, [try_pool_remedies(finder, finding) for finding in shown])
+        tried = list(_try_in_order(finder, shown, progress))
         by_id = dict(zip(map(id, shown), tried, strict=True))
         audit, shown = replace(audit, findings=[by_id.get(id(found), found) for found in audit.findings]), tried
     if namespace and not audit.problems:
         offline.check_namespace(simulation, namespace)
-    best = _search_fixes(finder, shown, progress, every_row=every_row) if fixes else {}
+    best = _search_fixes(finder, shown, every_row=every_row) if fixes else {}
     report = ProblemReport(audit.problems, [], best, audit, given.context, is_searched=fixes)
     wants_two = audit.problem_count <= FEW_PROBLEMS
     for finding in shown if fixes else ():
@@ -77,19 +79,26 @@ def build_report(
     return report, shown
 
 
-def _search_fixes(
-    finder: ProblemFinder, findings: list[Finding], progress: Progress, *, every_row: bool
-) -> dict[Problem, Tried | None]:
+def _try_in_order(finder: ProblemFinder, findings: list[Finding], progress: Progress) -> Iterator[Finding]:
+    """Yield the findings with their tried remedies. The first fix of each works after those before it."""
+    progress("Searching for fixes", 0, len(findings))
+    earlier: tuple[FirstFix, ...] = ()
+    for done, finding in enumerate(try_remedies(finder.simulation, findings)):
+        progress("Searching for fixes", done, len(findings))
+        joined, earlier = join_answer(finder, replace(finding, earlier=earlier))
+        yield joined
+
+
+def _search_fixes(finder: ProblemFinder, findings: list[Finding], *, every_row: bool) -> dict[Problem, Tried | None]:
     """Return the best fix for each finding's row and, with `every_row`, for every other unschedulable or gated row."""
     fixes: dict[Problem, Tried | None] = {}
-    for done, finding in enumerate(findings):
-        progress("Searching for fixes", done, len(findings))
+    for finding in findings:
         rows = [symptom.problem for symptom in finding.symptoms if symptom.problem]
         if finding.searchable:
             fix = find_best_fix(finder, finding)
             is_shared = is_fixed_as_one(finding)
             if is_shared and fix:
-                is_shared = find_row_fix(finder, finding.searchable, finding.pods) is not None
+                is_shared = not is_partly_fixed(finder, finding)
             fixes |= dict.fromkeys(rows if is_shared else [finding.searchable], fix)
         for row in rows if every_row else ():
             if row not in fixes and row.diagnosis.outcome in (Outcome.UNSCHEDULABLE, Outcome.GATED):

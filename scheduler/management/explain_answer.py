@@ -2,13 +2,14 @@
 
 import re
 from collections.abc import Hashable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 
+from scheduler.analysis.causes import Remedy
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.analysis.workloads import find_top_owner, list_owners
-from scheduler.diagnosis.findings import audit_problems
+from scheduler.diagnosis.findings import Finding, audit_problems
 from scheduler.diagnosis.pods import Diagnosis, Outcome
 from scheduler.diagnosis.problems import Problem
 from scheduler.engine.formatting import count, list_some
@@ -21,6 +22,8 @@ from scheduler.reports.advice import WITHHELD, list_advice
 from scheduler.reports.text import chain_commands, format_sentences, indent_lines, section
 
 if TYPE_CHECKING:
+    from scheduler.fixes.search import Search
+    from scheduler.fixes.together import FirstFix
     from scheduler.management.explain_fixes import Fixes
 
 MAX_REPLICAS_NAMED = 10
@@ -44,6 +47,8 @@ class ExplainAnswer:
     context: str
     shows_diffs: bool = True
     verbose: bool = False
+    _earlier: "tuple[FirstFix, ...]" = field(default=(), init=False)
+    _searches: "dict[str, Search | None]" = field(default_factory=dict, init=False)
 
     def list_blocks(self, explained: Iterator[Explained]) -> list[Block]:
         """Return each Pending pod's cause first, and then the workloads."""
@@ -91,11 +96,7 @@ class ExplainAnswer:
         owner = find_top_owner(explained.simulation or self.explainer.simulation, get_key("Pod", pod))
         lines: list[str] = []
         for finding in audit_problems([Problem(owner, 0, 1, diagnosis, 1, (pod.key,))]).findings:
-            remedies = finding.cause.remedies
-            if self.wants_fixes:
-                from scheduler.diagnosis.suggestions import suggest_remedies  # slow to import
-
-                remedies = tuple(suggest_remedies(self.explainer.finder, finding))
+            remedies = self._search_remedies(finding, pod.key) if self.wants_fixes else finding.cause.remedies
             for label, text, remedy in islice(list_advice(finding, remedies, is_searched=self.wants_fixes), 2):
                 own = remedy.commands if remedy and not remedy.fix else ()  # those of a searched fix follow below
                 if own and remedy and remedy.deletes_data and not self.verbose:
@@ -104,17 +105,26 @@ class ExplainAnswer:
                 lines += indent_lines(chain_commands([add_context(line, self.context) for line in own]), "  ")
         return lines
 
+    def _search_remedies(self, finding: Finding, pod: str) -> list[Remedy]:
+        """Return the finding's remedies. The first works after those of the pods that were explained before."""
+        from scheduler.diagnosis.suggestions import advise_on, find_search  # slow to import
+
+        finding = replace(finding, earlier=self._earlier)
+        remedies, self._earlier = advise_on(self.explainer.finder, finding)
+        self._searches[pod] = find_search(self.explainer.finder, finding)
+        return remedies
+
     def get_placed_replica(self) -> Explained | None:
         """Return a pod of the named workload if fixes are wanted, and none of its pods is explained on its own."""
         replica = self.explainer.placement.replica if self.wants_fixes and self.explainer.placement else None
         return self.explainer.explain_placed(replica.pod) if replica and not self.explainer.pods else None
 
     def _format_fixes(self, explained: Explained) -> list[str]:
-        return (
-            fixes.format_lines(explained.pod.key, diffs=self.shows_diffs, verbose=self.verbose)
-            if (fixes := self.get_fixes(explained))
-            else []
-        )
+        if (fixes := self.get_fixes(explained)) is None:
+            return []
+        if search := self._searches.get(explained.pod.key):
+            fixes.reuse_search(search)
+        return fixes.format_lines(explained.pod.key, diffs=self.shows_diffs, verbose=self.verbose)
 
     def _merge_replicas(self, explained: Iterator[Explained]) -> Iterator[Block]:
         """Yield one explanation for the pods of a controller whose explanations differ only in the pod's name."""

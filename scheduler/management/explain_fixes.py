@@ -10,9 +10,10 @@ from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import count, join_words, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.placement import find_placement_fixes
+from scheduler.fixes.ranking import ranked
 from scheduler.fixes.report import Change, describe_note, describe_result, encode_fix, list_changes
 from scheduler.fixes.risk_levels import deletes_data
-from scheduler.fixes.search import Search, Tried, ranked
+from scheduler.fixes.search import Search, Tried
 from scheduler.fixes.trial import build_lookup
 from scheduler.manifests.diff import LEFT_OUT, diff_change, report_change
 from scheduler.reports.advice import WITHHELD
@@ -29,6 +30,11 @@ class Fixes:
     ) -> None:
         self.simulation, self.context, self.awaits_node = simulation, context, awaits_node
         self._doubt = doubt
+        self._searches: dict[str, Search] = {}
+
+    def reuse_search(self, search: Search) -> None:
+        """List a pod's fixes from the search that its advice came from, so that both agree."""
+        self._searches[search.key] = search
 
     def of(self, key: str) -> tuple[Search, list[Tried]]:
         """Simulate candidate fixes for the pod `key`, and return the search and its ranked results.
@@ -39,7 +45,7 @@ class Fixes:
             raise Refused("No fix is needed: the pod waits for a new node.")
         if self._doubt:
             raise Refused(f"No fix was simulated: {self._doubt}.")
-        search = Search(self.simulation, key)
+        search = self._searches.get(key) or Search(self.simulation, key)
         return search, ranked(list(search.tried()))
 
     def as_json(self, key: str) -> dict[str, Any]:

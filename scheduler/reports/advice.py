@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Remedy
 from scheduler.diagnosis.findings import Finding
 from scheduler.engine.formatting import join_sentences
@@ -25,18 +26,20 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
     """Yield what to do, the best first: a remedy for the cause, a second one, the cause's advice, then a workaround."""
     usable = [remedy for remedy in remedies if remedy.works is not False and not remedy.is_extra]
     direct = next((remedy for remedy in usable if not remedy.is_workaround), None)
-    step = finding.cause.next_step
+    step, is_preventive = finding.cause.next_step, finding.cause.has(Trait.PREVENTION)
     others = [remedy for remedy in usable if remedy is not direct]
     if direct or step:  # they say already how to bring a node back
         others.sort(key=lambda remedy: remedy.is_recovery)
     if direct:
         yield Advice("Fix" if direct.works else "Try", _summarize_remedy(direct), direct)
+        if step and is_preventive:
+            yield Advice("Next", step)
         if others and (direct.is_recovery or not others[0].is_workaround):
             yield Advice("Or", _summarize_remedy(others[0]), others.pop(0))
     if step and not (direct and direct.works):
         yield Advice("Next", step)
     workarounds = [remedy for remedy in others if remedy.is_workaround]
-    labels = ["Or"] if direct or step else ["Workaround", "Or"]
+    labels = ["Or"] if direct else [name_workaround(finding), "Or"]
     for label, workaround in zip(labels, workarounds, strict=False):
         yield Advice(label, _summarize_remedy(workaround), workaround)
     if finding.searchable and not is_searched:
@@ -45,8 +48,16 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
         yield Advice("Fix", "None found.")
 
 
+def name_workaround(finding: Finding) -> str:
+    """Return the label of a workaround that no fix precedes. The cause's advice may."""
+    if not finding.cause.next_step:
+        return "Workaround"
+    return "Also" if finding.cause.has(Trait.PREVENTION) else "Or"
+
+
 def _summarize_remedy(remedy: Remedy) -> str:
     """Return the change with its main risk, and with its result if that leaves a doubt."""
     risk = "" if remedy.risk == "low" else join_sentences(f"Risk: {remedy.risk}.", *remedy.risks[:1])
     text = remedy.summary or join_sentences(f"{remedy.title.removesuffix('.')}.", risk)
+    text = join_sentences(text, *(drawback for drawback in remedy.drawbacks if drawback not in text))
     return text if remedy.works else join_sentences(text, remedy.result)

@@ -15,7 +15,7 @@ from scheduler.diagnosis.suggestions import merge_remedies
 from scheduler.engine.formatting import count, join_sentences, list_some, strip_controls, strip_markup
 from scheduler.fixes.report import build_remedy, encode_best_fix
 from scheduler.fixes.search import Tried
-from scheduler.reports.advice import FEW_PROBLEMS, WITHHELD, Advice, list_advice
+from scheduler.reports.advice import FEW_PROBLEMS, WITHHELD, Advice, list_advice, name_workaround
 from scheduler.reports.markdown import escape_markdown
 from scheduler.reports.node_map import arrange_maps
 from scheduler.reports.problems import list_counters
@@ -142,7 +142,8 @@ class ProblemReport:
         if cause.next_step:
             yield Detail("Next", cause.next_step)
         for remedy in (remedy for remedy in remedies if remedy.is_workaround):
-            yield from self._describe_remedy("Or", remedy)
+            label = name_workaround(finding) if remedy is remedies[0] else "Or"
+            yield from self._describe_remedy("No help" if remedy.works is False else label, remedy)
         if finding.searchable in self.fixes and not (remedies or cause.advice):
             yield Detail("Best fix", "None found.")
 

@@ -3,6 +3,8 @@
 from collections.abc import Collection
 from dataclasses import replace
 from datetime import datetime
+from itertools import takewhile
+from typing import TypeAlias
 
 from scheduler import store
 from scheduler.analysis.causes import Remedy
@@ -12,13 +14,14 @@ from scheduler.diagnosis.disruptions import describe_wait, explain_absent_pod
 from scheduler.diagnosis.findings import Audit, Finding
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis, needs_diagnosis
 from scheduler.diagnosis.problems import ProblemFinder
-from scheduler.diagnosis.suggestions import suggest_remedies
+from scheduler.diagnosis.suggestions import advise_on, can_simulate
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import STARTING
 from scheduler.engine.state.objects import list_nodes
+from scheduler.fixes.together import MAX_FIRST_FIXES, FirstFix
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.edit_warnings import load_edit_warnings
@@ -35,7 +38,8 @@ _audits: LRUCache[tuple[int, datetime, int, int], Audit] = LRUCache(8)
 _queues: LRUCache[tuple[int, datetime, int, int], dict[str, Diagnosis]] = LRUCache(8)
 _snapshots: LRUCache[tuple[int, datetime, int], Provenance] = LRUCache(16)
 _counts: LRUCache[tuple[int, datetime, int], int] = LRUCache(256)
-_remedies: LRUCache[tuple[int, datetime, int, str, str], list[Remedy]] = LRUCache(128)
+_Advice: TypeAlias = tuple[list[Remedy], tuple[FirstFix, ...]]
+_remedies: LRUCache[tuple[int, datetime, int, str, str], _Advice] = LRUCache(128)
 
 
 def get_observed_us(cluster: Cluster) -> int:
@@ -113,12 +117,22 @@ def peek_problem_count(cluster: Cluster) -> int | None:
 
 
 def get_remedies(cluster: Cluster, finding: Finding) -> list[Remedy]:
-    """Return the remedies of a finding of `get_audit` with their simulated results, the best first."""
+    """Return the remedies of a finding of `get_audit` with their simulated results, the best first.
 
-    def simulate() -> list[Remedy]:
+    The first works after those of the problems before it, which are therefore searched too.
+    """
+    preceding = takewhile(lambda other: other.id != finding.id, get_audit(cluster).findings)
+    earlier: tuple[FirstFix, ...] = ()
+    for other in filter(can_simulate, preceding) if finding.status.is_problem else ():
+        if len(earlier) < MAX_FIRST_FIXES:
+            earlier = _get_advice(cluster, replace(other, earlier=earlier))[1]
+    return _get_advice(cluster, replace(finding, earlier=earlier))[0]
+
+
+def _get_advice(cluster: Cluster, finding: Finding) -> _Advice:
+    def simulate() -> _Advice:
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            finder = _create_finder(cluster, simulation, get_observed_us(cluster))
-            return suggest_remedies(finder, finding)
+            return advise_on(_create_finder(cluster, simulation, get_observed_us(cluster)), finding)
 
     return _remedies.get_or_create((cluster.pk, cluster.created, cluster.seq, finding.id, finding.status), simulate)
 

@@ -209,7 +209,7 @@ class FixResult(NamedTuple):
     text: str
 
 
-def describe_fix(result: Result, workload: str) -> FixResult | None:
+def describe_fix(result: Result, workload: str, drawbacks: Sequence[str] = ()) -> FixResult | None:
     """Say what became of the workload `KIND/NAMESPACE/NAME` in a comparison, or return None if it is not there."""
     found = next((row for row in result.workloads if "/".join(row.key) == workload), None)
     if found is None or result.verdict == "unknown":
@@ -223,6 +223,8 @@ def describe_fix(result: Result, workload: str) -> FixResult | None:
         return FixResult("fails", "Not fixed", text)
     if result.verdict == "fails":
         return FixResult("unknown", "Fixed, with harm", f"{text} {summarize_failure(result, 'The change')}")
+    if drawbacks:
+        return FixResult("unknown", "Workaround", " ".join((text, *drawbacks)))
     if preemption := next((caveat for caveat in result.caveats if caveat.code == "preempted-meanwhile"), None):
         return FixResult("unknown", "Fixed, with preemption", f"{text} {preemption.text}")
     return FixResult("ok", "Fixed", f"{text} {_describe_harm(result)}.")

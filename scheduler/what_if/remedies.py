@@ -12,6 +12,7 @@ from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.fixes.execution import apply_edits
+from scheduler.fixes.original_rules import find_breaches
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.autoscalers import report_autoscalers
 from scheduler.what_if.baseline import Baseline
@@ -67,6 +68,8 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
     result += f" if {added}" if (added := describe_launches(whole.launches)) else ""
     if not works:
         return replace(remedy, result=f"{result}{rest}.", works=False)
+    breaches = find_breaches(run.before, run.after, filter(None, map(run.after.pod, run.bound)))
+    remedy = remedy.add_drawbacks([breach.text for breach in breaches])
     if harmed := [other for other in whole.workloads if other.status in FAILING and other.key not in keys]:
         names = list_some([f"{format_title(other.key)} is {other.status}" for other in merge_by_owner(harmed)])
         risk: RiskLevel = "destructive" if remedy.risk == "destructive" else "high"

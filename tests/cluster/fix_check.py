@@ -12,7 +12,7 @@ from scheduler.engine.volumes.claims import SELECTED_NODE
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.placement import find_placement_fixes
 from scheduler.fixes.plan import Plan, Retry
-from scheduler.fixes.report import list_changes
+from scheduler.fixes.report import build_remedy, list_changes
 from scheduler.fixes.risks import Level
 from scheduler.fixes.search import Search, ranked
 from scheduler.manifests.order import newest_us
@@ -53,11 +53,12 @@ def check_fix(plane, case, kind):
         )
         fix = next((one for one in fixes if one.fix.kind == kind and one.result.fits), None)
         assert fix, [(one.fix.kind, one.result.outcome, one.result.message) for one in fixes]
-        running = site.count_running()
+        running, spread = site.count_running(), site.measure_spread()
         site.run(fix, dump)
         if kind == "bind-claim":
             plane.start_controllers()
         site.settle(lambda: site.is_fixed(fix) and (case not in PLACED or site.is_placed(fix)))
+        compare_spread(fix, spread, site.measure_spread())
         for pod in site.list("Pod"):
             assert pod["spec"]["containers"][0]["env"][0]["value"] == SECRET
         assert not any(one["spec"].get("unschedulable") for one in site.list("Node"))
@@ -69,6 +70,14 @@ def check_fix(plane, case, kind):
         return fix
     finally:
         site.clear()
+
+
+def compare_spread(fix, before, after):
+    """The replicas of `x` are divided among nodes as in the trial, and the fix says if they end up on a single one."""
+    predicted = sorted(Counter(fix.result.nodes or [fix.result.node]).values())
+    assert after == predicted, f"replicas by node: {after}, and {predicted} in the trial"
+    if len(before) > 1 and after == [sum(after)] != [1]:
+        assert f"{after[0]} of {after[0]} replicas then share" in build_remedy(fix).summary
 
 
 class Site:
@@ -144,6 +153,10 @@ class Site:
     def is_placed(self, fix):
         nodes = sorted(pod["spec"].get("nodeName", "") for pod in self.list("Pod"))
         return nodes == list(fix.result.nodes or [fix.result.node]) and "b" in nodes
+
+    def measure_spread(self):
+        nodes = (pod["spec"].get("nodeName") for pod in self.list("Pod") if pod["metadata"]["labels"]["app"] == "x")
+        return sorted(Counter(filter(None, nodes)).values())
 
     def count_running(self):
         return Counter(

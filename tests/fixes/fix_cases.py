@@ -81,6 +81,10 @@ def near(app):
     return {"podAffinity": {REQUIRED: [{"topologyKey": HOST, "labelSelector": {"matchLabels": {"app": app}}}]}}
 
 
+def keep_apart(app, key=HOST):
+    return {"podAntiAffinity": {REQUIRED: [{"topologyKey": key, "labelSelector": {"matchLabels": {"app": app}}}]}}
+
+
 def storage(volume=None, **claim):
     volume = a_volume(**{"phase": "Available", "storageClassName": "static", **(volume or {})})
     return [node(), STATIC, volume, a_claim(**{"storageClassName": "static", **claim}), USER]
@@ -162,6 +166,27 @@ CASES = {
         "own-revision",
     ),
     "anti-affinity": ([node(), workload(replicas=2, affinity=APART)], "prefer-apart+rollout"),
+    "anti-affinity on two nodes": (
+        [node(), node("b"), workload(replicas=3, affinity=APART)],
+        "add-node prefer-apart+rollout",
+    ),
+    "anti-affinity over zones": ([node(), workload(replicas=3, affinity=keep_apart("x", ZONE))], "add-domain"),
+    "mutual anti-affinity": (
+        [node(), *(in_tier(workload(name=name, affinity=W_APART)) for name in "wx")],
+        "prefer-apart+rollout+rollout",
+    ),
+    "too few partners": (
+        [
+            *map(node, "abc"),
+            workload(name="w", replicas=2, affinity=keep_apart("w")),
+            workload(replicas=3, affinity=APART | near("w")),
+        ],
+        "scale-partner prefer-apart+rollout",
+    ),
+    "spread over a full zone": (
+        [node(), node("b"), node("c", "500m"), workload(replicas=4, **spread())],
+        "schedule-anyway",
+    ),
     "anti-affinity of replicas": ([node(), workload("ReplicaSet", replicas=2, affinity=APART)], "prefer-apart"),
     "anti-affinity of others": ([node(), workload(name="w", affinity=APART), pod()], "prefer-apart-there delete"),
     "label of another workload": (

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 import numpy as np
 
@@ -12,6 +12,7 @@ from scheduler.engine.formatting import list_names, list_some
 from scheduler.engine.framework.failures import Party
 from scheduler.engine.framework.parties import find_similar
 from scheduler.engine.labels import NAME_FIELD, NodeSelector, Requirement
+from scheduler.engine.objects import Node
 from scheduler.engine.values.arrays import Int64Array
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -19,6 +20,7 @@ HOST_LABEL_NAMES = ("hostname", "node", "nodename", "nodeid")
 """The names, without their prefix, of the labels by which Kubernetes and local CSI drivers identify one node."""
 NODE_SELECTOR_ANNOTATIONS = ("scheduler.alpha.kubernetes.io/node-selector", "openshift.io/node-selector")
 """The annotations by which a namespace adds a node selector to its pods, where an admission plugin reads them."""
+_COMMON_VALUES = frozenset(("", "true", "false", "yes"))
 RENAMED_LABELS = {
     "node-role.kubernetes.io/master": "node-role.kubernetes.io/control-plane",
     "beta.kubernetes.io/instance-type": "node.kubernetes.io/instance-type",
@@ -60,6 +62,13 @@ def find_similar_key(snapshot: Snapshot, key: str) -> Iterator[Party]:
         yield Party(("Node", "", keys[similar]), "near-match", f"{text} (values: {values})." if values else f"{text}.")
 
 
+def find_label_with_value(node: Node, values: Collection[str]) -> str:
+    """Return the key under which the node has one of these values, or "". A value such as `true` says nothing."""
+    if not _COMMON_VALUES.isdisjoint(values):
+        return ""
+    return next((key for key, value in node.labels.items() if value in values), "")
+
+
 def find_label_parties(snapshot: Snapshot, requirement: Requirement, rows: Int64Array) -> Iterator[Party]:
     """Explain a requirement that no node satisfies: a node that is gone, or the closest key or value.
 
@@ -87,19 +96,11 @@ def find_label_parties(snapshot: Snapshot, requirement: Requirement, rows: Int64
         return
     if not values:
         similar = list(find_similar_key(snapshot, key))
-        nodes = snapshot.columns.nodes
-        others = (
-            (node.name, label, value) for node in nodes for label, value in node.labels.items() if value in wanted
-        )
-        for name, label, value in others if not similar and not {"", "true", "false", "yes"} & set(wanted) else ():
-            similar = [
-                Party(
-                    ("Node", "", name),
-                    "near-match",
-                    f"No node has the label `{key}`, but `{name}` has `{label}={value}`.",
-                )
-            ]
-            break
+        for node in () if similar else snapshot.columns.nodes:
+            if label := find_label_with_value(node, wanted):
+                text = f"No node has the label `{key}`, but `{node.name}` has `{label}={node.labels[label]}`."
+                similar = [Party(("Node", "", node.name), "near-match", text)]
+                break
         text = f"No node has the label `{key}`."
         yield from similar or [Party(("Node", "", snapshot.names[int(rows[0])]), "missing", text)]
     elif close := next(filter(None, (find_similar(value, values) for value in wanted)), ""):

@@ -30,11 +30,11 @@ from scheduler.fixes.kubectl import describe_ownership, write_commands
 from scheduler.fixes.patches import change_template, find_differences
 from scheduler.fixes.plan import Plan
 from scheduler.fixes.quotas import suggest_higher_quota
-from scheduler.fixes.ranking import rank_fix
+from scheduler.fixes.ranking import rank_fix, ranked
 from scheduler.fixes.replicas import change_strategy
 from scheduler.fixes.risk_levels import Level, Risk
 from scheduler.fixes.risks import assess_risks
-from scheduler.fixes.search import Search, Tried, ranked
+from scheduler.fixes.search import Search, Tried
 from scheduler.what_if.amendment import ClusterEdit
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.fixing.proposals import Variants, build_proposal, join_proposals
@@ -151,6 +151,7 @@ class _Proposer:
         released = {edit.key for edit in edits if find_manifest(release, edit.key) is not None}
         effects = Effects(
             rescalings=result.effects.rescalings,
+            breaches=result.effects.breaches,
             stranded=result.effects.stranded,
             abandoned_claims=result.effects.abandoned_claims,
         )

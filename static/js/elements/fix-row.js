@@ -8,10 +8,11 @@ const VERDICTS = {
   'no help': ['chip-no', 'cross', 'does not fit'],
   unfinished: ['chip-warn', 'wait', 'inconclusive'],
 };
+const WORKAROUND = ['chip-warn', 'tick', 'workaround'];
 const ACTIONS = { change: '', add: 'new', delete: 'deleted', restart: 'recreated' };
 
 export function fixRow(fix, { open, url }) {
-  const [look, sign, word] = VERDICTS[fix.outcome];
+  const [look, sign, word] = fix.outcome === 'fits' && fix.drawbacks?.length ? WORKAROUND : VERDICTS[fix.outcome];
   const button = fix.outcome === 'fits' ? h('a', { class: 'button', href: url, rel: 'nofollow' }, 'Show result') : null;
   const links = podLinks(fix, document.documentElement.dataset.base);
   return h(

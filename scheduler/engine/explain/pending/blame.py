@@ -8,7 +8,9 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Int64Array
 from scheduler.engine.framework.parties import MAX_NODES
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.plugins.default_preemption.dry_run import find_candidates
+from scheduler.engine.validation.other_kinds import HIGHEST_USER_PRIORITY
 
 
 def fits_without(cycle: Cycle, pods: Iterable[Pod]) -> bool:
@@ -27,5 +29,19 @@ def forgoes_preemption(cycle: Cycle, rows: Int64Array) -> bool:
     """Return whether only its preemptionPolicy keeps the pod from preempting pods on one of these nodes."""
     if cycle.pod.pod.spec.preemption_policy != "Never":
         return False
-    is_enabled = any(plugin.name == "DefaultPreemption" for plugin in cycle.at("postFilter"))
-    return is_enabled and bool(find_candidates(cycle, rows[:MAX_NODES].tolist(), 1).candidates)
+    return _has_preemption(cycle) and bool(find_candidates(cycle, rows[:MAX_NODES].tolist(), 1).candidates)
+
+
+def lacks_priority(cycle: Cycle, rows: Int64Array) -> bool:
+    """Return whether a pod that has only one node could take it from pods that can move, given a higher priority."""
+    if len(rows) != 1 or not _has_preemption(cycle):
+        return False
+    pods = [info.pod for info in cycle.snapshot.infos[rows[0]].pods]
+    yielding = [pod for pod in pods if pod.priority < cycle.pod.priority or pod.is_terminating]
+    if yielding and fits_without(cycle, yielding):
+        return False
+    return fits_without(cycle, (pod for pod in pods if pod.priority < HIGHEST_USER_PRIORITY and not is_node_bound(pod)))
+
+
+def _has_preemption(cycle: Cycle) -> bool:
+    return any(plugin.name == "DefaultPreemption" for plugin in cycle.at("postFilter"))

@@ -8,7 +8,7 @@ from dataclasses import replace
 import numpy as np
 
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.explain.pending.blame import forgoes_preemption
+from scheduler.engine.explain.pending.blame import forgoes_preemption, lacks_priority
 from scheduler.engine.explain.pending.constraints import NodeGroup, describe_constraint, describe_groups, group_nodes
 from scheduler.engine.explain.pending.failures import call_hook, diagnose_pre_filter
 from scheduler.engine.explain.pending.narrowing import Narrowing, describe_remaining_nodes
@@ -16,6 +16,7 @@ from scheduler.engine.formatting import capitalize, join_sentences, join_words
 from scheduler.engine.framework.failures import Cause, CauseQuery, Constraint, Distance, FilterFailure, Party, Statement
 from scheduler.engine.framework.parties import find_workload, name_object
 from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.objects.pods import is_daemon
 
 _SELF_EXPLANATORY = frozenset(
     {
@@ -54,6 +55,9 @@ def state_cause(cycle: Cycle, narrowing: Narrowing, deciding: Sequence[Constrain
         source = f"PriorityClass `{name}` has" if name else "it has"
         text = f"{found.text} It could preempt other pods, but {source} preemptionPolicy: Never."
         found = replace(found, text=text, setting="preemptionPolicy")
+    elif narrowing.level is Distance.IN_USE and is_daemon(cycle.pod.pod) and lacks_priority(cycle, rows):
+        text = f"{found.text} It can run only there, and its priority ({cycle.pod.priority:,}) is too low to preempt."
+        found = replace(found, text=text, setting="priorityClassName")
     # A node that is only unavailable belongs to the cause. One that is reserved for others is an aside.
     for group in _find_spare_nodes(narrowing)[:1]:
         spare = f"It would fit, but {describe_groups(cycle, [group])}."

@@ -16,7 +16,7 @@ from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Put, add_n
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import CONTROL_PLANE_LABELS, clone_node, describe_model, rank_model
 from scheduler.engine.framework.fixes.typos import find_intended
-from scheduler.engine.framework.node_labels import RENAMED_LABELS
+from scheduler.engine.framework.node_labels import RENAMED_LABELS, find_label_with_value
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.providers import PROVIDERS
 from scheduler.engine.values.arrays import Int64Array
@@ -44,10 +44,10 @@ def suggest_selector_fixes(cycle: CycleContext, rows: Int64Array) -> list[Fix]:
     fewest = min(len(keys) for keys, _ in mismatches)
     keys = Counter(keys for keys, _ in mismatches if len(keys) == fewest).most_common(1)[0][0]
     near = [node for missing, node in mismatches if missing == keys]
-    near.sort(key=lambda node: (rank_model(node), not node.labels.keys().isdisjoint(keys)))
+    wanted_there = {key: wanted[key] for key in keys}
+    near = order_for_labeling(near, wanted_there)
     slip = list(_suggest_typo_fix(cycle, keys, near))
     other = [] if slip else _suggest_other_value(cycle, keys, near)
-    wanted_there = {key: wanted[key] for key in keys}
     return [*slip, *suggest_labeling(cycle, wanted_there, near[0]), *other, _suggest_removal(cycle, keys)]
 
 
@@ -95,6 +95,20 @@ def find_similar_key(key: str, keys: Collection[str]) -> str | None:
     return find_intended(key, keys) or next((other for other in keys if other.rpartition("/")[2] == name), None)
 
 
+def order_for_labeling(nodes: Iterable[Node], wanted: dict[str, str]) -> list[Node]:
+    """Sort nodes by their claim to the labels. Those that the pod's cause names come first."""
+
+    def rank_node(node: Node) -> tuple[object, ...]:
+        return not _is_meant(node, wanted), rank_model(node), not node.labels.keys().isdisjoint(wanted)
+
+    return sorted(nodes, key=rank_node)
+
+
+def _is_meant(node: Node, wanted: dict[str, str]) -> bool:
+    """Return whether the node lacks the labels' keys, and has one of their values under another key."""
+    return node.labels.keys().isdisjoint(wanted) and bool(find_label_with_value(node, wanted.values()))
+
+
 def suggest_labeling(cycle: CycleContext, wanted: dict[str, str], node: Node) -> Iterator[Fix]:
     """Yield a fix that adds the wanted labels to a node, and one that adds a new node with them.
 
@@ -112,7 +126,10 @@ def suggest_labeling(cycle: CycleContext, wanted: dict[str, str], node: Node) ->
     is_made_up = not is_taken and not any(is_managed_label(key) for key in wanted)
     # Where the label has other values, nothing shows that this node, or any pool, deserves the wanted one.
     is_contradicted = is_made_up and not node.labels.keys().isdisjoint(wanted)
-    if is_made_up:
+    meant = [other for other in cycle.snapshot.columns.nodes if is_made_up and _is_meant(other, wanted)]
+    if meant and not _is_meant(node, wanted):  # the label would be false on this node, and on a copy of it
+        node = min(meant, key=rank_model)
+    elif is_made_up:
         title, effort = f"Label `{node.name}` with {texts}", Effort.GIVE_UP if is_contradicted else Effort.NODE
         yield Fix("label", title, node_patch(node.name, *puts), effort, len(wanted))
     new_node = f"{describe_model(cycle, node)}, but with {texts}"

@@ -88,7 +88,8 @@ def _relax_own_anti_affinity(cycle: CycleContext, state: RequiredState, rows: In
         names = join_words([f"`{one.key}`" for one, _ in there])
         title = f"Change pod anti-affinity over {keys} to preferred, here and in {names}"
         own = find_workload(cycle.snapshot, pod)
-        short = short if all(find_workload(cycle.snapshot, other) == own for other, _ in there) else ""
+        if others := sorted({find_workload(cycle.snapshot, other) for other, _ in there} - {own}):
+            short += f", also in {join_words([name_object(key) for key in others])}"
         edits = (*edits, *_patch_blocking_pods(there))
         yield Fix("prefer-apart", title, edits, Effort.SETTING, 5 + len(there), short_title=short)
 

@@ -17,6 +17,7 @@ from scheduler.engine.framework.fixes.selectors import (
     find_similar_key,
     find_similar_label,
     get_aim_of_dropping,
+    order_for_labeling,
     suggest_labeling,
 )
 from scheduler.engine.framework.parties import find_similar
@@ -111,7 +112,7 @@ def _suggest_value_or_label(
         yield from _suggest_value(cycle, source, miss, missed[0], near)
     wanted = {one.key: (one.values or ["true"])[0] for one in missed if one.operator in ("In", "Exists")}
     if len(wanted) == len(missed):
-        yield from suggest_labeling(cycle, wanted, near[0])
+        yield from suggest_labeling(cycle, wanted, order_for_labeling(near, wanted)[0])
 
 
 def _suggest_value(

@@ -10,8 +10,8 @@ import numpy as np
 from scheduler.engine.formatting import capitalize, count, format_compared, join_sentences
 from scheduler.engine.framework import BoolArray, Int64Array
 from scheduler.engine.framework.context import CycleContext
-from scheduler.engine.framework.failures import CauseQuery, Figure, FilterFailure, Statement
-from scheduler.engine.framework.parties import name_object
+from scheduler.engine.framework.failures import CauseQuery, Figure, FilterFailure, Party, Statement
+from scheduler.engine.framework.parties import group_pods, name_object
 from scheduler.engine.values.requests import PODS, is_extended_resource
 
 
@@ -109,7 +109,16 @@ def explain_shortage(cycle: CycleContext, query: CauseQuery) -> Statement:
     if is_fragmented:
         supply += f" each ({together} in total)"
         figures.append(Figure("total-free", resource, total))
-    elif len(holders) == 1 == query.rows.sum():
+    elif len(holders) == 1 == query.rows.sum() and not _has_equal(cycle, holders[0], resource):
         supply += f", because of {name_object(holders[0].key)}"
     origin = next((one.text for one in query.constraint.parties if one.role == "source" and one.key[0] != "Node"), "")
     return Statement(join_sentences(f"It needs {asked} {resource}.", f"{supply}.", origin), tuple(figures))
+
+
+def _has_equal(cycle: CycleContext, holder: Party, resource: str) -> bool:
+    """Return whether another workload on the holder's node requests just as much, so that neither is to blame."""
+    snapshot = cycle.snapshot
+    pods = snapshot.infos[snapshot.row_of[holder.pods[0].node_name]].pods
+    groups = group_pods(snapshot, ((info.pod, info.requests.get(resource, 0)) for info in pods))
+    amounts = {group.key: group.amount for group in groups}
+    return holder.key == groups[0].key and amounts.pop(holder.key) in amounts.values()

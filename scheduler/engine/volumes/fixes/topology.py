@@ -135,7 +135,14 @@ def _suggest_new_node(cycle: CycleContext, node: Node, away: list[PersistentVolu
         title = f"Add the node `{name}` again, like `{node.name}`: {verb} there"
         note = "This helps only if the machine still has the old disk. A new machine with that name has no data."
         yield Fix(
-            "add-node", title, (clone,), Effort.GROW, settles=VOLUME_TOPOLOGY_PLUGINS, note=note, aim=Aim.LAST_RESORT
+            "add-node",
+            title,
+            (clone,),
+            Effort.GROW,
+            settles=VOLUME_TOPOLOGY_PLUGINS,
+            note=note,
+            aim=Aim.LAST_RESORT,
+            short_title=f"Bring the node `{name}` back, if it still has its disk",
         )
     else:
         yield replace(

@@ -1,0 +1,26 @@
+"""Looks for a finding's root cause again, on the copy of the cluster that a fix was tried on."""
+
+from scheduler.analysis.cause_codes import Trait
+from scheduler.analysis.causes import RootCause
+from scheduler.analysis.evidence import Evidence
+from scheduler.diagnosis.pods import Diagnoser
+from scheduler.fixes.risk_levels import Drawback, Level
+from scheduler.fixes.search import Tried
+
+
+def recheck_cause(evidence: Evidence, cause: RootCause, tried: Tried) -> Tried:
+    """Return the fix, with a drawback if its pods are scheduled but the cause is still there."""
+    remainder = _describe_remainder(evidence, cause, tried)
+    return tried.add_risks([Drawback(Level.LOW, remainder)]) if remainder else tried
+
+
+def _describe_remainder(evidence: Evidence, cause: RootCause, tried: Tried) -> str:
+    after = tried.result.after
+    if after is None or cause.has(Trait.CONFLICT):  # a conflict is gone once its pods have nodes
+        return ""
+    if cause.recheck:
+        return cause.recheck(after)
+    if any(step.key == cause.subject for step in tried.result.plan.steps):
+        return ""  # its Events and conditions are older than the change
+    remaining = Diagnoser(after, evidence.now_us).evidence.follow(cause.subject)
+    return "The cause remains." if remaining and remaining.identity == cause.identity else ""
