@@ -245,8 +245,8 @@ class Search:
         attempt = _attempt_after(self.simulation, self.pod, fix) if self.changes_workload(fix) else None
         if attempt is None:
             return
-        lacking = result.replicas.desired - result.replicas.scheduled if result.replicas else 1
-        for nodes in suggest_growing_nodes(NearMisses.of(attempt[1]), max(lacking, 1) * (1 + len(self.others))):
+        pods = (result.replicas.desired if result.replicas else 1) + len(self.others)
+        for nodes in suggest_growing_nodes(NearMisses.of(attempt[1]), pods):
             trial = self._try(structs.replace(combine_fixes([fix, nodes]), aim=Aim.CAUSE))
             yield trial
             if trial[1].fits:
