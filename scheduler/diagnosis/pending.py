@@ -24,6 +24,7 @@ from scheduler.diagnosis.custom_resources import QUEUE_LABEL, trace_holders
 from scheduler.diagnosis.nodes import trace_unavailable
 from scheduler.diagnosis.ranking import NODE_STATE_REASONS, find_lead, order_causes
 from scheduler.diagnosis.rollouts import count_outdated, trace_stale_pod
+from scheduler.diagnosis.volumes import advise_on_absent_class
 from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict
@@ -216,7 +217,7 @@ def choose_cause(evidence: Evidence, pod: Pod, conflict: Conflict | None, causes
     if conflict is None:
         return next(iter(causes), None)
     if (cause := find_lead(conflict, causes)) is None:
-        return _trace_conflict(evidence, pod, conflict)
+        return advise_on_absent_class(evidence.state, _trace_conflict(evidence, pod, conflict))
     if cause.has(Trait.UNTRIED):
         return cause
     ties = (party for party in conflict.parties if party.role == "location" and party.key[0] == "PersistentVolume")

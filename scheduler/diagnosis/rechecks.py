@@ -4,6 +4,7 @@ from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import RootCause
 from scheduler.analysis.evidence import Evidence
 from scheduler.diagnosis.pods import Diagnoser
+from scheduler.engine.framework.fixes.change import Clone
 from scheduler.fixes.risk_levels import Drawback, Level
 from scheduler.fixes.search import Tried
 
@@ -16,11 +17,13 @@ def recheck_cause(evidence: Evidence, cause: RootCause, tried: Tried) -> Tried:
 
 def _describe_remainder(evidence: Evidence, cause: RootCause, tried: Tried) -> str:
     after = tried.result.after
-    if after is None or cause.has(Trait.CONFLICT):  # a conflict is gone once its pods have nodes
+    if after is None:
         return ""
     if cause.recheck:
         return cause.recheck(after)
-    if any(step.key == cause.subject for step in tried.result.plan.steps):
+    if cause.has(Trait.CONFLICT):
+        return ""  # it is gone once its pods have nodes
+    if any(edit.key == cause.subject and not isinstance(edit, Clone) for edit in tried.result.plan.changes):
         return ""  # its Events and conditions are older than the change
     remaining = Diagnoser(after, evidence.now_us).evidence.follow(cause.subject)
     return "The cause remains." if remaining and remaining.identity == cause.identity else ""

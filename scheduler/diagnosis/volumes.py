@@ -131,6 +131,15 @@ def _trace_absent_storage(state: SimulationState, claim: PersistentVolumeClaim, 
     return replace(cause, text=text, advice=advice, recheck=_recheck_storage)
 
 
+def advise_on_absent_class(state: SimulationState, cause: RootCause) -> RootCause:
+    """Add advice to a conflict about a missing StorageClass, if the cluster has no storage of any kind."""
+    has_storage = any(state.objects("StorageClass")) or any(state.objects("PersistentVolume"))
+    if cause.subject[0] != "StorageClass" or has_storage or not is_known(state, "StorageClass"):
+        return cause
+    advice = f"The cluster has no StorageClass at all. Install a storage provisioner with a class `{cause.subject[2]}`."
+    return replace(cause, advice=advice, recheck=_recheck_storage)
+
+
 def _recheck_storage(state: SimulationState) -> str:
     return "" if any(state.objects("StorageClass")) else "Every new claim then needs a volume made by hand."
 

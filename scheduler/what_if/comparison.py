@@ -223,10 +223,10 @@ def describe_fix(result: Result, workload: str, drawbacks: Sequence[str] = ()) -
         return FixResult("fails", "Not fixed", text)
     if result.verdict == "fails":
         return FixResult("unknown", "Fixed, with harm", f"{text} {summarize_failure(result, 'The change')}")
-    if drawbacks:
-        return FixResult("unknown", "Workaround", " ".join((text, *drawbacks)))
     if preemption := next((caveat for caveat in result.caveats if caveat.code == "preempted-meanwhile"), None):
         return FixResult("unknown", "Fixed, with preemption", f"{text} {preemption.text}")
+    if drawbacks:
+        return FixResult("unknown", "Workaround", " ".join((text, *drawbacks)))
     return FixResult("ok", "Fixed", f"{text} {_describe_harm(result)}.")
 
 

@@ -105,8 +105,8 @@ def order_for_labeling(nodes: Iterable[Node], wanted: dict[str, str]) -> list[No
 
 
 def _is_meant(node: Node, wanted: dict[str, str]) -> bool:
-    """Return whether the node lacks the labels' keys, and has one of their values under another key."""
-    return node.labels.keys().isdisjoint(wanted) and bool(find_label_with_value(node, wanted.values()))
+    """Return whether the node has one of the wanted values, under another key."""
+    return bool(find_label_with_value(node, wanted.values()))
 
 
 def suggest_labeling(cycle: CycleContext, wanted: dict[str, str], node: Node) -> Iterator[Fix]:
