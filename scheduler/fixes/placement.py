@@ -40,9 +40,10 @@ from scheduler.fixes.placement_candidates import (
 )
 from scheduler.fixes.placement_review import Causes
 from scheduler.fixes.plan import Plan, find_workload
+from scheduler.fixes.ranking import ranked
 from scheduler.fixes.risk_levels import Drawback, Level, Risk, list_drawbacks
 from scheduler.fixes.risks import assess_risks
-from scheduler.fixes.search import Tried, ranked
+from scheduler.fixes.search import Tried
 from scheduler.fixes.trial import Result, prepare_trials, simulate_fix, simulate_plan
 
 _DRAWS, _MAX_REDRAWN = 4, 20

@@ -1,5 +1,6 @@
 """A change is called a fix only if it removes the cause, makes nothing worse, and works with the other fixes."""
 
+import json
 import re
 
 import pytest
@@ -13,7 +14,7 @@ from tests.diagnosis import objects
 from tests.diagnosis.first_fix_check import find_first_fixes
 from tests.diagnosis.test_findings import run, written
 from tests.diagnosis.test_subsets import build_united
-from tests.engine.storage_builders import a_claim
+from tests.engine.storage_builders import a_claim, using
 from tests.fixes.fix_cases import CASES, USER, near, node, pod, workload
 from tests.fixes.test_fix_ranking import find_fixes, list_kinds
 from tests.fixes.test_placement_fixes import write_dump
@@ -83,10 +84,20 @@ def test_a_priority_is_not_named_where_preemption_would_not_help(answer):
     assert "too low" not in answer([node(), workload("DaemonSet", "w", "3900m"), workload("DaemonSet", cpu="400m")])
 
 
-def test_a_volume_made_by_hand_comes_after_a_provisioner(answer):
-    first, second = ADVICE.findall(answer([node(), a_claim(), USER]))[:2]
-    assert re.match("Next: .*install a storage provisioner", first)
+@pytest.mark.parametrize("spec", [{}, {"storageClassName": "standard"}])
+def test_a_volume_made_by_hand_comes_after_a_provisioner(capsys, tmp_path, spec):
+    items = [item | {"apiVersion": "v1"} for item in (node(), a_claim(**spec), pod(volumes=using("data")))]
+    lists = dict.fromkeys(("storageclasses.storage.k8s.io", "persistentvolumes"), "read")
+    record = {"format": 1, "coverage": {"lists": lists}}
+    path = tmp_path / "dump.json"
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "podium": record, "items": items}))
+    first, second = ADVICE.findall(run(capsys, "diagnose", "--fixes", "-f", str(path)).out)
+    assert re.match("Next: .*Install a storage provisioner", first)
     assert re.match("Or: Add a .* Every new claim", second)
+
+
+def test_an_input_without_classes_does_not_show_that_the_cluster_has_none(answer):
+    assert "If the cluster has none either, install" in answer([node(), a_claim(), USER])
 
 
 @pytest.mark.parametrize(("spec", "labels"), [({}, ["Next", "Also"]), ({"priorityClassName": "low"}, ["Fix", "Next"])])

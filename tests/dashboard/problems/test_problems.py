@@ -18,6 +18,7 @@ from scheduler.selectors.problems import get_audit, get_remedies
 from scheduler.services.commit import execute
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.dashboard.what_if.test_results import deployment, read_heading, running
+from tests.fixes import fix_cases
 from tests.scheduler.builders import a_pod
 from tests.scheduler.commands import run
 from tests.scheduler.test_diagnose_command import NODE, PINNED, REAL, build_workload, edit, own, report
@@ -192,3 +193,15 @@ def test_only_a_writer_enables_controllers(browser, admin_user):
     assert "0/2" in page
     page = browser.post("/c/c/workloads/controllers/", follow=True).text
     assert "Controllers enabled" in page
+
+
+def test_the_first_fixes_on_the_page_work_together_and_a_workaround_says_its_cost(browser):
+    sites = [fix_cases.pod(name, nodeSelector={"site": name}) for name in "xy"]
+    manifests = [fix_cases.node(), fix_cases.node("b"), *sites, fix_cases.pod("z", affinity=fix_cases.near("w"))]
+    cluster = services.cluster_create("c", [manifest | {"apiVersion": "v1"} for manifest in manifests])
+    findings = get_audit(cluster).findings
+    third, second, first = (get_remedies(cluster, finding)[0] for finding in reversed(findings))
+    assert [first.title, second.title] == ["Label `a` with `site=x`", "Label `b` with `site=y`"]
+    page = browser.get("/c/c/what-if/fix/", {"finding": findings[2].id, "remedy": third.id, "event": cluster.seq})
+    assert read_heading(page) == "Workaround default/z is scheduled."
+    assert page.context["answer"].short.details == "It then runs without a nearby pod with app=w."
