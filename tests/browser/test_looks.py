@@ -112,7 +112,8 @@ def check_briefly(page: Page, address: str) -> list[str]:
         found += page.evaluate(OBSCURED)
         page.set_viewport_size(TALL)
         settle(page)
-        found += violations(page, but="color-contrast") + too_wide(page, (320,))
+        shares_frame = address.startswith("/c/demo/") and "?" not in address  # with the pages of IN_EVERY_LAYOUT
+        found += violations(page, but="color-contrast", skips_frame=shares_frame) + too_wide(page, (320,))
         page.set_viewport_size(DESK)
     return [f"{address}: {one}" for one in found]
 

@@ -7,13 +7,16 @@ from typing import NamedTuple
 
 import pytest
 from django.contrib import admin
+from django.contrib.auth.backends import ModelBackend
 from django.contrib.auth.models import Group, User
 from django.core.files.uploadedfile import SimpleUploadedFile
 from django.db import connection, transaction
+from django.http import HttpResponse
 from django.test import Client
 from django.urls import URLResolver, get_resolver, reverse
 
 from dashboard.api.v1.urls import get_schema
+from dashboard.common import errors
 from dashboard.learn.lesson import load_library, read_lesson_text
 from scheduler import services, store
 from scheduler.engine.settings import Settings
@@ -22,13 +25,14 @@ from scheduler.models.access import ApiToken
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
-from scheduler.services import what_if
+from scheduler.services import restrictions, what_if
 from scheduler.services.cases import case_create
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.tokens import create_api_token
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.autoscaler_inputs import a_type, encode
 from tests.dashboard.roles import create_user
+from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.sensitive import build_objects
 
@@ -166,6 +170,38 @@ def request(client, route, method, url):
     return response, text, bool(writes)
 
 
+def remember_results(function, identify):
+    results = {}
+
+    def call_once(*arguments, **options):
+        key = identify(*arguments, **options)
+        if key not in results:
+            results[key] = function(*arguments, **options)
+        return results[key]
+
+    return call_once
+
+
+def share_repeated_work(monkeypatch):
+    """Look up a user's rights once, and render equal error pages once. Each request is rolled back, so they hold."""
+    if IS_FULL:
+        return
+    permissions = remember_results(ModelBackend.get_all_permissions, lambda _, user, obj=None: (user.pk, obj))
+    monkeypatch.setattr(ModelBackend, "get_all_permissions", permissions)
+    names = remember_results(restrictions._list_restricted_names, lambda user: user and user.pk)
+    monkeypatch.setattr(restrictions, "_list_restricted_names", names)
+
+    def identify_error(request, *contents, **more):
+        return SECRET in request.path, errors._parse_cluster_name(request.path), contents
+
+    render_once = remember_results(errors._render_error, identify_error)
+
+    def render_error(request, status, *contents, **more):
+        return HttpResponse(render_once(request, status, *contents, **more).content, status=status)
+
+    monkeypatch.setattr(errors, "_render_error", render_error)
+
+
 def is_refused(response):
     asks_for_login = response.status_code == 302 and re.match(r"(/admin)?/login/", response["Location"])
     return bool(asks_for_login) or response.status_code in (401, 403)
@@ -210,6 +246,7 @@ def test_another_local_account_reads_only_the_demos_on_every_route(monkeypatch):
     WhatIfJob.objects.update(title=SECRET)
     Case.objects.update(title=SECRET)
     services.cluster_branch(Cluster.objects.get(name="demo").pk, name=f"{SECRET}-branch")
+    share_repeated_work(monkeypatch)
     opened = set()
     for route in (route for route in ROUTES if not route.name.startswith("admin:")):  # closed to all anonymous readers
         response, text, _ = request(client, route, "GET", build_url(route, user, demo))
@@ -247,6 +284,7 @@ def test_every_route_for_every_role(role, settings, monkeypatch):
         restrict_cluster(name, [Group.objects.get_or_create(name="team")[0].name])
     secrets = {"admin": [], "local": [SECRET, LIVE], "remote": [SECRET, LIVE]}.get(role, [SECRET])
 
+    share_repeated_work(monkeypatch)
     wrong, revealing = [], set()
     for route in ROUTES:
         for method in list_methods(route):

@@ -9,6 +9,7 @@ from tests.dashboard.uniteddeployments.test_united import ADDRESS, made, rows
 from tests.dashboard.uniteddeployments.test_united_history import told
 from tests.engine.test_controllers_united import in_zone
 from tests.engine.workload_world import a_united_deployment
+from tests.sampling import sample_cases
 from tests.scheduler.test_controllers_tables import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
@@ -64,7 +65,7 @@ def test_a_batch_that_partitions_hold_back_is_told_where_a_later_one_goes_on(bro
 def test_title_and_sentence_agree_at_every_moment_of_the_past(browser, rolled):
     rolled.refresh_from_db()
     titles = set()
-    for at in (*range(8, rolled.seq, 5), rolled.seq):
+    for at in (*sample_cases(range(8, rolled.seq, 5), every=3), rolled.seq):
         then = browser.get(ADDRESS, {"at": at}).context
         total, title = then["total"], then["plan_title"]
         titles.add(title)
