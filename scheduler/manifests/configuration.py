@@ -75,7 +75,7 @@ def find_configurations(value: Any) -> list[Any]:
     if _has_type(value, *_OPENSHIFT) and REDUCED_ANNOTATION not in _get_mapping(value, "metadata", "annotations"):
         return [_convert_openshift(_get_mapping(value, "spec"))]
     if value.get("kind") == _TALOS and "/" not in str(value.get("apiVersion")):
-        return [_read_talos(value.get("config") or {})]
+        return [_read_talos(value)]
     if "kind" not in value and (talos := _get_mapping(value, "cluster", "scheduler", "config")):
         return [DEFAULT_DOCUMENT | talos]
     return []
@@ -119,9 +119,10 @@ def _read_aks(spec: Manifest) -> list[Any]:
     return documents
 
 
-def _read_talos(config: Any) -> Manifest:
-    if not isinstance(config, dict):
-        raise FileError(InputProblem("config", 0, f"expected the fields of a {KIND}"))
+def _read_talos(value: Manifest) -> Manifest:
+    config = value.get("config") or {}
+    if not isinstance(config, dict) or "profiles" in value:
+        raise FileError(InputProblem("config", 0, f"expected the fields of a {KIND} under this key"))
     return DEFAULT_DOCUMENT | config
 
 
@@ -169,7 +170,7 @@ def find_only_place(found: dict[str, Any]) -> str | None:
 
 def remove_extender_credentials(document: Manifest) -> None:
     """Extenders are never called, and a stored configuration is readable by every user."""
-    for extender in filter(None, document.get("extenders", ())):
+    for extender in document.get("extenders", ()):
         extender.pop("tlsConfig", None)
         extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", extender.get("urlPrefix", ""))
 

@@ -149,8 +149,9 @@ def test_what_has_no_effect_is_reported(write, text, warning):
     [
         (LOG[:900], ":1: the configuration in this log is cut off"),
         (ALPHA + "algorithmSource: {policy: {}}", "the Policy itself"),
+        ("apiVersion: v1alpha1\nkind: KubeSchedulerConfig\nprofiles: []", "config: expected the fields"),
     ],
-    ids=range(2),
+    ids=range(3),
 )
 def test_an_incomplete_configuration_is_refused(write, text, error):
     with pytest.raises(offline.Unreadable, match=error):

@@ -15,7 +15,7 @@ _ADDED = Notice(
 
 def index_profiles(document: Manifest) -> dict[str, Manifest]:
     """Return the profiles of a valid configuration as they are written, by scheduler name."""
-    profiles = [profile or {} for profile in document.get("profiles") or [{}]]
+    profiles = document.get("profiles") or [{}]
     return {profile.get("schedulerName") or DEFAULT_SCHEDULER_NAME: profile for profile in profiles}
 
 
