@@ -20,7 +20,7 @@ from scheduler.fixes.ranking import order_remedies
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.risk_levels import list_drawbacks
 from scheduler.fixes.search import Search, Tried, extend_titles, is_recovery
-from scheduler.fixes.together import CONFLICT, FirstFix, JointSearch, JointTrials
+from scheduler.fixes.together import CONFLICT, NO_FIX, FirstFix, JointSearch, JointTrials
 from scheduler.what_if.baseline import LARGE_PODS, Baseline
 from scheduler.what_if.question import Question
 from scheduler.what_if.remedies import try_on_drain, try_on_workloads
@@ -174,8 +174,8 @@ def join_answer(finder: ProblemFinder, finding: Finding) -> tuple[Finding, tuple
     if (search := find_search(finder, finding)) is None:
         return finding, earlier
     leaders = search.try_scaling()[:1] if _has_working_pool_remedy(finding) else _list_effective(search, 1)
-    usable = (tried for tried in leaders if tried.result.fits and CONFLICT not in tried.risks)
-    return finding, (*earlier, *(FirstFix.from_tried(search, tried) for tried in usable))
+    best = next((tried for tried in leaders if tried.result.fits and CONFLICT not in tried.risks), None)
+    return finding, (*earlier, FirstFix.from_tried(search, best) if best else NO_FIX)
 
 
 def has_pool_remedies(finding: Finding) -> bool:

@@ -91,6 +91,14 @@ def apply_steps(state: Simulation, steps: Sequence[Step], handle: Callable[[Comm
         execution.run_controllers()
 
 
+def schedule_first(state: Simulation, keys: Iterable[str], handle: Callable[[Command], object]) -> None:
+    """Schedule those of these pods that are Pending and fit, ahead of the queue."""
+    execution = _Execution(state, handle)
+    for key in keys:
+        if (pod := state.pod(key)) and not pod.node_name and state.queued(key):
+            execution.bind(pod)
+
+
 def apply_edits(state: Simulation, edits: Iterable[Step], handle: Callable[[Command], object]) -> None:
     """Apply the edits as they are, through `handle`. Those of objects that are gone are skipped. Raises PodiumError."""
     execution = _Execution(state, handle)
@@ -137,7 +145,7 @@ class _Execution:
             for key, pending in self.shrunk.items():
                 self.moved += [pod.key for pod in summarize_workload(self.state, key).pending if pod.key not in pending]
             for pod in self.moved:
-                self._bind(self.state.pods[pod])
+                self.bind(self.state.pods[pod])
             self.moved, self.shrunk = [], {}
 
     def run_controllers(self) -> None:
@@ -151,7 +159,7 @@ class _Execution:
             return
         self.run_controllers()
         for pod in [one.pod for one in state.queue.active if get_daemon_node(one.pod) in names]:
-            if message := self._bind(pod):
+            if message := self.bind(pod):
                 raise Refused(f"DaemonSet pod `{pod.key}` does not fit on the new node ({message})")
 
     def _delete(self, key: ObjectKey) -> None:
@@ -202,7 +210,7 @@ class _Execution:
             )
         return status
 
-    def _bind(self, pod: Pod) -> str:
+    def bind(self, pod: Pod) -> str:
         """Schedule a pod ahead of the queue. Return the scheduler's message if no node takes it."""
         decision = self.state.new_cycle(pod).run()
         if not decision.node:

@@ -19,7 +19,7 @@ from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.uniteddeployment import get_subset_name, is_reserved
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED
-from scheduler.fixes.execution import apply_steps, get_daemon_node
+from scheduler.fixes.execution import apply_steps, get_daemon_node, schedule_first
 from scheduler.fixes.kubectl import is_repeatable
 from scheduler.fixes.original_rules import find_breaches
 from scheduler.fixes.plan import Recreate, Resize, Step
@@ -87,6 +87,10 @@ class FirstFix:
         return {(node, put.path[-1]): put.value for node, put in puts if put.path[:-1] == ("metadata", "labels")}
 
 
+NO_FIX = FirstFix("", (), frozenset())
+"""Stands for a search that found nothing, so that it counts toward `MAX_FIRST_FIXES` too."""
+
+
 def _replaces_label(earlier: Sequence[FirstFix], fix: FirstFix) -> bool:
     """A play would not show this: the pods that needed the label are running by then."""
     labels = fix.node_labels
@@ -106,7 +110,7 @@ class JointTrials:
 
     def review(self, earlier: tuple[FirstFix, ...], fix: FirstFix) -> list[Risk]:
         """Return what goes wrong with a fix after the earlier ones, although it does not when it is made alone."""
-        if not earlier:
+        if set(earlier) <= {NO_FIX}:
             return []
         if _replaces_label(earlier, fix):
             return [CONFLICT]
@@ -127,7 +131,7 @@ class JointTrials:
 
     def find_state(self, fixes: tuple[FirstFix, ...]) -> Simulation | None:
         """Return the state after the fixes, or None if they cannot be played to their end."""
-        if not fixes:
+        if set(fixes) <= {NO_FIX}:
             return self._start if len(_list_waiting(self._start)) <= _MAX_PENDING else None
         run = self._play(fixes)
         return run.after if run and not run.is_exhausted else None
@@ -138,19 +142,26 @@ class JointTrials:
         return _count_waiting(run.after) - Counter(others)
 
     def _play(self, fixes: tuple[FirstFix, ...]) -> TrialRun | None:
+        fixes = tuple(fix for fix in fixes if fix != NO_FIX)
         if fixes not in self._runs:
             state = self.find_state(fixes[:-1])
-            self._runs[fixes] = _play_fix(state, fixes[-1]) if state else None
+            self._runs[fixes] = _play_fix(state, fixes[-1], self._list_displaced(state)) if state else None
         return self._runs[fixes]
 
+    def _list_displaced(self, state: Simulation) -> list[str]:
+        """Return the pods that earlier fixes have left Pending."""
+        known = {pod.key for pod in _list_waiting(self._start)}
+        return [pod.key for pod in _list_waiting(state) if pod.key not in known]
 
-def _play_fix(state: Simulation, fix: FirstFix) -> TrialRun | None:
-    """Return the settled run, or None if the cluster refuses a step."""
+
+def _play_fix(state: Simulation, fix: FirstFix, rivals: list[str]) -> TrialRun | None:
+    """Return the settled run, or None if the cluster refuses a step. The `rivals` win any race for new room."""
     run, steps = TrialRun(state, autoscalers=fix.autoscalers), list(_adapt_steps(state, fix.steps))
     for key in dict.fromkeys(step.key for step in steps if step.key[0] in MANAGED and state.cluster.get(*step.key)):
         run.prepare_rollout(key)
     try:
         apply_steps(run.after, steps, lambda command: run.apply([command]))
+        schedule_first(run.after, rivals, lambda command: run.apply([command]))
     except PodiumError:
         return None
     ending = Ending(run.after, follows_change)
