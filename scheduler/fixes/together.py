@@ -232,5 +232,11 @@ class JointSearch(Search):
         known = {candidate[0].title for candidate in self.candidates}
         for candidate in search.candidates:
             edited = (edit.key for fix in candidate for edit in fix.edits if not isinstance(edit, Create))
-            if candidate[0].title not in known and all(self.simulation.cluster.get(*key) for key in edited):
+            if candidate[0].title not in known and all(_is_in_place(self.simulation, state, key) for key in edited):
                 self.candidates.append(candidate)
+
+
+def _is_in_place(before: Simulation, after: Simulation, key: ObjectKey) -> bool:
+    """Return whether the object existed before the earlier fixes and, if it is a pod, had the same node."""
+    old, new = before.cluster.get(*key), after.cluster.get(*key)
+    return old.node_name == new.node_name if isinstance(old, Pod) and isinstance(new, Pod) else old is not None
