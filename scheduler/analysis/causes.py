@@ -187,6 +187,14 @@ class RootCause:
     def chain(self) -> tuple[Link, ...]:
         return (*self.path, Link(self.text, self.source, self.subject))
 
+    def borrow(self, link: Link) -> Self:
+        """Return the cause of `link.subject` as that of something which waits for it. A conflict says whose it is."""
+        if not self.has(Trait.CONFLICT) or not self.allows_search:
+            return self.prepend(link)
+        name = format_key(link.subject)
+        text, advice = f"It waits for {name}, which cannot be scheduled: {self.title}.", f"Get {name} scheduled first."
+        return replace(self, text=text, advice=advice, allows_search=False).prepend(link)
+
     def prepend(self, *links: Link) -> Self:
         """Return the cause with these links at the start of its chain. A detour that returns to the last is cut out."""
         start = self.path.index(links[-1]) + 1 if links and links[-1] in self.path else 0

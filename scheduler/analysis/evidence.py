@@ -217,7 +217,7 @@ class Evidence:
             if (cause := self.follow(key)) and (cause.progress.is_problem or key[0] != "Pod"):
                 where = f" on `{node}`" if node else ""
                 text = f"{format_key(key)}{where} is not running properly. By its name, it is responsible for this."
-                return cause.prepend(Link(text, "simulated", key))
+                return cause.borrow(Link(text, "simulated", key))
         return None
 
     def _list_components(self, words: tuple[str, ...], node: str) -> Iterator[ObjectKey]:

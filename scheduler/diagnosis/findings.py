@@ -371,9 +371,11 @@ def _rank_finding(finding: Finding) -> tuple[bool, bool, bool, bool, float, int,
     return not is_problem, not is_down, is_minor, not is_failing, -lost, status, -len(finding.pods), finding.title
 
 
-def _rank(symptom: Symptom) -> tuple[int, bool, float, int, ObjectKey]:
-    share = symptom.ready / symptom.desired if symptom.desired else 1
-    return list(Status).index(symptom.status), not symptom.affected, share, -len(symptom.cause.path), symptom.subject
+def _rank(symptom: Symptom) -> tuple[int, bool, bool, float, int, ObjectKey]:
+    share, cause = symptom.ready / symptom.desired if symptom.desired else 1, symptom.cause
+    is_borrowed = cause.has(Trait.CONFLICT) and not cause.allows_search
+    status = list(Status).index(symptom.status)
+    return status, not symptom.affected, is_borrowed, share, -len(cause.path), symptom.subject
 
 
 def _build_finding(symptoms: list[Symptom], now_us: int) -> Finding:

@@ -77,7 +77,7 @@ def trace_unschedulable(evidence: Evidence, cycle: Cycle, conflict: Conflict | N
         for party in conflict.blocker.parties:
             awaited = state.cluster.get(*party.key)
             if not (isinstance(awaited, Pod) and awaited.node_name) and (cause := evidence.follow(party.key)):
-                yield cause.prepend(Link(party.text, "simulated", party.key))
+                yield cause.borrow(Link(party.text, "simulated", party.key))
 
 
 def _trace_resource(evidence: Evidence, resource: str, conflict: Conflict | None) -> RootCause:

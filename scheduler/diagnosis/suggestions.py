@@ -12,9 +12,11 @@ from scheduler.diagnosis.findings import Finding
 from scheduler.diagnosis.problems import Problem, ProblemFinder
 from scheduler.diagnosis.rechecks import recheck_cause
 from scheduler.engine.errors import PluginError, Refused
+from scheduler.engine.formatting import list_names
 from scheduler.engine.framework.fixes.change import Aim, get_aim
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.placement import find_placement_fixes
 from scheduler.fixes.ranking import order_remedies
 from scheduler.fixes.report import build_remedy
@@ -173,9 +175,29 @@ def join_answer(finder: ProblemFinder, finding: Finding) -> tuple[Finding, tuple
         return finding, earlier if CONFLICT in risks else (*earlier, first)
     if (search := find_search(finder, finding)) is None:
         return finding, earlier
+    if own and (contested := _find_contested(search, own)):
+        rivals = list_names(key for key, _ in contested.result.also)
+        own = replace(own, result=f"First find another node for {rivals}, which would take this room.")
+        finding = finding.replace_remedies([own, *finding.cause.remedies[1:]])
+        return finding, (*earlier, replace(NO_FIX, id=contested.fix.id))
     leaders = search.try_scaling()[:1] if _has_working_pool_remedy(finding) else _list_effective(search, 1)
     best = next((tried for tried in leaders if tried.result.fits and CONFLICT not in tried.risks), None)
     return finding, (*earlier, FirstFix.from_tried(search, best) if best else NO_FIX)
+
+
+def _find_contested(search: Search, remedy: Remedy) -> Tried | None:
+    """Return the search's trial of an untried remedy, if it fails because other pods take the room."""
+    if remedy.result or not remedy.commands:
+        return None
+    with suppress(Refused, PluginError):
+        places = [place for place, (fix, *_) in enumerate(search.candidates) if get_aim(fix) is Aim.CAUSE]
+        for tried in map(search.try_candidate, places):
+            if (
+                search.is_contested(tried)
+                and tuple(write_commands(search.simulation, tried.result.plan)) == remedy.commands
+            ):
+                return tried
+    return None
 
 
 def has_pool_remedies(finding: Finding) -> bool:

@@ -76,7 +76,8 @@ def apply_plan(state: Simulation, key: str, plan: Plan, handle: Callable[[Comman
         _Execution(state, handle).apply(Delete(pod_key(target)))
     apply_steps(state, plan.steps, handle)
     keys = [pod.key for pod in summarize_workload(state, workload).pending] if workload else [key]
-    handle(ActivatePods(tuple(one for one in keys if state.queued(one))))
+    rivals = [queued.key for queued in state.queue.backing_off]  # their backoff is over before a person has acted
+    handle(ActivatePods(tuple(pod for pod in dict.fromkeys((*rivals, *keys)) if state.queued(pod))))
 
 
 def apply_steps(state: Simulation, steps: Sequence[Step], handle: Callable[[Command], object]) -> None:

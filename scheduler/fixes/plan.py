@@ -50,6 +50,7 @@ from scheduler.fixes.resizing import list_pods_to_resize
 from scheduler.fixes.subset_templates import SubsetEditor
 
 _GATES, _TOLERATIONS, _VOLUME_NAME = ("spec", "schedulingGates"), ("spec", "tolerations"), ("spec", "volumeName")
+_VOLUME_FIELDS = {"claimRef", "uid", "storageClassName", "phase"}  # those that need no change of the disk
 _BINDING = (BIND_COMPLETED, BOUND_BY_CONTROLLER, SELECTED_NODE, PROVISIONER)
 
 
@@ -237,7 +238,7 @@ class _Planner:
             taints = msgspec.convert(list_removed_taints(self.state.get_manifest(edit.key), edit.puts), list[Taint])
             if any(path[0] == "status" for path in paths) or any(map(is_temporary_taint, taints)):
                 return "Make this change on the node itself."
-        if kind == VOLUME and (not paths or {path[-1] for path in paths} - {"claimRef", "storageClassName", "phase"}):
+        if kind == VOLUME and (not paths or {path[-1] for path in paths} - _VOLUME_FIELDS):
             return "Make this change in your storage system first."
         if isinstance(edit, Create) and edit.manifest["metadata"].get("ownerReferences"):
             return "Check the pod's events to see why its controller has not done this."

@@ -1,8 +1,9 @@
 """Assess the risks of a fix: disrupted pods, violated budgets, lost replicas or data, and smaller requests."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import cast
 
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.reported import list_waiting_containers
@@ -10,16 +11,18 @@ from scheduler.analysis.workloads import find_obstacle, summarize_workload
 from scheduler.engine.admission.rejections import RejectionCode, decode_rejection
 from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import SAFE_TO_EVICT
 from scheduler.engine.autoscalers.karpenter.do_not_disrupt import forbids_disruption
-from scheduler.engine.controllers.volumes import CLAIM
+from scheduler.engine.controllers.volumes import CLAIM, VOLUME
 from scheduler.engine.formatting import count, join_words, list_names
 from scheduler.engine.framework.fixes.change import Delete, Effort, Fix, Patch
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import ObjectKey, PersistentVolume, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import KIND as BUDGET
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.owners import controller_of, is_orphan
+from scheduler.engine.volumes.claims import claims_of
+from scheduler.engine.volumes.matching import is_former_volume
 from scheduler.fixes.effects import Effects
 from scheduler.fixes.kubectl import describe_ownership
 from scheduler.fixes.patches import get_path
@@ -58,6 +61,7 @@ _BY_KIND = {
     "no-claim": DataLeftBehind(Level.DESTRUCTIVE, "The pod's data is no longer persistent."),
     "restore-volume": DataLeftBehind(Level.HIGH, "Anything written after the backup or snapshot is lost."),
     "volume-free": Risk(Level.HIGH, "The pod can read and overwrite the data on the volume."),
+    "former-volume": Risk(Level.MEDIUM, "The pod starts with the old data, which may have been given up on purpose."),
     "rollout": Risk(Level.MEDIUM, "Old pods stop before their replacements are ready, in later rollouts too."),
     "default-class": Risk(Level.LOW, "Every claim without a class gets this one."),
     "host-port": ClientRisk(Level.MEDIUM, "Clients of the old host port no longer reach the pod."),
@@ -86,7 +90,7 @@ def assess_risks(state: Simulation, pod: Pod, fix: Fix, result: Result) -> tuple
     risks += [*_assess_effects(replace(result.effects, dips=dips)), *_assess_rescalings(result.effects)]
     changed = (step.key for step in result.plan.changes if step.key not in result.plan.unapplied)
     risks += [Risk(Level.LOW, text) for key in changed if (text := describe_ownership(state, key))]
-    risks += [*assess_cuts(state, pod, fix), *assess_scaling(state, fix)]
+    risks += [*assess_cuts(state, pod, fix), *assess_scaling(state, fix), *_assess_former_volumes(state, pod, fix)]
     if fix.effort >= Effort.GROW and "right-size" not in fix.kind and not any(one.level for one in risks):
         grows = fix.new_node or (fix.effort == Effort.GROW and any(edit.key[0] != "Pod" for edit in fix.edits))
         risks.append(Risk(Level.MEDIUM, "Needs more capacity." if grows else "Relaxes a rule that may be deliberate."))
@@ -143,6 +147,21 @@ def _assess_replicas(state: Simulation, key: ObjectKey, replicas: int) -> Iterat
             yield Risk(Level.HIGH, f"{format_key(key)} may not work with several replicas.")
     if autoscaler:
         yield InherentRisk(Level.HIGH, f"HorizontalPodAutoscaler `{autoscaler.name}` {effect}.")
+
+
+def _assess_former_volumes(state: Simulation, pod: Pod, fix: Fix) -> Iterator[Risk]:
+    """Yield a risk for each recreated claim that gets another volume than the one with its data."""
+    edited = {edit.key for edit in fix.edits}
+    if not any(key[0] in (CLAIM, VOLUME, "StorageClass") for key in edited):
+        return
+    claims = (use.found for use in claims_of(pod, state.cluster.peek_snapshot()))
+    for claim in (claim for claim in claims if claim and not claim.spec.volume_name):
+        volumes = cast(Iterable[PersistentVolume], state.objects(VOLUME))
+        former = [volume.name for volume in volumes if is_former_volume(volume, claim)]
+        if former and edited.isdisjoint((VOLUME, "", name) for name in former):
+            yield DataLeftBehind(
+                Level.HIGH, f"Claim `{claim.name}` does not get its old data, on {list_names(former)}."
+            )
 
 
 def _assess_label(state: Simulation, key: ObjectKey, label: str, value: str | None) -> Iterator[Risk]:

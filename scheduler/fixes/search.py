@@ -10,7 +10,7 @@ from itertools import compress
 from msgspec import structs
 
 from scheduler.analysis.withdrawn_pods import restore_withdrawn_pod
-from scheduler.analysis.workloads import list_owners
+from scheduler.analysis.workloads import find_top_owner, list_owners
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.explain.pending.narrowing import narrow_nodes
@@ -20,6 +20,7 @@ from scheduler.engine.framework.fixes.combining import combine_fixes
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pods import is_active
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.candidates import MAX_CANDIDATES, candidates, in_order, suggest_enqueue_fixes
 from scheduler.fixes.execution import get_daemon_node
@@ -148,6 +149,16 @@ class Search:
     def as_it_is(self) -> Result:
         """Return the result of a dry run without any fix."""
         return simulate_fix(self.simulation, self.key, (), self._prepared)
+
+    def is_contested(self, tried: Tried) -> bool:
+        """Return whether a fix fails only because other Pending pods take the room first."""
+        if tried.result.outcome != "no help" or not tried.result.also:
+            return False
+        state, own = fork(self._prepared), find_top_owner(self.simulation, pod_key(self.pod))
+        for pod in state.pods.values():
+            if not pod.node_name and find_top_owner(state, pod_key(pod)) != own:
+                state.queue.remove(pod.key)
+        return simulate_fix(self.simulation, self.key, tried.fix.edits, state).fits
 
     def tried(self, first: int = 0) -> Iterator[Tried]:
         """Lazily test the candidates from index `first` on, in order.

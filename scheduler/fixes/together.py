@@ -60,6 +60,7 @@ class FirstFix:
     """The change that an answer offers first for one problem. It holds no state, so it can be cached.
 
     `goals` are the pods that it has to schedule, and `breached` the owners whose loss of spread it states.
+    One without steps only reserves the room that the fix `id` makes, so that no later problem takes it.
     """
 
     id: str
@@ -110,7 +111,9 @@ class JointTrials:
 
     def review(self, earlier: tuple[FirstFix, ...], fix: FirstFix) -> list[Risk]:
         """Return what goes wrong with a fix after the earlier ones, although it does not when it is made alone."""
-        if set(earlier) <= {NO_FIX}:
+        if any(other.id == fix.id and not other.steps for other in earlier):
+            return [CONFLICT]
+        if not fix.steps or not any(other.steps for other in earlier):
             return []
         if _replaces_label(earlier, fix):
             return [CONFLICT]
@@ -131,7 +134,7 @@ class JointTrials:
 
     def find_state(self, fixes: tuple[FirstFix, ...]) -> Simulation | None:
         """Return the state after the fixes, or None if they cannot be played to their end."""
-        if set(fixes) <= {NO_FIX}:
+        if not any(fix.steps for fix in fixes):
             return self._start if len(_list_waiting(self._start)) <= _MAX_PENDING else None
         run = self._play(fixes)
         return run.after if run and not run.is_exhausted else None
@@ -142,7 +145,7 @@ class JointTrials:
         return _count_waiting(run.after) - Counter(others)
 
     def _play(self, fixes: tuple[FirstFix, ...]) -> TrialRun | None:
-        fixes = tuple(fix for fix in fixes if fix != NO_FIX)
+        fixes = tuple(fix for fix in fixes if fix.steps)
         if fixes not in self._runs:
             state = self.find_state(fixes[:-1])
             self._runs[fixes] = _play_fix(state, fixes[-1], self._list_displaced(state)) if state else None

@@ -143,6 +143,7 @@ def prepare_trials(base: Simulation) -> Simulation:
     """Return a fork in which each controller reacts once a fix touches its workload."""
     state = fork(base)
     keep_security_defaults(state)
+    _order_queue_by_age(state)
     if not state.settings.controllers and not state.unseen_quota_usage:
         Policies(state).keep_reported_usage()
     for command in enable_controllers(state):
@@ -152,6 +153,18 @@ def prepare_trials(base: Simulation) -> Simulation:
     keys = {get_key(kind, one): one.spec.template for kind, one in workloads}
     state.ignored_workloads = frozenset(key for key, template in keys.items() if not template or _is_huge(state, key))
     return state
+
+
+def _order_queue_by_age(state: Simulation) -> None:
+    """Let older pods go first, as in their cluster. A dump queues them at one instant, which a heap does not order."""
+
+    def rank_queued(queued: QueuedPod) -> tuple[int, str, str]:
+        return queued.entry.timestamp_us, queued.pod.metadata.creation_timestamp or "", queued.tie
+
+    ordered = sorted(state.queue.active, key=rank_queued)
+    for lead_us, queued in enumerate(reversed(ordered), 1):
+        entry = msgspec.structs.replace(queued.entry, timestamp_us=queued.entry.timestamp_us - lead_us)
+        state.queue.put(queued.pod, entry, ACTIVE)
 
 
 def _is_huge(state: Simulation, key: ObjectKey) -> bool:
@@ -168,11 +181,13 @@ def simulate_fix(
     others: Sequence[Pod] = (),
     *,
     autoscalers: bool = False,
+    grace_periods: bool = False,
 ) -> Result:
     """Test the edits in a dry run and return the result for the pending pod `key`.
 
     Pass the result of `prepare_trials` as `prepared` to reuse it across fixes. The fix fits only if the pending pods
-    `others` are scheduled too. With `autoscalers`, node autoscalers run as well.
+    `others` are scheduled too. With `autoscalers`, node autoscalers run as well. With `grace_periods`, deleted pods
+    stay on their nodes while they stop.
     """
     plan, state = Plan(changes=list(edits)), prepared or prepare_trials(base)
     try:
@@ -185,6 +200,7 @@ def simulate_fix(
 
         def play(without: Iterable[str] = ()) -> Result:
             run = TrialRun(state, autoscalers=autoscalers)
+            run.after.stops_at_once = not grace_periods
             for bystander in without:
                 run.after.queue.remove(bystander)
             for changed_key in filter(lambda key: state.cluster.get(*key), dict.fromkeys(rolled)):

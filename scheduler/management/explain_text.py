@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from scheduler.analysis.autoscaling.outlook import Outlook
+from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import RootCause
 from scheduler.analysis.withdrawn_pods import is_withdrawn
 from scheduler.diagnosis.pods import Diagnosis
@@ -56,7 +57,8 @@ def format_explanation(
         details += ["", "In the simulation:" if diagnosis.disagreement else "By itself:"] if simulation else []
         details += simulation
     elif diagnosis and cause:
-        lead = format_sentences([f"{pod.key} is Pending. {cause.title}."], "")
+        title = "" if cause.has(Trait.CONFLICT) else f"{cause.title}."  # that would be another pod's conflict
+        lead = format_sentences([join_sentences(f"{pod.key} is Pending.", title)], "")
         reason = cause.detail
         details = [*simulation, *_list_details(diagnosis, cause, simulated=False)]
     else:

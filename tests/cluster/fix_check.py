@@ -7,6 +7,7 @@ from collections import Counter
 from contextlib import suppress
 
 from scheduler.engine.objects import CLUSTER_SCOPED, copy_without_nulls, key_of
+from scheduler.engine.objects.patch import merge_patch
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.volumes.claims import SELECTED_NODE
 from scheduler.fixes.kubectl import write_commands
@@ -103,6 +104,8 @@ class Site:
     def add(self, manifest):
         kind, name = manifest["kind"], manifest["metadata"]["name"]
         body = with_metadata({**manifest, "apiVersion": VERSIONS[kind]}, namespace=None, resourceVersion=None)
+        if body.get("spec", {}).get("claimRef", {}).get("namespace") == "default":
+            body = merge_patch(body, {"spec": {"claimRef": {"namespace": self.namespace}}})
         if any(one["metadata"]["name"] == name for one in self.list(kind)):
             for suffix in ("", "/status") if kind == "Node" else ("",):
                 self.plane.request("PUT", f"{self.path(kind)}/{name}{suffix}", body)

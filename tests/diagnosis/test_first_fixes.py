@@ -8,14 +8,16 @@ import pytest
 from scheduler.diagnosis.audit import audit_cluster
 from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.diagnosis.suggestions import suggest_remedies
+from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes import together
 from scheduler.fixes.report import build_remedy
+from scheduler.fixes.search import Search
 from tests.diagnosis import objects
 from tests.diagnosis.first_fix_check import find_first_fixes
 from tests.diagnosis.test_findings import run, written
 from tests.diagnosis.test_subsets import build_united
 from tests.engine.storage_builders import a_claim, using
-from tests.fixes.fix_cases import CASES, USER, near, node, pod, workload
+from tests.fixes.fix_cases import CASES, HOST, USER, near, node, pod, workload
 from tests.fixes.test_fix_ranking import find_fixes, list_kinds
 from tests.fixes.test_placement_fixes import write_dump
 
@@ -160,3 +162,36 @@ def test_a_fix_covers_the_later_replicas_of_every_stateful_set():
     cluster = [node(), pod("w", "4", nodeName="a"), workload(cpu="4"), workload("StatefulSet", "y", "4", 2)]
     ((_, tried),) = find_first_fixes(cluster)[1]
     assert [bool(replica.node_name) for replica in tried.result.after.pods.values()] == [True] * 4
+
+
+def test_older_pods_go_first_in_a_trial():
+    rivals = [objects.pod(name, age=600, cpu="2") for name in "uv"]
+    pinned = objects.pod("x", age=300, cpu="2", nodeSelector={HOST: "b"})
+    nodes = [manifest | {"apiVersion": "v1"} for manifest in (node("n1"), node("b", unschedulable=True))]
+    state = load_simulation([*nodes, objects.assigned("w", cpu="4"), *rivals, pinned], None)
+    (tried,) = (tried for tried in Search(state, "default/x").tried() if tried.fix.kind == "uncordon")
+    assert (tried.result.outcome, dict(tried.result.also)) == ("no help", {"default/u": "b", "default/v": "b"})
+
+
+def test_the_room_that_one_problem_needs_is_not_given_to_the_next(answer):
+    cluster = [node(), node("b", unschedulable=True), workload(name="v", cpu="2", replicas=4)]
+    text = answer([*cluster, workload(cpu="2", nodeSelector={HOST: "b"})])
+    assert "First find another node for default/v-" in text
+    assert "Fix: Uncordon" not in text
+
+
+def test_a_recreated_claim_gets_its_former_volume_before_an_empty_one():
+    former, empty = map(build_remedy, find_fixes(CASES["former volume"][0])[:2])
+    assert (former.title, former.drawbacks) == ("Give claim `data` its former volume `pv` back, with its data", ())
+    assert empty.drawbacks == ("Claim `data` does not get its old data, on `pv`.",)
+
+
+def test_a_volume_that_another_claim_names_is_not_offered():
+    assert "claim-modes" not in list_kinds([*CASES["access modes"][0], a_claim("other", size="99Gi", volumeName="pv")])
+
+
+def test_a_pod_is_not_given_the_conflict_of_the_pod_that_it_waits_for(capsys, tmp_path):
+    cluster = write_dump(tmp_path, [node(), workload(nodeSelector={"a": "z"}), workload(name="w", affinity=near("x"))])
+    assert "Fix: Label a with a=z." in run(capsys, "diagnose", "--fixes", *cluster).out
+    lines = run(capsys, "explain", "deploy/w", *cluster).out.splitlines()
+    assert lines[1].startswith("It waits for Deployment default/x, which cannot be scheduled")

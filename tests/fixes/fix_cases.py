@@ -99,6 +99,7 @@ USER = workload(volumes=using("data"))
 LOCAL = a_volume(
     storageClassName="late", nodeAffinity={"required": {"nodeSelectorTerms": [zone_term("gone", key=HOST)]}}
 )
+FORMER = {"phase": "Released", "claimRef": {"namespace": "default", "name": "data", "uid": "1"}}
 POLITE = priority_class("polite", 500, preemptionPolicy="Never")
 FAR = [{"matchLabelExpressions": [{"key": ZONE, "values": ["far"]}]}]
 GATED = {"schedulingGates": [{"name": "example.com/hold"}]}
@@ -281,6 +282,8 @@ CASES = {
         storage({"phase": "Released", "claimRef": {"namespace": "old", "name": "old", "uid": "1"}}),
         "volume-free",
     ),
+    "former volume": (storage(FORMER), "former-volume volume"),
+    "former immediate volume": (storage(FORMER | {"storageClassName": ""}, storageClassName=""), "former-volume"),
     "unbound match": (storage({"storageClassName": ""}, storageClassName=""), "bind-claim"),
 }
 

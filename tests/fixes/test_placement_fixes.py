@@ -79,9 +79,10 @@ def test_a_united_deployment_is_replayed_and_spread_by_subset(capsys, tmp_path, 
     (report,) = json.loads(run(capsys, "explain", "uniteddeployment/x", "--fixes", "-o", "json", *files).out)
     replays = report["workload"]["placement"]["replays"]
     assert [(replay["group"], replay["reproduced"]) for replay in replays] == [("Subset b", False), ("Subset a", True)]
-    assert [fix["pods_by_node"] for fix in report["fixes"]] == [{"b": 1, "c": 1}] * 2
-    assert [fix["kind"] for fix in report["fixes"]] == ["restart", "spread"]
-    assert "A restart alone does as well." in report["fixes"][1]["risks"]
+    # In the other rollouts, old pods that are still stopping can push both new ones to c.
+    kinds = ["restart", "spread"] if template == "statefulSetTemplate" else ["spread"]
+    assert {fix["kind"]: fix["pods_by_node"] for fix in report["fixes"]} == {kind: {"b": 1, "c": 1} for kind in kinds}
+    assert ("A restart alone does as well." in report["fixes"][-1]["risks"]) == ("restart" in kinds)
 
 
 def test_pods_that_need_no_change_say_so(capsys, tmp_path):

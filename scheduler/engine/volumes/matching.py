@@ -141,6 +141,14 @@ def is_reserved(volume: PersistentVolume, claim: PersistentVolumeClaim) -> bool:
     return not reference.uid or reference.uid == claim.uid
 
 
+def is_former_volume(volume: PersistentVolume, claim: PersistentVolumeClaim) -> bool:
+    """Return whether the volume keeps the data of a deleted claim that had this claim's name."""
+    reference = volume.spec.claim_ref
+    if reference is None or volume.metadata.deletion_timestamp or is_reserved(volume, claim):
+        return False
+    return (reference.namespace, reference.name) == (namespace_of(claim), claim.name)
+
+
 def _is_free(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
     phase = volume.status.phase if volume.status else None
     return phase == "Available" and set(claim.spec.access_modes or ()) <= set(volume.spec.access_modes or ())

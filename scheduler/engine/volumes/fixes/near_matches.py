@@ -6,11 +6,13 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Literal, TypeAlias, cast
 
+from msgspec.structs import replace
+
 from scheduler.engine import labels
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import join_words
 from scheduler.engine.framework import CycleContext, Int64Array, Nodes
-from scheduler.engine.framework.fixes.change import Edit, Effort, Fix, Patch, Path, Put
+from scheduler.engine.framework.fixes.change import Aim, Edit, Effort, Fix, Patch, Path, Put
 from scheduler.engine.framework.fixes.combining import merge_fix_edits
 from scheduler.engine.objects import PersistentVolume, PersistentVolumeClaim
 from scheduler.engine.volumes.affinity import VolumeAccess
@@ -26,7 +28,7 @@ from scheduler.engine.volumes.fixes.storage_edits import (
     patch_claim_bound,
     patch_volume_bound,
 )
-from scheduler.engine.volumes.matching import STORAGE, get_capacity, get_requested_size, is_reserved
+from scheduler.engine.volumes.matching import STORAGE, get_capacity, get_requested_size, is_former_volume, is_reserved
 
 Mismatch: TypeAlias = Literal["size", "class", "modes", "kind", "selector", "used"]
 _MAX_RIVALS = 50
@@ -77,7 +79,14 @@ def _list_near_matches(cycle: CycleContext, claim: PersistentVolumeClaim, rows: 
         gaps = tuple(_find_mismatches(claim, volume)) if _is_obtainable(cycle, claim, volume) else None
         if gaps is not None and len(gaps) < 2 and (reach is None or reach.of(volume).any()):
             found.append(NearMatch(volume, gaps, int(get_capacity(volume))))
-    return sorted(found, key=lambda one: (len(one.gaps), abs(one.capacity - size), one.volume.name))
+
+    def rank_match(match: NearMatch) -> tuple[int, bool, int, str]:
+        is_foreign = not is_former_volume(match.volume, claim)
+        return len(match.gaps), is_foreign, abs(match.capacity - size), match.volume.name
+
+    claims = cast(Iterable[PersistentVolumeClaim], cycle.snapshot.kind(CLAIM).values())
+    named = {other.spec.volume_name for other in claims} - {claim.spec.volume_name}
+    return sorted((match for match in found if match.volume.name not in named), key=rank_match)
 
 
 def _is_obtainable(cycle: CycleContext, claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
@@ -130,7 +139,7 @@ def suggest_match_fixes(claim: PersistentVolumeClaim, one: NearMatch, *, binds: 
         title = f"Bind claim `{claim.name}` to volume `{one.volume.name}`"
         yield Fix("bind-claim", title, ends, Effort.SETTING, note=note)
     for fix in (fix for some in fixes for fix in some):
-        yield Fix(fix.kind, fix.title, merge_fix_edits([*fix.edits, *ends]), fix.effort, fix.size, note=fix.note)
+        yield replace(fix, edits=merge_fix_edits([*fix.edits, *ends]))
 
 
 def _suggest_claim_changes(claim: PersistentVolumeClaim, one: NearMatch) -> Iterator[Fix]:
@@ -188,7 +197,11 @@ def _suggest_volume_changes(claim: PersistentVolumeClaim, one: NearMatch) -> Ite
     if "class" in one.gaps:
         title = f"Give {who} {_describe_class_change(claim, one, of_claim=True)}"
         yield changed("volume-class", title, (Put(("spec", "storageClassName"), class_name(claim)),), Effort.NODE, 1)
-    if "used" in one.gaps:
+    if "used" in one.gaps and is_former_volume(one.volume, claim):
+        title = f"Give claim `{claim.name}` its former volume `{name}` back, with its data"
+        puts = (Put(("spec", "claimRef", "uid")), Put(("status", "phase"), "Available"))
+        yield replace(changed("former-volume", title, puts, Effort.NODE, 0), aim=Aim.CAUSE)
+    elif "used" in one.gaps:
         reserved = one.volume.spec.claim_ref
         note = (
             f"It was bound to claim `{reserved.namespace}/{reserved.name}` and still holds that data."
