@@ -209,15 +209,21 @@ class _Planner:
             own = [step for step in steps if isinstance(step, Recreate) and step.key == key]
             steps[:] = [step for step in steps if step not in own]
             steps += own or [self._recreate_pod(key, state.get_manifest(key))]
-        elif (workload := find_workload(state, self.pod)) and workload[0] != "Job":  # a Job would count failures
-            selector = get_path(state.get_manifest(workload), ("spec", "selector")) or {}
-            if selector.get("matchLabels") and not selector.get("matchExpressions"):
-                steps.append(Retry(workload, selector["matchLabels"]))
+        changed = (state.pods["/".join(edit.key[1:])] for edit in repelling if isinstance(edit, Patch))
+        waiting = (self.pod, *(pod for pod in changed if self._repels(pod, pod)))  # it repels its own replacement
+        for workload in dict.fromkeys(find_workload(state, pod) for pod in waiting):
+            if workload and workload[0] != "Job":  # a Job would count failures
+                selector = get_path(state.get_manifest(workload), ("spec", "selector")) or {}
+                if selector.get("matchLabels") and not selector.get("matchExpressions"):
+                    steps.append(Retry(workload, selector["matchLabels"]))
 
     def _is_repelled_by(self, other: Pod) -> bool:
-        namespace = self.state.cluster.get("Namespace", "", pod_key(self.pod)[1])
-        terms = get_valid_terms(PodInfo(other)).required_anti if other.node_name else ()
-        return any(term.matches(PodInfo(self.pod), namespace.labels if namespace else {}) for term in terms)
+        return self._repels(other, self.pod)
+
+    def _repels(self, running: Pod, pod: Pod) -> bool:
+        namespace = self.state.cluster.get("Namespace", "", pod_key(pod)[1])
+        terms = get_valid_terms(PodInfo(running)).required_anti if running.node_name else ()
+        return any(term.matches(PodInfo(pod), namespace.labels if namespace else {}) for term in terms)
 
     def _add(self, step: Patch | Clone | Create | Delete | Arguments | Recreate) -> None:
         self.plan.steps.append(step)

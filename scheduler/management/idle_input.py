@@ -25,7 +25,7 @@ def build_idle_error(given: Input, state: Simulation, refusals: Collection[str],
         return Unreadable([f"{start}, but some objects could not be read: see the warnings"])
     workloads = (summary for key, summary in summarize_workloads(state).items() if namespace in ("", key[1]))
     if short := [workload.title for workload in workloads if workload.missing]:
-        return Unreadable([f"{start}: the missing pods of {list_some(short)} were not created"])
+        return Unreadable([f"{start}: nothing created the missing pods of {list_some(short)}"])
     pods = [pod for pod in state.pods.values() if namespace in ("", namespace_of(pod))]
     if absent := describe_absent_nodes(state, pods):
         return Unreadable([f"{start}. {strip_markup(absent)}"])

@@ -194,7 +194,7 @@ class _WorkloadHistory:
         for old in self._old_sets:
             before = _read_number(old, "desired-replicas")
             if _read_number(old, "revision") == revision - 1 and before > replicas and self._list_rolled_turns():
-                return f"it had {before:,} replicas at its last rollout"
+                return f"it had {count(before, 'replica')} at its last rollout"
         are_original = last_us <= (get_created_us(current) or 0) + SECOND_US and len(self._pattern.pods) == replicas
         was_resized = revision == 1 and (current.metadata.generation or 0) > 1
         return "its ReplicaSet's spec has changed, and it has no newer pod" if was_resized and are_original else ""
