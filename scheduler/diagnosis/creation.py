@@ -55,6 +55,7 @@ _ADVICE: dict[str, str] = {
     "Namespace": "Give the pod template the securityContext that the message asks for. Only if it needs the "
     "privileges, relax the namespace's policy.",
 }
+_RUN_ADVICE = "Run the simulation, to see whether the missing pods fit."
 _JOB_CONTROLLER = "kubernetes.io/job-controller"
 _UNREACHABLE_WEBHOOK = (
     "Check the webhook's pods, its certificate, and that the control plane may connect to its port. If its add-on was "
@@ -281,6 +282,15 @@ def trace_scaled_down(summary: WorkloadSummary) -> RootCause | None:
     return RootCause(f"{title}.", code="scaled-to-zero", subject=summary.key, title=title, remedies=(remedy,))
 
 
+def _is_starting_in_simulation(evidence: Evidence, summary: WorkloadSummary) -> bool:
+    """Return whether a simulated StatefulSet only waits for a pod that is about to be tried, or to become ready."""
+    state = evidence.state
+    if not state.settings.controllers or not any(kind.endswith("StatefulSet") for kind, _, _ in summary.members):
+        return False
+    is_untried = any((queued := state.queued(pod.key)) and not queued.entry.attempts for pod in summary.pending)
+    return is_untried or any(state.work.readying.get_due_us(pod.key) is not None for pod in summary.pods)
+
+
 def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause:
     """Describe replicas that are missing for no visible reason: they are on their way if the workload is young."""
     subject, has_pods = format_key(summary.key), bool(evidence.state.pods)
@@ -288,9 +298,10 @@ def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause
     cause = RootCause(f"{text}.", code="pods-missing", subject=summary.key, title=f"{subject} lacks pods")
     newest_us = max(filter(None, map(get_created_us, (*summary.members.values(), *summary.pods))), default=None)
     is_real = any(member.metadata.generation for member in summary.members.values())
+    if _is_starting_in_simulation(evidence, summary):
+        return replace(cause, text=f"{text}, and starts them in order.", advice=_RUN_ADVICE, progress=Progress.WAITING)
     if evidence.provenance and (summary.key, cause.code) not in evidence.provenance.symptoms:
-        advice = "Run the simulation with controllers, to see whether the others fit."
-        return replace(cause, advice=advice, progress=Progress.UNEXPLAINED)
+        return replace(cause, advice=_RUN_ADVICE, progress=Progress.UNEXPLAINED)
     if is_real and evidence.is_recent(newest_us, REACTION_US):
         return replace(cause, progress=Progress.WAITING)
     advice = f"Read its Events, which expire after an hour: {format_kubectl('describe', summary.key)}"

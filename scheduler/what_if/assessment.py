@@ -33,6 +33,7 @@ from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import check_job, describe_assumed_exit
@@ -543,6 +544,8 @@ def explain_shortfall(
     is_gated = (queued := state.queued(pod.key)) is None or queued.is_gated
     message = message or ("SchedulingGated." if is_gated else "not tried in the simulation.")
     lead = f"{count(len(replicas.pending), 'pod')} Pending:"
+    if len(subsets := set(map(get_subset_name, replicas.pending))) > 1:  # each has its own nodes, and its own cause
+        lead = f"{count(len(replicas.pending), 'pod')} Pending in {count(len(subsets), 'subset')}. In one of them:"
     if no_node.limit:
         return Shortfall(join_sentences(lead, no_node.text, capitalize(message)), no_node.limit, no_node.brief)
     cause = join_sentences(lead, message, no_node.text)

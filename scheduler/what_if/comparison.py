@@ -220,7 +220,7 @@ def describe_fix(result: Result, workload: str, drawbacks: Sequence[str] = ()) -
     else:
         text = f"{found.after:,} of {count(found.desired, 'replica')} of {name} scheduled."
     if found.after < max(found.desired, 1):
-        return FixResult("fails", "Not fixed", text)
+        return FixResult("fails", "Partly fixed" if found.after > found.before else "Not fixed", text)
     if result.verdict == "fails":
         return FixResult("unknown", "Fixed, with harm", f"{text} {summarize_failure(result, 'The change')}")
     if preemption := next((caveat for caveat in result.caveats if caveat.code == "preempted-meanwhile"), None):

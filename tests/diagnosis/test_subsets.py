@@ -11,6 +11,7 @@ from scheduler.analysis.dry_run import SettlingRun
 from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.subsets import find_composite
+from scheduler.analysis.workloads import summarize_workload
 from scheduler.diagnosis.audit import audit_cluster
 from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.commands import AddObject, DeleteObject, UpdateObject
@@ -22,6 +23,7 @@ from scheduler.engine.uniteddeployment.defaulting import copy_with_defaults
 from scheduler.engine.uniteddeployment.ignored_fields import list_ignored_fields
 from scheduler.fixes.risk_levels import Level
 from scheduler.fixes.search import Search
+from scheduler.what_if.assessment import describe_shortfall
 from scheduler.what_if.comparison import compare_states
 from tests.engine.scenario import with_metadata
 from tests.engine.workload_world import a_template, a_united_deployment
@@ -384,3 +386,10 @@ def test_a_label_that_its_selector_needs_is_kept(is_selected):
     state = settle(manifest, in_tier(workload(name="w", affinity=W_APART)), nodes=NODES[:1])
     search = Search(state, find_composite(state, KEY).summary.pending[0].key)
     assert ("own-label" in [fixes[0].kind for fixes in search.candidates]) != is_selected
+
+
+def test_the_cause_of_one_subset_is_not_stated_for_all_pods():
+    state, key = settle(build_united(), nodes=[build_node("c1")]), ("UnitedDeployment", "default", "ud")
+    assert describe_shortfall(state, key, summarize_workload(state, key)).startswith(
+        "4 pods Pending in 2 subsets. In one"
+    )

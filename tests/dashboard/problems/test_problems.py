@@ -18,6 +18,7 @@ from scheduler.selectors.problems import get_audit, get_remedies
 from scheduler.services.commit import execute
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.dashboard.what_if.test_results import deployment, read_heading, running
+from tests.diagnosis.test_subsets import build_node, build_united
 from tests.fixes import fix_cases
 from tests.scheduler.builders import a_pod
 from tests.scheduler.commands import run
@@ -205,3 +206,22 @@ def test_the_first_fixes_on_the_page_work_together_and_a_workaround_says_its_cos
     page = browser.get("/c/c/what-if/fix/", {"finding": findings[2].id, "remedy": third.id, "event": cluster.seq})
     assert read_heading(page) == "Workaround default/z is scheduled."
     assert page.context["answer"].short.details == "It then runs without a nearby pod with app=w."
+
+
+def test_a_stateful_set_that_starts_in_order_is_no_problem():
+    database = fix_cases.workload("StatefulSet", replicas=3) | {"apiVersion": "apps/v1"}
+    cluster = services.cluster_create("c", [fix_cases.node() | {"apiVersion": "v1"}, database])
+    for _ in range(6):
+        services.take_step(cluster.pk)
+        cluster.refresh_from_db()
+        assert {finding.status for finding in get_audit(cluster).findings} <= {"waiting"}
+
+
+def test_the_fix_of_one_subset_partly_fixes_its_workload(browser):
+    cluster = services.cluster_create("c", [build_node("c1"), build_united()])
+    for _ in range(4):
+        services.take_step(cluster.pk)
+    cluster.refresh_from_db()
+    finding = get_audit(cluster).findings[0]
+    query = {"finding": finding.id, "remedy": get_remedies(cluster, finding)[0].id, "event": cluster.seq}
+    assert read_heading(browser.get("/c/c/what-if/fix/", query)).startswith("Partly fixed 2 of 4 replicas")
