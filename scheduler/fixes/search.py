@@ -37,7 +37,7 @@ from scheduler.fixes.risks import assess_risks
 from scheduler.fixes.scaling import extend_fix, join_parts, needs_autoscaler
 from scheduler.fixes.scaling_candidates import suggest_scaling_fixes
 from scheduler.fixes.subsets import suggest_subset_fixes
-from scheduler.fixes.trial import Result, apply_edits, prepare_trials, simulate_fix
+from scheduler.fixes.trial import Result, apply_edits, prepare_trials, queue_behind_older, simulate_fix
 
 DEEPEST, BESIDES, DEEPENED, EXTENSIONS = 3, 5, 2, 4
 _MAX_SECOND_PARTS = 2
@@ -139,7 +139,9 @@ class Search:
 
     @cached_property
     def _prepared(self) -> Simulation:
-        return prepare_trials(self.simulation)
+        state = prepare_trials(self.simulation)
+        queue_behind_older(state, self.pod)
+        return state
 
     @cached_property
     def silent(self) -> list[str]:

@@ -143,7 +143,6 @@ def prepare_trials(base: Simulation) -> Simulation:
     """Return a fork in which each controller reacts once a fix touches its workload."""
     state = fork(base)
     keep_security_defaults(state)
-    _order_queue_by_age(state)
     if not state.settings.controllers and not state.unseen_quota_usage:
         Policies(state).keep_reported_usage()
     for command in enable_controllers(state):
@@ -155,13 +154,13 @@ def prepare_trials(base: Simulation) -> Simulation:
     return state
 
 
-def _order_queue_by_age(state: Simulation) -> None:
-    """Let older pods go first, as in their cluster. A dump queues them at one instant, which a heap does not order."""
-
-    def rank_queued(queued: QueuedPod) -> tuple[int, str, str]:
-        return queued.entry.timestamp_us, queued.pod.metadata.creation_timestamp or "", queued.tie
-
-    ordered = sorted(state.queue.active, key=rank_queued)
+def queue_behind_older(state: Simulation, pod: Pod) -> None:
+    """Let the older pods go before this one, as in their cluster. A dump queues them all at the same instant."""
+    created, own = pod.metadata.creation_timestamp or "", state.queued(pod.key)
+    tied = [queued for queued in state.queue.active.in_order() if own and queued.order[:2] == own.order[:2]]
+    ordered = sorted(tied, key=lambda queued: (queued.pod.metadata.creation_timestamp or created) >= created)
+    if ordered == tied:
+        return
     for lead_us, queued in enumerate(reversed(ordered), 1):
         entry = msgspec.structs.replace(queued.entry, timestamp_us=queued.entry.timestamp_us - lead_us)
         state.queue.put(queued.pod, entry, ACTIVE)
