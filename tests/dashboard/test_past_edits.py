@@ -49,6 +49,7 @@ def locate_drawer(client, cluster, path):
     return f"{address}?_drawer=1&at={cluster.seq}&rewind=1"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "fields"),
     [

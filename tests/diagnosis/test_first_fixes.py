@@ -33,6 +33,7 @@ def list_first(manifests):
     return [build_remedy(tried).summary for _, tried in find_first_fixes(manifests)[1]]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("case", "kind", "drawback"),
     [

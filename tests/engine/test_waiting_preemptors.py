@@ -25,6 +25,7 @@ def play(seed):
     return [event for events in steps for event in events]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(100 if IS_FULL else 3))
 def test_a_run_is_the_same_without_the_cache(seed, monkeypatch):
     cached = play(seed)

@@ -40,6 +40,7 @@ def check_look(world, run, index):
         assert facts.get(key) in [take.get(key) for take in look["takes"]], (look["after"], key)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", RUNS)
 def test_a_run_from_manifests_is_as_recorded(name):
     world = Imported(RUNS[name]["cluster"])

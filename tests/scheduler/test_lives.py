@@ -70,6 +70,7 @@ def check_run(cluster, seq=None):
             check_event(lives, state, event.seq)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(40 if IS_FULL else 2))
 def test_lives_agree_with_queues_and_nodes_at_every_event(seed):
     cluster = DEMOS["tour"]()

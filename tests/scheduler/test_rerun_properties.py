@@ -108,6 +108,7 @@ def make_random_edit(cluster, rng):
         rng.choice(edits)()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else QUICK)
 def test_a_harmless_edit_in_the_past_repeats_the_run_and_undo_returns_to_it(name, seed):
     cluster, rng = create_cluster(name), random.Random(f"{name} {seed}")

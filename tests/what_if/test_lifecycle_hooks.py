@@ -31,6 +31,7 @@ def build_set(kind, lifecycle, replicas=2, **options):
     return manifest | {"apiVersion": "apps.kruise.io/v1beta1", "kind": kind, "spec": spec}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["CloneSet", "StatefulSet", "cloneSetTemplate", "advancedStatefulSetTemplate"])
 @pytest.mark.parametrize(
     ("hook", "handlers", "change", "holds"),

@@ -39,6 +39,7 @@ def list_steps(events):
     return [(event.seq, event.at_us, event.kind) for event in events], list_decisions(events)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else QUICK)
 def test_the_forecast_is_what_run_does(name, seed):
     cluster, rng = DEMOS[name]() if name in DEMOS else import_production(), random.Random(f"forecast {name} {seed}")
