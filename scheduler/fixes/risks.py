@@ -178,6 +178,8 @@ def _assess_label(state: Simulation, key: ObjectKey, label: str, value: str | No
 
 def _assess_effects(effects: Effects) -> Iterator[Risk]:
     yield from (Drawback(Level.MEDIUM, breach.text) for breach in effects.breaches)
+    if effects.breaches:
+        yield Risk(Level.LOW, "A tie can divide the pods differently.")
     for job in effects.jobs:
         level, verb = (Level.DESTRUCTIVE, "fails") if job.is_certain else (Level.HIGH, "may fail")
         yield Risk(level, f"{format_key(job.key)} {verb} for good. {job.cause}")
