@@ -32,6 +32,7 @@ from scheduler.fixes.trial_run import TrialRun
 MAX_FIRST_FIXES = 10
 _MAX_PENDING = 500
 CONFLICT = Drawback(Level.HIGH, "It conflicts with the fix of an earlier problem.")
+_UNRELIABLE = Drawback(Level.MEDIUM, "In a second trial, with other ties, a pod stayed Pending.")
 _UNCHECKED = Risk(Level.LOW, "It was not tried together with the fixes of earlier problems.")
 
 
@@ -110,10 +111,10 @@ class JointTrials:
         return prepare_trials(self._get_state())
 
     def review(self, earlier: tuple[FirstFix, ...], fix: FirstFix) -> list[Risk]:
-        """Return what goes wrong with a fix after the earlier ones, although it does not when it is made alone."""
+        """Return what goes wrong with a fix after the earlier ones, although its own trial did not show it."""
         if any(other.id == fix.id and not other.steps for other in earlier):
             return [CONFLICT]
-        if not fix.steps or not any(other.steps for other in earlier):
+        if not fix.steps or not earlier:
             return []
         if _replaces_label(earlier, fix):
             return [CONFLICT]
@@ -128,6 +129,8 @@ class JointTrials:
             alone = self._play((fix,))
             if alone is None or stranded - self._count_stranded(alone, fix):
                 return [CONFLICT]
+            if not fix.autoscalers and not fix.goals.isdisjoint(stranded):
+                return [_UNRELIABLE]
         breaches = find_breaches(run.before, run.after, run.list_placed())
         texts = (breach.text for breach in breaches if breach.owner not in fix.breached)
         return [Drawback(Level.MEDIUM, f"After the earlier fixes: {text}") for text in texts]

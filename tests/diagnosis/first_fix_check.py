@@ -108,7 +108,7 @@ def check_first_fixes(seed):
         named = [text for _, tried in usable for text in build_remedy(tried).drawbacks if f"/{key[2]}" in text]
         stated = " ".join([*named, *(build_remedy(tried).summary for tried in own)])
         is_covered = {pod.key for pod in old.pending} <= {pod for finding, _ in usable for pod in finding.pods}
-        if key in pending and (own or not old.pending) and is_covered and not named:
+        if key in pending and (own or not old.pending) and is_covered and not named and "stayed Pending" not in stated:
             faults.append(f"{key[2]} is Pending")
         if later[key].scheduled < old.scheduled and not named:
             faults.append(f"{key[2]} loses replicas")

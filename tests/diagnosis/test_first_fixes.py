@@ -13,7 +13,7 @@ from scheduler.fixes import together
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.search import Search
 from tests.diagnosis import objects
-from tests.diagnosis.first_fix_check import find_first_fixes
+from tests.diagnosis.first_fix_check import check_first_fixes, find_first_fixes
 from tests.diagnosis.test_findings import run, written
 from tests.diagnosis.test_subsets import build_united
 from tests.engine.storage_builders import a_claim, using
@@ -196,3 +196,7 @@ def test_a_pod_is_not_given_the_conflict_of_the_pod_that_it_waits_for(capsys, tm
     assert "Fix: Label a with a=z." in run(capsys, "diagnose", "--fixes", *cluster).out
     lines = run(capsys, "explain", "deploy/w", *cluster).out.splitlines()
     assert lines[1].startswith("It waits for Deployment default/x, which cannot be scheduled")
+
+
+def test_a_fix_that_needs_a_lucky_tie_is_not_promised():
+    assert check_first_fixes(973)[1] == []
