@@ -26,9 +26,8 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.taints import first_untolerated
+from scheduler.engine.volumes.zones import ZONE
 from scheduler.fixes.plan import find_workload
-
-_ZONE = "topology.kubernetes.io/zone"
 
 
 class Breach(NamedTuple):
@@ -80,7 +79,7 @@ def _list_active(state: Simulation, namespace: str) -> list[Pod]:
 
 
 def _format_domain(label: str, value: str) -> str:
-    return {HOSTNAME: f"`{value}`", _ZONE: f"the zone `{value}`"}.get(label, f"`{label}={value}`")
+    return {HOSTNAME: f"`{value}`", ZONE: f"the zone `{value}`"}.get(label, f"`{label}={value}`")
 
 
 def _get_strictness(rule: TopologySpreadConstraint) -> tuple[object, ...]:
@@ -184,7 +183,7 @@ class _Replicas:
         asked = [rule.topology_key for rule in self._original.spec.topology_spread_constraints or ()]
         asked += [term.key for _, term in self._terms.preferred_anti]
         running = [pod for pod in self._old if _is_on_live_node(self._before, pod)]
-        for label in dict.fromkeys((HOSTNAME, _ZONE, *asked)):
+        for label in dict.fromkeys((HOSTNAME, ZONE, *asked)):
             counts = count_by_domain(self._after, self._new, label)
             possible = min(len(count_by_domain(self._before, running, label)), counts.total())
             if len(counts) < possible and (len(counts) == 1 or label in asked):

@@ -1,4 +1,4 @@
-"""Decides the order of fixes, for every command and page."""
+"""Decides the order of a pod's fixes, and of a finding's remedies."""
 
 from __future__ import annotations
 
