@@ -95,6 +95,12 @@ def _check_unchanged(cluster: Cluster, head: int, actor: str) -> None:
 
 def _rewind(cluster_id: int, seq: int, head: int, actor: str) -> tuple[int, list[store.EventRange]]:
     """Restore the state at `seq`, unless it is the latest. Return the new head, and the events that had followed."""
+    start, later = find_edit_start(cluster_id, seq, head)
+    return head if start == head else cluster_reset(cluster_id, start, actor, head).last_seq, later
+
+
+def find_edit_start(cluster_id: int, seq: int, head: int) -> tuple[int, list[store.EventRange]]:
+    """Return the event from which an edit at `seq` continues, and the events that had followed. Raises `Refused`."""
     if not 0 < seq <= head:
         raise Refused(f"Event {seq} not found: the latest event is {head}.")
     seq = _list_ranges(cluster_id, seq)[-1].last
@@ -104,7 +110,7 @@ def _rewind(cluster_id: int, seq: int, head: int, actor: str) -> tuple[int, list
     seq = _finish_command(cluster_id, seq, next(last for _, last in run if seq <= last))
     if seq == _list_ranges(cluster_id, head)[-1].last:
         return head, []
-    return cluster_reset(cluster_id, seq, actor, head).last_seq, store.clip_ranges(run, seq)
+    return seq, store.clip_ranges(run, seq)
 
 
 def _list_ranges(cluster_id: int, seq: int) -> list[store.EventRange]:
