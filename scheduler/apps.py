@@ -22,6 +22,7 @@ class SchedulerConfig(AppConfig):
 
     def ready(self) -> None:
         from scheduler.management import plugin_files  # noqa: F401 - registers its check; needs a loaded registry of apps
+        from scheduler.models.transactions import watch_rollbacks
         from scheduler.models.writes import refuse_raw_save, register_writer
 
         register_writer(_load_writer)
@@ -30,6 +31,7 @@ class SchedulerConfig(AppConfig):
         post_migrate.connect(_create_roles, sender=self)
         connection_created.connect(adapt_to_pooler)
         connection_created.connect(watch_connection)
+        connection_created.connect(watch_rollbacks)
         write_failed.connect(_record_write_failure)
         if settings.PODIUM_OPERATORS:
             _load_operators()

@@ -22,6 +22,7 @@ from scheduler.manifests.order import rank_of
 from scheduler.manifests.scenario import ScenarioFile
 from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.models import Cluster, Event
+from scheduler.models.transactions import defer_until_commit
 from scheduler.services.commit import Committed, record_new_cluster, write
 from scheduler.services.notifications import publish
 from scheduler.services.objects import OnInvalid
@@ -232,8 +233,8 @@ def _save(
         record_new_cluster(cluster)
     report_progress("Writing tables", 1, 1)
     identity, _ = store.identity_of(cluster.pk)
-    transaction.on_commit(lambda: store.restore(identity, simulation))
-    transaction.on_commit(lambda: publish(cluster.pk, simulation.seq))
+    defer_until_commit(lambda: store.restore(identity, simulation))
+    defer_until_commit(lambda: publish(cluster.pk, simulation.seq))
     return replaced
 
 

@@ -26,7 +26,7 @@ from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
-from scheduler.models.transactions import record_pending_write
+from scheduler.models.transactions import defer_until_commit, find_pending_write, record_pending_write
 from scheduler.services import log, write_failures
 from scheduler.services.counters import preserve_counters
 from scheduler.services.edit_marks import mark_edit
@@ -141,8 +141,9 @@ def apply_events(events: Sequence[Happened], state: Simulation) -> Sequence[Happ
 
 def record_new_cluster(cluster: Cluster) -> None:
     """Record that a new cluster was saved, once the current transaction commits."""
-    transaction.on_commit(partial(get_saved_writes().clusters.append, cluster.name))
-    transaction.on_commit(write_failures.record_success)
+    record_pending_write()
+    defer_until_commit(partial(get_saved_writes().clusters.append, cluster.name))
+    defer_until_commit(write_failures.record_success)
 
 
 def _checkpoint_before_retry(cluster_id: int) -> None:
@@ -198,12 +199,12 @@ def _write_once(
         if not isinstance(error, DataError):  # a bad value says nothing about the database's health
             write_failures.record_failure(cluster_id, expected)
         raise
-    transaction.on_commit(partial(get_saved_writes().add_events, name, events[0].seq, events[-1].seq))
-    transaction.on_commit(write_failures.record_success)
-    if connection.in_atomic_block:
-        record_pending_write()
+    record_pending_write()
+    defer_until_commit(partial(get_saved_writes().add_events, name, events[0].seq, events[-1].seq))
+    defer_until_commit(write_failures.record_success)
+    if find_pending_write() is not None:
         store.restore(identity, simulation)  # for the transaction's next write
-        transaction.on_commit(partial(_after_transaction, cluster_id, events[-1].seq, tell))
+        defer_until_commit(partial(_after_transaction, cluster_id, events[-1].seq, tell))
     else:
         _after_commit(identity, simulation, tell)
     return Committed(events[0].seq, events[-1].seq, events)

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models.transactions import find_pending_write, is_in_effect
 from scheduler.store import replay
 from scheduler.store.bases import Bases
 from scheduler.store.cache import LRUCache
@@ -121,11 +122,11 @@ def reading(cluster_id: int, seq: int | None = None) -> Iterator[Simulation]:
     with _places.hold(cluster_id):
         identity, simulation = borrow(cluster_id, seq)
         visible = select_visible(simulation)
-        lent = replay.get_change_marker(visible)
+        lent, write = replay.get_change_marker(visible), find_pending_write()
         try:
             yield visible
         finally:
-            if replay.get_change_marker(visible) == lent:
+            if replay.get_change_marker(visible) == lent and is_in_effect(write):
                 restore(identity, simulation)
 
 

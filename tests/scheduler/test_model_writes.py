@@ -51,6 +51,15 @@ def roll_back():
 
 
 @contextmanager
+def roll_back_to_savepoint():
+    point = transaction.savepoint()
+    try:
+        yield
+    finally:
+        transaction.savepoint_rollback(point)
+
+
+@contextmanager
 def expect_no_change(cluster):
     def read():
         return list(Cluster.objects.values()), Event.objects.count(), snapshot(cluster.pk)
@@ -423,9 +432,13 @@ class _Developer:
     def transact(self):
         with transaction.atomic():
             self.act()
-            with expect_no_change(self.cluster), roll_back():
+            point = transaction.savepoint()
+            with expect_no_change(self.cluster), self.chance.choice([roll_back, roll_back_to_savepoint])():
                 self.create()
                 self.act()
+            self.act()
+            self.chance.choice([transaction.savepoint_commit, transaction.savepoint_rollback])(point)
+            self.compare()
             transaction.set_rollback(self.chance.random() < 0.5)
 
     def compare(self):
