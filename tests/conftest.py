@@ -43,6 +43,7 @@ DATABASE_SPECIFIC = (  # locks, threads, sizes and SQL that differ between the d
     "tests/dashboard/board/test_consumer.py",
     "tests/dashboard/mirror/test_history_size.py::test_the_oldest_history",
     "tests/dashboard/test_deployment.py",
+    "tests/dashboard/test_past_edits.py::test_a_step",
     "tests/dashboard/what_if/test_what_if_jobs.py",
 )
 

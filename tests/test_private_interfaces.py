@@ -3,6 +3,7 @@
 tests/scheduler/test_transport.py covers Celery's Django fixup, and Kombu's envelope and QoS.
 tests/scheduler/test_write_failures.py covers the wrappers around Django's commits and cursors.
 tests/scheduler/test_model_writes.py and test_rollbacks.py cover Django's list of commit hooks.
+tests/dashboard/test_past_edits.py covers the admin's `_changeform_view`.
 """
 
 import argparse

@@ -11,7 +11,7 @@ from django.utils.html import format_html
 from django.views.decorators.http import require_http_methods
 
 from dashboard.common.edits import asks_to_settle, render_undo_button, settle_and_redirect
-from dashboard.common.views import PageNotFound, describe_last_seen
+from dashboard.common.views import PageNotFound, View, cluster_or_404, describe_last_seen
 from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, Node
@@ -23,6 +23,23 @@ from scheduler.services.requeued_pods import format_requeued_pods
 
 MAY_NOT = "You do not have permission to change clusters."
 form_view = require_http_methods(["GET", "HEAD", "POST"])
+
+
+def edits_past(view: View) -> View:
+    """Mark a view whose POST may edit a past event. `RewindMiddleware` then calls it after going back."""
+    vars(view)["edits_past"] = True
+    return view
+
+
+def past_form(view: View) -> View:
+    """Mark a view like `edits_past`, whose GET shows its form at `?at=SEQ`. It must call `get_form_cluster`."""
+    vars(view)["is_past_form"] = True
+    return view
+
+
+def get_form_cluster(request: HttpRequest, name: str) -> Cluster:
+    """Return the cluster at the event from which the form's edit would continue."""
+    return getattr(request, "form_cluster", None) or cluster_or_404(name)
 
 
 def require_write_access(request: HttpRequest, permission: str = "", what: str = "", deed: str = "deletes") -> None:

@@ -89,7 +89,7 @@ def describe_last_seen(cluster: Cluster, object_key: str) -> str:
 
 def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None = None, **more: Any) -> HttpResponse:
     """Render a page with the context that every template relies on."""
-    cluster = getattr(request, "past_cluster", cluster)  # the view has seen a rewind that is not stored
+    cluster = getattr(request, "past_cluster", cluster)  # the moment of an edit in the past
     can_edit = may_write(request.user) and not hasattr(cluster, "mirror")
     at = more.get("at", getattr(cluster, "at", None))
     if cluster is not None:

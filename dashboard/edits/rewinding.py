@@ -1,10 +1,9 @@
-"""Runs the ordinary edit views at a past event, so that none of them needs to know about the past.
+"""Runs the ordinary edit views at a past event.
 
-A form is read with `?at=SEQ&rewind=1`. It is posted with the field `rewind=SEQ-HEAD`, where HEAD is the latest event
-that the user knows of.
+A form is read with `?at=SEQ`, from the log and without a lock. It is posted with the field `rewind=SEQ-HEAD`, where
+HEAD is the latest event that the user knows of.
 """
 
-import re
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -26,15 +25,14 @@ from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_use_admin, may_write
-from scheduler.services.reruns import NotNow, edit_at, visit_past
+from scheduler.services.commit import check_writable
+from scheduler.services.reruns import NotNow, edit_at, find_edit_start
 from scheduler.services.restrictions import get_visible_clusters
 
 _REWIND = "rewind"
 _POSITION = ("at", "upto", _REWIND)
-_FORM_PAGES = ("node-drain", "node-delete", "node-clone", "node-edit", "workload-add")
-_FORM_PATH = re.compile(r"/(nodes/[^/]+/(drain|delete|clone|edit)|workloads/new)/$")  # their paths, as in past.js
-_EDIT_ROUTES = (*_FORM_PAGES, "node", "workload-scale", "uniteddeployment", "profiles", "scenario", "time")
-_OTHER_FORMS = ("run", "undo", "branch", "reconcile")  # they share those routes, and are no edits
+_OTHER_FORMS = ("run", "undo", "branch", "reconcile")  # they share their views with edits
+_QUESTIONS = frozenset({"_hints", "_preview", "_check"})  # an admin form posts them, and saves nothing
 _Respond = Callable[[], HttpResponseBase]
 
 
@@ -54,10 +52,13 @@ class RewindMiddleware(MiddlewareMixin):
         vars(request)["past_cluster"] = as_of(cluster, at)  # for `show`
         respond = partial(_render_view, partial(view, request, *args, **kwargs))
         try:
-            if request.method == "POST" and "_hints" not in request.POST and "_preview" not in request.POST:
+            if _is_save(request, view):
                 return _save_edit(request, cluster, at, head, respond)
-            with visit_past(cluster.pk, at):
-                return respond()
+            check_writable(cluster.pk)
+            start, _ = find_edit_start(cluster.pk, at, cluster.seq)
+            if start != cluster.seq:
+                vars(request)["form_cluster"] = as_of(cluster, start)
+            return respond()
         except Refused as refusal:
             return _show_refusal(request, cluster_or_404(cluster.name), at, refusal)
         except Cluster.DoesNotExist:  # no `process_exception` sees what is raised here
@@ -65,15 +66,29 @@ class RewindMiddleware(MiddlewareMixin):
 
 
 def _asks_to_rewind(request: HttpRequest, view: Any) -> bool:
-    route = request.resolver_match.view_name if request.resolver_match else ""
-    is_admin_form = isinstance(getattr(view, "model_admin", None), DrawerAdmin) and route.endswith(("_add", "_change"))
-    is_drawer = is_admin_form and is_in_drawer(request) and may_use_admin(request.user)
+    is_form = getattr(view, "is_past_form", False) or _is_admin_form(request, view)
     if request.method != "POST":
-        return (is_drawer or route in _FORM_PAGES) and _REWIND in request.GET and "at" in request.GET
-    if not is_drawer and route not in _EDIT_ROUTES:
+        return is_form and bool(request.GET.get("at"))
+    if not is_form and not getattr(view, "edits_past", False):
         return False
     is_edit = request.POST.get("form") not in _OTHER_FORMS and "try" not in request.POST
     return is_edit and bool(request.POST.get(_REWIND))
+
+
+def _is_admin_form(request: HttpRequest, view: Any) -> bool:
+    """Return whether the view is one of the admin's that the dashboard opens."""
+    if not isinstance(getattr(view, "model_admin", None), DrawerAdmin) or not may_use_admin(request.user):
+        return False
+    route = request.resolver_match.view_name if request.resolver_match else ""
+    if is_in_drawer(request):
+        return route.endswith(("_add", "_change"))
+    return route == "admin:scheduler_pod_delete"
+
+
+def _is_save(request: HttpRequest, view: Any) -> bool:
+    is_drawer = hasattr(view, "model_admin") and is_in_drawer(request)
+    is_question = is_drawer and not _QUESTIONS.isdisjoint(request.POST)
+    return request.method == "POST" and not is_question
 
 
 def _find_form_cluster(request: HttpRequest, admin: DrawerAdmin, object_id: str) -> Cluster:
@@ -139,8 +154,6 @@ def _locate(address: str, at: int | None) -> str:
     query = [(name, value) for name, value in parse_qsl(parts.query, keep_blank_values=True) if name not in _POSITION]
     if at is not None:
         query.append(("at", str(at)))
-        if _FORM_PATH.search(parts.path):
-            query.append((_REWIND, "1"))
     return parts._replace(query=urlencode(query)).geturl()
 
 

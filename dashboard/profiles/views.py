@@ -13,7 +13,7 @@ from django.views.decorators.http import require_http_methods
 
 from dashboard.clusters.presenters.settings import build_settings_context
 from dashboard.clusters.views.time import FormErrors, submit_form
-from dashboard.common.actions import announce_change
+from dashboard.common.actions import announce_change, edits_past
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.formatting import join_words
 from dashboard.common.views import cluster_or_404, past_view, read_at_seq, show
@@ -53,6 +53,7 @@ class Edited:
         return sha256(json.dumps(self.configuration).encode()).hexdigest()[:16]
 
 
+@edits_past
 @require_http_methods(["GET", "HEAD", "POST"])
 def profile_page(request: HttpRequest, cluster: str) -> HttpResponseBase:
     row = cluster_or_404(cluster)

@@ -13,6 +13,7 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
+from dashboard.common.actions import edits_past
 from dashboard.common.downloads import write_csv
 from dashboard.common.views import (
     PageNotFound,
@@ -64,6 +65,7 @@ def united_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     )
 
 
+@edits_past
 @require_http_methods(["GET", "HEAD", "POST"])
 def united_page(request: HttpRequest, cluster: str, namespace: str, name: str) -> HttpResponseBase:
     row = cluster_or_404(cluster)

@@ -14,7 +14,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from scheduler import store
-from scheduler.admin.drawer import DrawerAdmin, is_in_drawer
+from scheduler.admin.drawer import DrawerAdmin, get_past_cluster, is_in_drawer, refuse_past
 from scheduler.admin.fields import is_editable
 from scheduler.admin.history import entries
 from scheduler.admin.lists import ListAdmin, ModelAdmin, format_sentence, without_links
@@ -150,7 +150,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
         form = super().get_form(request, obj, change, **kwargs)
         values = {"checking": "_check" in request.POST, "fault": getattr(request, "podium_fault", "")}
         values |= {"masked": not may_view_sensitive(request.user), "is_in_drawer": is_in_drawer(request)}
-        return type(form.__name__, (form,), values | {"user": request.user})
+        return type(form.__name__, (form,), values | {"user": request.user, "past": get_past_cluster(request)})
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         obj.cluster, batch = form.chosen_cluster, form.batch
@@ -181,6 +181,11 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
     def row_of(self, cluster_id: int, key: ObjectKey) -> Any:
         """Fetch the database row of the object with this key."""
         return select_row(cluster_id, key).get()
+
+    def delete_view(self, request: HttpRequest, object_id: str, extra_context: Any = None) -> HttpResponse:
+        refuse_past(request)
+        context = {**(extra_context or {}), "past": getattr(request, "past_cluster", None)}
+        return super().delete_view(request, object_id, context)
 
     def delete_model(self, request: HttpRequest, obj: Any) -> None:
         self.delete_rows(request, obj.cluster_id, [obj])
@@ -243,6 +248,8 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
         context = self.form_context(obj, extra_context) | {"tab": request.POST.get("tab")}
         context |= {"viewed": obj and self.viewed(request, obj)}
         context |= {"noun": self.noun} if obj else {"title": f"Add {self.noun or self.opts.verbose_name}"}
+        if "_check" in request.POST:  # it saves nothing, and Django's transaction would take SQLite's write lock
+            return self._changeform_view(request, object_id, form_url, context)  # type: ignore[attr-defined, no-any-return]
         for attempt in range(2):
             try:
                 return ModelAdmin.changeform_view(self, request, object_id, form_url, context)

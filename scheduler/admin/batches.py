@@ -14,6 +14,8 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.manifests.admit import kind_of
 from scheduler.manifests.reading import about
 from scheduler.manifests.sensitive import restore_values
+from scheduler.models import Cluster
+from scheduler.selectors.past import build_past_rows
 from scheduler.services.projection.tables import load_manifests, table_of
 
 
@@ -57,10 +59,13 @@ class Batch:
             raise ValidationError(errors)
 
 
-def plan_batch(cluster_id: int, manifests: list[Manifest], user: Any) -> Batch:
+def plan_batch(cluster_id: int, manifests: list[Manifest], user: Any, past: Cluster | None = None) -> Batch:
     """Match valid, pasted objects with the stored ones, which supply their masked values. Raises `ValidationError`."""
     batch = Batch(list(manifests), is_checked=True)
-    batch.stored = load_manifests(cluster_id, batch.keys)
+    if past is None:
+        batch.stored = load_manifests(cluster_id, batch.keys)
+    else:
+        batch.stored = {row.object_key: row.manifest for row in build_past_rows(past, batch.keys)}
     batch.check_permissions(user)
     for index, key in enumerate(batch.keys):
         try:

@@ -9,7 +9,6 @@ import msgspec
 from django.core.exceptions import PermissionDenied
 from django.http import Http404, HttpRequest, HttpResponse, JsonResponse
 
-from scheduler import store
 from scheduler.admin.forms import ManifestForm
 from scheduler.admin.matches import list_matches
 from scheduler.admin.preview import preview_update
@@ -18,10 +17,23 @@ from scheduler.admin.suggestions import list_suggestions
 from scheduler.admin.summaries import summarize_fields
 from scheduler.admin.undoing import get_written_range
 from scheduler.engine.objects import ObjectKey
+from scheduler.models import Cluster
+from scheduler.selectors.past import build_past_rows, read_state
 
 
 def is_in_drawer(request: HttpRequest) -> bool:
     return "_drawer" in request.GET
+
+
+def get_past_cluster(request: HttpRequest) -> Cluster | None:
+    """Return the cluster at the past event that the form shows, or None if the tables hold its state."""
+    return getattr(request, "form_cluster", None)
+
+
+def refuse_past(request: HttpRequest) -> None:
+    """Raise `PermissionDenied` if the address names a past event that the view would ignore."""
+    if request.GET.get("at"):
+        raise PermissionDenied("The past is read-only.")
 
 
 def build_object_id(cluster_name: str, key: ObjectKey) -> str:
@@ -37,18 +49,29 @@ class DrawerAdmin(ReturningAdmin):
         cluster, *key = str(object_id).split(":", 3)
         if len(key) == 1 and self.opts.model_name == "node":
             key = ["Node", "", *key]
+        past = get_past_cluster(request)
         if len(key) != 3 or not str(object_id).isprintable():
-            return super().get_object(request, object_id, from_field)
-        rows = self.get_queryset(request).filter(cluster__name=cluster, name=key[2])
-        return next((row for row in rows if row.object_key == tuple(key)), None)
+            row = super().get_object(request, object_id, from_field)
+            return self._build_past_row(past, row.object_key) if row and past else row
+        kind, namespace, name = key
+        if past:
+            return self._build_past_row(past, (kind, namespace, name))
+        rows = self.get_queryset(request).filter(cluster__name=cluster, name=name)
+        return next((row for row in rows if row.object_key == (kind, namespace, name)), None)
+
+    def _build_past_row(self, past: Cluster, key: ObjectKey) -> Any:
+        rows = build_past_rows(past, [key])
+        if not rows or not isinstance(rows[0], self.model):
+            return None
+        rows[0].pk, rows[0].cluster = build_object_id(past.name, key), past
+        return rows[0]
 
     def require_editable(self, request: HttpRequest, object_id: str | None) -> Any:
         """Return the row to change, or None to add one. Raises `PermissionDenied` and `Http404`."""
         row = self.get_object(request, object_id) if object_id else None
         if not (self.has_change_permission(request, row) if object_id else self.has_add_permission(request)):
             raise PermissionDenied
-        if request.GET.get("at"):
-            raise PermissionDenied("The past is read-only.")
+        refuse_past(request)
         if object_id and row is None:
             raise Http404("This object no longer exists.")
         return row
@@ -69,7 +92,7 @@ class DrawerAdmin(ReturningAdmin):
         }
         if (cluster := form.chosen_cluster) is None:
             return JsonResponse(hints)
-        with store.reading(cluster.pk) as simulation:
+        with read_state(cluster) as simulation:
             hints["matches"] = list_matches(simulation, form)
             if request.POST["_hints"] == "all":
                 hints["suggestions"] = list_suggestions(simulation, form.read_namespace())
@@ -79,10 +102,9 @@ class DrawerAdmin(ReturningAdmin):
         """Return what saving the posted form would lead to, or nothing if it is invalid or unchanged."""
         row = self.require_editable(request, object_id)
         form = self._bind_form(request, row)
-        is_changed = form.has_preview and form.is_valid() and form.result != form.stored
-        return JsonResponse(
-            preview_update(row.cluster_id, form.result, form.list_prerequisites()) if is_changed else {}
-        )
+        if not form.has_preview or not form.is_valid() or form.result == form.stored:
+            return JsonResponse({})
+        return JsonResponse(preview_update(row.cluster_id, form.result, form.list_prerequisites(), form.past))
 
     def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
         response: Any = super().render_change_form(request, context, *args, **kwargs)

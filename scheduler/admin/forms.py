@@ -20,7 +20,6 @@ from django import forms
 from django.core.exceptions import NON_FIELD_ERRORS, ValidationError
 from django.http import QueryDict
 
-from scheduler import store
 from scheduler.admin import form_errors
 from scheduler.admin.batches import Batch, plan_batch
 from scheduler.admin.fields import is_editable, to_yaml
@@ -40,6 +39,7 @@ from scheduler.manifests.limits import check_copies
 from scheduler.manifests.paths import Path, dotted, found, put
 from scheduler.manifests.sensitive import mask_values, restore_values
 from scheduler.models import Cluster
+from scheduler.selectors.past import read_state
 from scheduler.services import merge
 from scheduler.services.node_changes import MAX_CLONES, new_names
 from scheduler.services.workloads import explain_replica_override
@@ -78,6 +78,7 @@ class ManifestForm(ModelForm):
     masked = False  # the user may not view sensitive values
     checking = False  # only sync the rows and the YAML; do not save
     is_in_drawer = False
+    past: Cluster | None = None  # the cluster at the event that the form shows, unless the tables hold that
     has_preview = False  # the drawer simulates a change before it is saved
     fault = ""  # the error of the preceding save attempt
 
@@ -122,10 +123,10 @@ class ManifestForm(ModelForm):
             )
         except ValidationError:
             return None
-        return cluster
+        return self.past or cluster
 
     def read_state(self) -> AbstractContextManager[SimulationState | None]:
-        return store.reading(self.chosen_cluster.pk) if self.chosen_cluster else nullcontext()
+        return read_state(self.chosen_cluster) if self.chosen_cluster else nullcontext()
 
     def _sent(self, name: str, otherwise: dict[str, Any]) -> dict[str, Any] | None:
         text = self.data.get(name, "") if self.is_bound else ""
@@ -240,7 +241,7 @@ class ManifestForm(ModelForm):
         if self.chosen_cluster is None:
             self.errors["cluster"] = self.error_class(["Choose the cluster for these objects."])
             return
-        self.batch = plan_batch(self.chosen_cluster.pk, self.paste.manifests, self.user)
+        self.batch = plan_batch(self.chosen_cluster.pk, self.paste.manifests, self.user, self.past)
         self._drop_taken_uids(self.batch.list_new_objects())
         self.offer = self.batch.compute_digest(self.chosen_cluster.pk)
 
@@ -389,7 +390,7 @@ class ManifestForm(ModelForm):
         """Refuse a new number of replicas that the workload's autoscaler would undo, as Scale does."""
         old, new = (found(manifest, ("spec", "replicas")) for manifest in (self.stored, self.result))
         if old != new and isinstance(new, int | None):
-            with store.reading(cluster.pk) as simulation:
+            with read_state(cluster) as simulation:
                 autoscaler = find_autoscaler(simulation, key_of(kind_of(self.result), self.result))
             if text := explain_replica_override(autoscaler, 1 if new is None else new):
                 self.add_error(self.field_of("spec.replicas"), text)
@@ -397,7 +398,7 @@ class ManifestForm(ModelForm):
     def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
         manifests = [*self.list_prerequisites(), self.result]
         try:
-            with reveal_values(), store.reading(cluster.pk) as simulation:  # as the write itself will
+            with reveal_values(), read_state(cluster) as simulation:  # as the write itself will
                 admission = Admission(simulation, self._is_checked(manifests))
                 admit = admission.apply if self.instance.pk else admission.create
                 for manifest in manifests:

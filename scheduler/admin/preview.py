@@ -8,11 +8,14 @@ from typing import Any
 from scheduler import store
 from scheduler.engine.commands import CreateObject, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.events import Event, ResetDone
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.masking import Masker
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.admit import Admission
+from scheduler.models import Cluster
 from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.steps import load_snapshot_facts
@@ -25,17 +28,24 @@ from scheduler.what_if.forecast.wording import describe_forecast
 _MAX_SECONDS = 5.0
 
 
-def preview_update(cluster_id: int, manifest: Manifest, prerequisites: Sequence[Manifest] = ()) -> dict[str, Any]:
-    """Return the line for the drawer's footer. Nothing is written."""
+def preview_update(
+    cluster_id: int, manifest: Manifest, prerequisites: Sequence[Manifest] = (), past: Cluster | None = None
+) -> dict[str, Any]:
+    """Return the line for the drawer's footer. Nothing is written.
+
+    With `past`, a view of the cluster at an earlier event, the change is made there.
+    """
     try:
-        outcome = _simulate_update(cluster_id, manifest, prerequisites)
+        outcome = _simulate_update(cluster_id, manifest, prerequisites, past)
     except PodiumError as error:
         return {"text": "No preview.", "note": str(error), "is_warning": False}
     text, note = (strip_markup(part) for part in (f"If saved: {outcome.heading}", outcome.details))
     return {"text": text, "note": note, "is_warning": outcome.verdict != "ok"}
 
 
-def _simulate_update(cluster_id: int, manifest: Manifest, prerequisites: Sequence[Manifest]) -> EditOutcome:
+def _simulate_update(
+    cluster_id: int, manifest: Manifest, prerequisites: Sequence[Manifest], past: Cluster | None
+) -> EditOutcome:
     deadline = time.monotonic() + _MAX_SECONDS
 
     def check_time(stage: str, done: int, total: int) -> None:
@@ -44,7 +54,8 @@ def _simulate_update(cluster_id: int, manifest: Manifest, prerequisites: Sequenc
 
     is_screened = are_values_hidden()
     unsimulated = load_unsimulated(cluster_id, check_time)
-    with reveal_values(), store.reading(cluster_id) as simulation:
+    with reveal_values(), store.reading(cluster_id, past.seq if past else None) as stored:
+        simulation = _fork_after_reset(stored, past) if past else stored
         kind, admitted, _ = Admission(simulation).apply(manifest)
         created = [Admission(simulation).create(prerequisite) for prerequisite in prerequisites]
         trial = fork_for_run(simulation)
@@ -56,3 +67,10 @@ def _simulate_update(cluster_id: int, manifest: Manifest, prerequisites: Sequenc
         if is_screened and outcome_reads_values(Masker().mask_state(runs.edited.after), outcome):
             return WITHHELD_OUTCOME
     return outcome
+
+
+def _fork_after_reset(earlier: Simulation, past: Cluster) -> Simulation:
+    """Number events and cycles as saving will, because draws that are not keyed follow those numbers."""
+    fork = fork_for_run(earlier)
+    fork.apply(Event(vars(past)["head_seq"] + 1, earlier.now_us, ResetDone(earlier.seq, past.cycle)))
+    return fork

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager
 from copy import copy
 from operator import attrgetter
 from typing import Any
@@ -11,11 +12,14 @@ from typing import Any
 from django.db.models import Count, Model, Q, QuerySet
 
 from scheduler import store
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services.past import objects_at
 from scheduler.services.projection import prepare
-from scheduler.services.projection.rebuild import read_changes
+from scheduler.services.projection.changes import Changes
+from scheduler.services.projection.rebuild import read_changes, read_object_events
 from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 4
@@ -42,6 +46,18 @@ def as_of(cluster: Cluster, at: int) -> Cluster:
 def is_past(cluster: Cluster) -> bool:
     """Return whether `cluster` is a view of an earlier event, as returned by `as_of`."""
     return getattr(cluster, "at", None) is not None
+
+
+def read_state(cluster: Cluster) -> AbstractContextManager[Simulation]:
+    """Lend the cluster's state, as `store.reading` does: the latest, unless `cluster` is a view of the past."""
+    return store.reading(cluster.pk, cluster.seq if is_past(cluster) else None)
+
+
+def build_past_rows(cluster: Cluster, keys: Iterable[ObjectKey]) -> list[Any]:
+    """Return new rows, without IDs, for those of the objects that existed at the cluster's event."""
+    events = read_object_events(cluster.pk, set(keys), store.lineage(cluster.pk, cluster.seq), False)
+    with read_state(cluster) as simulation:
+        return prepare(cluster.pk, simulation, Changes.of(events), (), everything=True).inserted
 
 
 def rows_of(model: type[Model], cluster: Cluster) -> Any:

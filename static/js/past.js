@@ -1,15 +1,18 @@
 // @ts-check
 // The position in the history that a page shows. Links and filters within the cluster keep it as ?at=.
 const { dataset } = document.documentElement;
-const FORM_PAGE = /\/(nodes\/[^/]+\/(drain|delete|clone|edit)|workloads\/new)\/$/; // as in dashboard/edits/rewinding.py
 
 /** @type {Map<HTMLAnchorElement, [string, string]>} the address of each changed link, before and after */
 const changedLinks = new Map();
 
 /** Return the address of a page of this cluster, at the event that is shown. @param {string} address */
 export function then(address) {
-  const url = new URL(address, location.href);
-  if (!dataset.at || !url.pathname.startsWith(dataset.base ?? '') || url.searchParams.has('at')) return address;
+  return new URL(address, location.href).pathname.startsWith(dataset.base ?? '') ? addPosition(address) : address;
+}
+
+/** @param {string} address */
+function addPosition(address) {
+  if (!dataset.at || new URL(address, location.href).searchParams.has('at')) return address;
   return locateMoment(Number(dataset.at), '', address);
 }
 
@@ -18,7 +21,6 @@ export function locateMoment(at, upto = '', address = location.href) {
   const url = new URL(address, location.href);
   for (const name of ['at', 'upto', 'rewind']) url.searchParams.delete(name);
   if (at !== null) url.searchParams.set('at', String(at));
-  if (at !== null && FORM_PAGE.test(url.pathname)) url.searchParams.set('rewind', '1');
   if (upto) url.searchParams.set('upto', upto);
   return url.pathname + url.search + url.hash;
 }
@@ -39,7 +41,7 @@ export function showPosition(at, upto) {
 function keepPosition({ target }) {
   const link = target instanceof Element && target.closest('a[href]:not([data-now])');
   if (!(link instanceof HTMLAnchorElement) || link.origin !== location.origin) return;
-  const address = then(link.href);
+  const address = link.matches('[data-deletes]') ? addPosition(link.href) : then(link.href); // the admin asks to confirm
   if (address === link.href) return;
   changedLinks.set(link, [link.getAttribute('href') ?? '', address]);
   link.href = address;

@@ -36,19 +36,17 @@ def test_every_node_answers_a_pod_that_is_picked(visit, cluster):
     page.wait_for_url("**/pods/default/large/")
 
 
-def test_a_picked_pod_can_be_deleted_at_the_latest_step(visit, cluster, writer):
+def test_a_picked_pod_can_be_deleted_after_back(visit, cluster, writer):
     page = visit(reduced_motion="reduce").log_in().open("/c/demo/")
     card = page.locator(".pod-card[data-key='default/web-1']")
     delete = page.locator("pod-answers").get_by_role("link", name="Delete")
     press_and_wait(page, "s")
     card.click()
     expect(delete).to_be_visible()
-    expect(page.get_by_text("To delete it, branch")).to_be_hidden()
     page.get_by_role("button", name="Back", exact=True).click()
-    expect(delete).to_be_hidden()
-    expect(page.get_by_text("To delete it, branch")).to_be_visible()
-    page.get_by_text("Go to latest").first.click()
+    expect(page.locator("html[data-at]")).to_be_attached()
     click_and_load(delete)
+    expect(page.get_by_text("The simulation continues from event")).to_be_visible()
     click_and_load(page.locator("#content form").get_by_role("button", name="Delete"))
     expect(page.locator(".pod-card[data-key='default/web-0']")).to_be_visible()
     expect(card).to_have_count(0)

@@ -39,7 +39,7 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     visitor.open("/c/tour/nodes/node-a1/")
     press_and_wait(page, "b")
     drain = page.get_by_role("link", name="Drain…")
-    expect(drain).to_have_attribute("href", re.compile("rewind"))
+    expect(drain).to_have_attribute("href", re.compile("at="))
     click_and_load(drain)
     click_and_load(page.get_by_role("button", name="Drain node-a1"))
     assert list_cordoned() == ["node-a1"]

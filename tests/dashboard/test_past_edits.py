@@ -2,16 +2,21 @@
 
 import json
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from django.db import connection
 from django.test import Client
+from django.test.utils import CaptureQueriesContext
 
 from dashboard.profiles.weights import load_latest_weights, rerun_with_weights, save_weights
 from scheduler import services
+from scheduler.admin import preview
 from scheduler.models import Cluster, Node, Pod
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
+from scheduler.selectors import evictions
 from scheduler.services.profiles import set_early_pop
 from scheduler.services.projection import differences
 from scheduler.services.reruns import list_skipped_edits
@@ -65,7 +70,7 @@ def locate_drawer(client, cluster, path):
 )
 def test_a_form_continues_from_its_moment_and_undo_returns(cluster, operator, path, fields):
     old_run, address = read_run(cluster), f"/c/demo/{path}?at={cluster.seq}"
-    form = opened(operator, f"{address.replace('scale/', '')}&rewind=1")
+    form = opened(operator, address.replace("scale/", ""))
     assert set(form["rewind"]) == set(cluster.rewind.values())
     assert operator.post(address, fields).status_code == 403
     response = operator.post(address, fields | cluster.rewind | {"seen": form.get("seen", "")})
@@ -94,6 +99,80 @@ def test_the_drawer_reads_and_saves_objects_that_exist_only_in_the_past(cluster,
     manifest = Pod.objects.get(name="app").manifest
     assert manifest["metadata"]["labels"] == {"team": "x"}
     assert CANARY in str(manifest["spec"])
+
+
+def scale_in_drawer(client, cluster):
+    address = locate_drawer(client, cluster, "workloads/StatefulSet/default/db/")
+    return address, opened(client, address) | cluster.rewind | {"replicas": 3}
+
+
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("form", ["drain", "drawer"])
+def test_a_step_on_another_cluster_commits_while_a_preview_of_the_past_is_open(cluster, operator, monkeypatch, form):
+    other, steps = a_cluster(1, 1, 0, "other"), []
+    module, name = (preview, "forecast_edit") if form == "drawer" else (evictions, "simulate_evictions")
+    simulate = getattr(module, name)
+
+    def step_other_cluster():
+        try:
+            return services.take_step(other.pk)
+        finally:
+            connection.close()
+
+    def hold_preview(*args):
+        assert not connection.in_atomic_block
+        with ThreadPoolExecutor(1) as pool:
+            steps.append(pool.submit(step_other_cluster).result())
+        return simulate(*args)
+
+    monkeypatch.setattr(module, name, hold_preview)
+    if form == "drawer":
+        address, fields = scale_in_drawer(operator, cluster)
+        assert operator.post(address, fields | {"_preview": 1}).json()["text"].startswith("If saved")
+    else:
+        assert "Draining" in operator.get(f"{NODE}drain/?at={cluster.seq}&rewind=1").text
+    assert steps == [read_head(other)]
+    assert steps[0] > other.seq
+
+
+def test_no_form_of_the_past_writes_or_opens_a_transaction(cluster, operator):
+    address, fields = scale_in_drawer(operator, cluster)
+    pages = [f"{NODE}{verb}/?" for verb in ("drain", "delete", "clone", "edit")]
+    pages += ["/c/demo/workloads/new/?", page(Node, "add") + "?_drawer=1&cluster=demo&"]
+    pages += [page(Pod, "delete", "demo:Pod:default:app") + "?"]
+    with CaptureQueriesContext(connection) as queries:
+        responses = [operator.get(f"{path}at={cluster.seq}") for path in pages]
+        responses += [operator.post(address, fields | {name: "all"}) for name in ("_hints", "_preview", "_check")]
+    assert {response.status_code for response in responses} == {200}
+    assert {query["sql"].split()[0] for query in queries} <= {"SELECT", "WITH"}
+
+
+def test_a_form_of_the_past_is_checked_against_that_moment(cluster, operator):
+    address = f"{page(Pod, 'add')}?_drawer=1&cluster=demo&at={cluster.seq}"
+    form = opened(operator, address) | cluster.rewind | {"_check": 1}
+    pasted = operator.post(address, form | {"manifest": json.dumps([a_pod("app"), a_pod("new")]), "tab": "yaml"})
+    actions = pasted.context["adminform"].form.batch.list_actions()
+    assert [verb for verb, _ in actions] == ["Replace", "Add"]
+    late = services.object_create(cluster.pk, a_pod("late"))
+    by_id = page(Pod, "change", Pod.objects.get(name="late").pk) + "?_drawer=1&at="
+    assert [operator.get(f"{by_id}{at}").status_code for at in (cluster.seq, late.last_seq)] == [404, 200]
+    assert (
+        operator.get(page(Node, "change", "demo:Pod:default:app") + f"?_drawer=1&at={cluster.seq}").status_code == 404
+    )
+
+
+def test_a_pod_is_deleted_in_the_past_and_undo_returns(cluster, operator):
+    name = Pod.objects.exclude(node_name="").first().name
+    old_run, address = read_run(cluster), page(Pod, "delete", f"demo:Pod:default:{name}")
+    address += f"?next=/c/demo/&at={cluster.seq}"
+    form = opened(operator, address)
+    assert operator.post(address, {"post": "yes"}).status_code == 403
+    assert operator.post(address, form)["Location"] == "/c/demo/"
+    edit = Edit.objects.get(replaced_seq=cluster.head)
+    assert not Pod.objects.filter(name=name).exists()
+    assert differences(cluster.pk) == []
+    operator.post("/c/demo/undo/", {"range": f"{edit.first_seq}-{edit.last_seq}"})
+    assert read_run(cluster) == old_run
 
 
 def test_a_stale_form_is_refused_and_can_be_sent_again(cluster, operator):

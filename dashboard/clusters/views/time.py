@@ -17,7 +17,7 @@ from config.installation import PROGRAM
 from dashboard.clusters import forms as time_form
 from dashboard.clusters.presenters.settings import build_settings_context, omit_controllers
 from dashboard.clusters.presenters.timeline import list_refused_steps
-from dashboard.common.actions import get_return_url, require_write_access
+from dashboard.common.actions import edits_past, get_return_url, require_write_access
 from dashboard.common.branches import announce_branch, list_branches
 from dashboard.common.formatting import format_clock
 from dashboard.common.links import find_surviving_url
@@ -53,6 +53,7 @@ class FormErrors:
     autoscalers: time_form.AutoscalersForm | None = None
 
 
+@edits_past
 @require_http_methods(["GET", "HEAD", "POST"])
 def time_page(request: HttpRequest, cluster: str, page: str = "time") -> HttpResponseBase:
     """Show the page `time`, `scenario` or `branch`, or handle a form. A rejected form is shown on its own page."""

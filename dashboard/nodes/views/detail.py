@@ -7,7 +7,13 @@ from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.views.decorators.http import require_http_methods
 
-from dashboard.common.actions import apply_and_redirect, get_node_or_404, get_return_url, require_write_access
+from dashboard.common.actions import (
+    apply_and_redirect,
+    edits_past,
+    get_node_or_404,
+    get_return_url,
+    require_write_access,
+)
 from dashboard.common.ages import format_before_start, render_age
 from dashboard.common.colours import OwnerStyles
 from dashboard.common.formatting import count, format_percent, format_timestamp
@@ -29,6 +35,7 @@ from scheduler.services.access import mask_for_user
 OWNERS = 16  # pod owners listed in the legend
 
 
+@edits_past
 @require_http_methods(["GET", "HEAD", "POST"])
 def node_page(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase:
     """GET shows the node; POST cordons or uncordons it."""

@@ -3,18 +3,27 @@
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.urls import reverse
 
-from dashboard.common.actions import apply_and_redirect, form_view, get_node_or_404, require_write_access
-from dashboard.common.views import cluster_or_404, show
+from dashboard.common.actions import (
+    apply_and_redirect,
+    form_view,
+    get_form_cluster,
+    get_node_or_404,
+    past_form,
+    require_write_access,
+)
+from dashboard.common.views import show
 from dashboard.nodes.drain_preview import Preview, delete_preview, drain_preview
 from dashboard.what_if.presenters import present_answer
-from scheduler import services, store
+from scheduler import services
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Node
 from scheduler.reports.fit_errors import explain_fit_errors
+from scheduler.selectors.past import read_state
 
 _SHOWN_REASONS = 10
 
 
+@past_form
 @form_view
 def node_drain(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase:
     """Preview a node drain on GET, and perform it on POST.
@@ -22,11 +31,11 @@ def node_drain(request: HttpRequest, cluster: str, name: str) -> HttpResponseBas
     `?budgets=ignore` also removes pods that a PodDisruptionBudget protects, like `kubectl drain --disable-eviction`.
     """
     require_write_access(request, "scheduler.delete_pod", "pods")
-    row = cluster_or_404(cluster)
+    row = get_form_cluster(request, cluster)
     node = get_node_or_404(row, name)
     ignore = (request.POST or request.GET).get("budgets") == "ignore"
     if request.method == "POST":
-        actor, seen = request.user.get_username(), parse_whole_number(request.POST.get("seen", ""))
+        actor, seen = request.user.get_username(), _read_seen_seq(request)
         return apply_and_redirect(
             request,
             row,
@@ -35,18 +44,19 @@ def node_drain(request: HttpRequest, cluster: str, name: str) -> HttpResponseBas
             reverse("node", args=(row.name, name)),
             reverse("node-drain", args=(row.name, name)) + ("?budgets=ignore" if ignore else ""),
         )
-    with store.reading(row.pk) as simulation:
+    with read_state(row) as simulation:
         preview = drain_preview(simulation, row.pk, name, ignore_budgets=ignore)
     return _render_preview(request, row, node, preview, "Drain", ignore=ignore)
 
 
+@past_form
 @form_view
 def node_delete(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase:
     require_write_access(request, "scheduler.delete_node", "nodes")
-    row = cluster_or_404(cluster)
+    row = get_form_cluster(request, cluster)
     node = get_node_or_404(row, name)
     if request.method == "POST":
-        actor, seen = request.user.get_username(), parse_whole_number(request.POST.get("seen", ""))
+        actor, seen = request.user.get_username(), _read_seen_seq(request)
         return apply_and_redirect(
             request,
             row,
@@ -55,9 +65,14 @@ def node_delete(request: HttpRequest, cluster: str, name: str) -> HttpResponseBa
             reverse("nodes", args=(row.name,)),
             reverse("node-delete", args=(row.name, name)),
         )
-    with store.reading(row.pk) as simulation:
+    with read_state(row) as simulation:
         preview = delete_preview(simulation, row.pk, name)
     return _render_preview(request, row, node, preview, "Delete")
+
+
+def _read_seen_seq(request: HttpRequest) -> int | None:
+    """Return the event that was previewed, which must still be the latest. An edit in the past has its own check."""
+    return None if request.POST.get("rewind") else parse_whole_number(request.POST.get("seen", ""))
 
 
 def _render_preview(

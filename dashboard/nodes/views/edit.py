@@ -11,32 +11,36 @@ from dashboard.common.actions import (
     apply_and_redirect,
     finish_change,
     form_view,
+    get_form_cluster,
     get_node_or_404,
+    past_form,
     require_write_access,
 )
-from dashboard.common.views import cluster_or_404, show
+from dashboard.common.views import show
 from dashboard.nodes.forms import Rows, parse_posted_rows, read_manifest_rows
-from scheduler import services, store
+from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.state.node_copies import list_taken_node_names
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Node
+from scheduler.selectors.past import read_state
 from scheduler.services.node_changes import MAX_CLONES, describe_over_capacity, new_names
 
 LISTED_CLONES = 3  # clone names listed in the preview, besides the last
 
 
+@past_form
 @form_view
 def node_clone(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase:
     require_write_access(request, "scheduler.add_node", "nodes", deed="makes")
-    row = cluster_or_404(cluster)
+    row = get_form_cluster(request, cluster)
     node = get_node_or_404(row, name)
     raw = request.POST.get("copies", request.GET.get("copies", "1"))
     copies = parse_whole_number(raw)
     if copies is None or not 0 < copies <= MAX_CLONES:
         error = f"Enter a number from 1 to {MAX_CLONES} (got {raw[:20] or 'no value'})."
         return _render_clone_form(request, row, node, copies=raw, fault=error)
-    with store.reading(row.pk) as simulation:
+    with read_state(row) as simulation:
         names = new_names(name, copies, list_taken_node_names(simulation))
     if request.method == "POST":
         return apply_and_redirect(
@@ -57,11 +61,12 @@ def _render_clone_form(request: HttpRequest, cluster: Cluster, node: Node, **mor
     return show(request, "nodes/clone.html", "nodes", cluster, **context, **more)
 
 
+@past_form
 @form_view
 def node_edit(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase:
     """Show the form for a node's labels, taints and allocatable resources, and save it on POST."""
     require_write_access(request)
-    row = cluster_or_404(cluster)
+    row = get_form_cluster(request, cluster)
     node = get_node_or_404(row, name)
     if request.method != "POST":
         return _render_edit_form(request, row, node, read_manifest_rows(node.manifest))
@@ -86,7 +91,7 @@ def node_edit(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase
 def _render_edit_form(
     request: HttpRequest, cluster: Cluster, node: Node, rows: Rows, status: int = 200
 ) -> HttpResponse:
-    with store.reading(cluster.pk) as simulation:
+    with read_state(cluster) as simulation:
         evicts = simulation.settings.has_node_lifecycle
     response = show(
         request, "nodes/edit.html", "nodes", cluster, node=node, called=f"`{node.name}`", rows=rows, evicts=evicts

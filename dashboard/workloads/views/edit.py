@@ -17,9 +17,11 @@ from scheduler.engine.formatting import count
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.selectors.inventory import get_pools
+from scheduler.selectors.past import read_state
 from scheduler.services.workloads import workloads_scale
 
 
+@actions.edits_past
 @require_POST
 def scale_workload(request: HttpRequest, cluster: str, kind: str, namespace: str, name: str) -> HttpResponseBase:
     actions.require_write_access(request)
@@ -41,11 +43,13 @@ def scale_workload(request: HttpRequest, cluster: str, kind: str, namespace: str
     return actions.finish_change(request, row, committed, text, get_object_url(row, key))
 
 
+@actions.past_form
 @actions.form_view
 def add_deployment(request: HttpRequest, cluster: str) -> HttpResponseBase:
     actions.require_write_access(request)
-    row, form = cluster_or_404(cluster), DeploymentForm(request.POST if request.method == "POST" else None)
-    with store.reading(row.pk) as simulation:
+    row = actions.get_form_cluster(request, cluster)
+    form = DeploymentForm(request.POST if request.method == "POST" else None)
+    with read_state(row) as simulation:
         if simulation.settings.behavior.is_classic:
             del form.fields["zone_spread"]
     if form.is_valid():

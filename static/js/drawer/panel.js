@@ -57,7 +57,7 @@ export async function openDrawer(address, control) {
   const [url, ownTurn] = [new URL(address, location.href), turn];
   url.searchParams.set('_drawer', '1');
   const { at } = document.documentElement.dataset;
-  if (at) url.search += `&at=${at}&rewind=1`;
+  if (at) url.searchParams.set('at', at);
   try {
     const html = await (await request(url)).text();
     if (ownTurn === turn) pristine = serializeInput(showForm(html));

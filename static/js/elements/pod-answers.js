@@ -42,7 +42,6 @@ class PodAnswers extends HTMLElement {
       setText(this.words, 'is being checked against all nodes');
       const [NAMESPACE, NAME] = splitKey(picked);
       this.actions.replaceChildren(...copyEntries('pod-menu', { NAMESPACE, NAME }).filter((entry) => entry.matches('[data-deletes]')));
-      if (this.actions.firstChild) this.actions.append(h('span', { class: 'only-past' }, 'To delete it, branch from here.'));
     }
     this.ask(picked, fresh);
   }

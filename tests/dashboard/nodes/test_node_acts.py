@@ -290,8 +290,8 @@ def test_what_is_true_of_each_of_several_is_said_once(mira, lab):
     assert page.count("PodDisruptionBudget db allows no disruptions") == 1
 
 
-def test_a_form_of_the_past_says_so_and_leads_to_the_node(mira, lab):
-    page = mira.get("/c/lab/nodes/node-0/drain/?at=5").content.decode()
+def test_a_post_to_the_past_says_so_and_leads_to_the_node(mira, lab):
+    page = mira.post("/c/lab/nodes/node-0/drain/?at=5").content.decode()
     assert 'href="/c/lab/nodes/node-0/">Node node-0' in page
     assert "Ask an administrator" not in page
 
