@@ -4,12 +4,15 @@ import pytest
 from django.contrib.auth.models import Permission, User
 from django.urls import reverse
 
+from scheduler.engine.errors import Refused
 from scheduler.models import Event, Node, Pod, Profile
 from scheduler.services import cluster_reset, cycle_step, object_delete, objects_apply
-from scheduler.services.history import versions
+from scheduler.services.history import edit_undo, versions
+from scheduler.services.objects import manifest_of
 from scheduler.services.projection import differences
 from tests.scheduler.admin_page import page, save
 from tests.scheduler.builders import a_cluster, a_node
+from tests.scheduler.test_grace_periods import a_deployment
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
 NODE = ("Node", "", "node-0")
@@ -70,6 +73,32 @@ def test_one_edit_is_taken_back_and_later_ones_stay(cluster, node, admin_client)
     newest = versions(cluster.pk, NODE)[0]
     assert (newest.kind, newest.actor) == ("ObjectUpdated", "admin")
     assert differences(cluster.pk) == []
+
+
+def test_an_edit_of_a_container_is_taken_back_beside_a_later_one():
+    cluster, key = a_cluster(nodes=1, pods=0, bound=0, more=[a_deployment()]), ("Deployment", "default", "web")
+
+    def change_container(**fields):
+        manifest = manifest_of(cluster.pk, key)
+        manifest["spec"]["template"]["spec"]["containers"][0].update(fields)
+        return objects_apply(cluster.pk, [manifest]).first_seq
+
+    [original] = manifest_of(cluster.pk, key)["spec"]["template"]["spec"]["containers"]
+    first, resources = change_container(image="new"), {"requests": {"cpu": "3"}}
+    change_container(resources=resources)
+    edit_undo(cluster.pk, key, first)
+    assert manifest_of(cluster.pk, key)["spec"]["template"]["spec"]["containers"] == [
+        original | {"resources": resources}
+    ]
+    with pytest.raises(Refused, match="already reverted"):
+        edit_undo(cluster.pk, key, first)
+
+
+def test_the_first_of_two_taints_is_taken_back(cluster):
+    taints = [{"key": key, "effect": "NoSchedule"} for key in "ab"]
+    edits = [objects_apply(cluster.pk, [a_node("node-0") | {"spec": {"taints": taints[:size]}}]) for size in (1, 2)]
+    edit_undo(cluster.pk, NODE, edits[0].first_seq)
+    assert manifest_of(cluster.pk, NODE)["spec"]["taints"] == taints[1:]
 
 
 def test_an_edit_that_was_edited_again_is_not_taken_back(cluster, node, admin_client):

@@ -152,6 +152,14 @@ def test_a_stale_instance_writes_only_its_own_changes(cluster, node):
     assert (pod.node, pod.phase, pod.labels) == (node, "Running", ",app=web,team=a,")
 
 
+def test_the_later_of_two_changes_to_a_taint_wins(node):
+    save(node, manifest=node.manifest | {"spec": {"taints": [TAINT]}})
+    for instance, value in [(Node.objects.get(pk=node.pk), value) for value in "bc"]:
+        instance.manifest["spec"]["taints"][0]["value"] = value
+        instance.save()
+    assert Node.objects.get(pk=node.pk).taints == "team=c:NoSchedule"
+
+
 def test_a_stale_instance_writes_a_value_that_is_assigned_again(cluster, node):
     save(node, unschedulable=True)
     undo(cluster.pk)

@@ -253,6 +253,7 @@ def test_a_branch_keeps_the_carried_edits_and_the_way_back(cluster):
 
 
 A, B, C = ({"name": name} for name in "abc")
+X, Y, Z = ({"n": number} for number in range(3))  # no field identifies them
 
 
 @pytest.mark.parametrize(
@@ -264,7 +265,20 @@ A, B, C = ({"name": name} for name in "abc")
         ([A, B], [A | {"n": 1}, B], [B], [B, A | {"n": 1}], ["x[a]"]),
         (["a"], ["b"], ["c"], ["b"], ["x"]),
         (None, {"a": 1}, {"b": 0}, {"a": 1, "b": 0}, []),
+        ({"a": 1, "b": 1}, {"a": 1}, {"b": 1}, {}, []),
+        ({"a/b": {"n": 1}}, {}, {"a/b": {"n": 1, "m": 2}}, {"a/b": {"m": 2}}, []),
+        ({"a": None}, {"a": None, "b": 1}, {"a": None, "c": 1}, {"a": None, "b": 1, "c": 1}, []),
+        ([X], [X, Y], [X, Z], [X, Z, Y], []),
+        ([X], [X, Y, Z], [X, Z], [X, Z, Y], []),
+        ([X, Y], [Y], [X, Y, Z], [Y, Z], []),
+        ([X, X], [X], [X, X, Y], [X, Y], []),
+        ([X], [Y], [Z], [Y], ["x[0].n"]),
+        ([X], [], [Y], [], ["x[0]"]),
+        ([X, Y], [X, Z], [X | {"m": 1}, Y | {"m": 2}], [X | {"m": 1}, Z | {"m": 2}], []),
+        ([A, X], [B, X], [C, X], [B, X, C], []),
     ],
 )
 def test_a_change_is_repeated_by_field_and_item(base, changed, current, merged, conflicts):
     assert rebase_change({"x": base}, {"x": changed}, {"x": current}) == ({"x": merged}, conflicts)
+    for side in (changed, current):
+        assert rebase_change(base, base, side) == rebase_change(base, side, side) == (side, [])
