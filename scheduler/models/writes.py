@@ -1,6 +1,7 @@
 """Sends the ORM's writes on derived tables to the services, or refuses them. The projection uses `_base_manager`."""
 
 from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from typing import Any, ClassVar, NoReturn, Protocol, TypeVar
 
@@ -20,6 +21,7 @@ class Writer(Protocol):
     def update_row(self, row: Any, values: dict[str, Any], base: Any) -> Any: ...
     def update_rows(self, rows: Any, values: dict[str, Any]) -> int: ...
     def delete_rows(self, rows: Any) -> int: ...
+    def lock_rows(self, rows: Any) -> AbstractContextManager[list[int]]: ...
 
 
 _load_writer: Callable[[], Writer]
@@ -67,7 +69,14 @@ class ObjectQuerySet(_DerivedQuerySet[_Row]):
     def update(self, **values: Any) -> int:
         return get_writer().update_rows(self._select_written_rows(), values)
 
+    def update_or_create(self, defaults: Any = None, create_defaults: Any = None, **lookups: Any) -> tuple[_Row, bool]:
+        """Django locks the row first, which would deadlock with the writers that lock its cluster first."""
+        with get_writer().lock_rows(self.filter(**lookups)):
+            return super().update_or_create(defaults, create_defaults, **lookups)
+
     def delete(self) -> tuple[int, dict[str, int]]:
+        if self._fields is not None or self.query.distinct_fields:  # type: ignore[attr-defined]
+            raise TypeError("Cannot call delete() after values(), values_list() or distinct(*fields).")
         number = get_writer().delete_rows(self._select_written_rows())
         return number, {self.model._meta.label: number} if number else {}
 

@@ -19,6 +19,14 @@ from scheduler.manifests.paths import found, list_mappings, put
 from scheduler.models.objects import ObjectModel
 
 _LABELS = ("metadata", "labels")
+_UID = ("metadata", "uid")
+_FILLED_PATHS = (
+    ("apiVersion",),
+    ("kind",),
+    *(("metadata", name) for name in ("name", "namespace", "uid", "creationTimestamp", "generation")),
+    ("status",),
+)
+_FILLED_BY_KIND = {"Node": [(*_LABELS, HOSTNAME)], "Pod": [("spec", "containers")], "UnitedDeployment": [("spec",)]}
 _RESOURCES = {"milli_cpu": "cpu", "memory": "memory", "max_pods": "pods"}
 _PATHS = {
     "version": ("status", "nodeInfo", "kubeletVersion"),
@@ -62,7 +70,7 @@ def build_new_manifest(state: SimulationState, kind: str, values: dict[str, Any]
     manifest = deepcopy(values.get("manifest")) or (draft_node(state) if kind == "Node" else {})
     manifest = {"apiVersion": API_VERSIONS.get(kind, "v1"), "kind": api_kind(kind), "metadata": {}} | manifest
     _set_identity(manifest, values)
-    uid = found(manifest, ("metadata", "uid"))
+    uid = found(manifest, _UID)
     if uid and any(stored.uid == uid for stored in state.objects(kind)):
         del manifest["metadata"]["uid"]
     if kind == "Node":
@@ -74,6 +82,17 @@ def build_new_manifest(state: SimulationState, kind: str, values: dict[str, Any]
     elif kind == "UnitedDeployment" and not manifest.get("spec"):
         manifest["spec"] = draft_united_deployment(state, manifest["metadata"])["spec"]
     return write_columns(manifest, values)
+
+
+def complete_manifest(given: Manifest, stored: Manifest) -> Manifest:
+    """Return a manifest that was not read from the object with the stored values of what creating it fills in."""
+    if found(given, _UID) and found(given, _UID) == found(stored, _UID):
+        return given
+    manifest = {"apiVersion": None, "kind": None, "metadata": {}} | deepcopy(given)
+    for path in (*_FILLED_PATHS, *_FILLED_BY_KIND.get(stored["kind"], ())):
+        if found(manifest, path) is None and found(stored, path) is not None:
+            put(manifest, path, deepcopy(found(stored, path)))
+    return manifest
 
 
 def _set_identity(manifest: Manifest, values: dict[str, Any]) -> None:

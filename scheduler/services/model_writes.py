@@ -1,19 +1,19 @@
 """Carries out the ORM's writes as edits, through the services that the admin uses."""
 
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 import msgspec
 from django.core.exceptions import ValidationError
-from django.db import models, transaction
+from django.db import IntegrityError, models, transaction
 
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.settings import Settings
-from scheduler.manifests.admit import InvalidObject, kind_of
+from scheduler.manifests.admit import Admission, InvalidObject, kind_of
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.paths import found
@@ -23,16 +23,23 @@ from scheduler.models.objects import ObjectModel
 from scheduler.services.clusters import save_empty_cluster
 from scheduler.services.commit import ReadOnly
 from scheduler.services.merge import overlay_change
-from scheduler.services.model_manifests import build_new_manifest, check_columns, write_columns
-from scheduler.services.objects import objects_delete, save_objects
+from scheduler.services.model_manifests import build_new_manifest, check_columns, complete_manifest, write_columns
+from scheduler.services.objects import ObjectModified, objects_delete, save_objects
 from scheduler.services.projection.tables import select_row, table_of
 
 _ACTOR = "Python"
 _Values = dict[str, Any]
 
 
+class _AlreadyExists(ObjectModified, IntegrityError):  # noqa: N818
+    """After an `IntegrityError`, `get_or_create()` reads the row that another caller has just created."""
+
+
 def create_cluster(cluster: Cluster) -> None:
-    save_empty_cluster(cluster, Settings(controllers=True, keyed_draws=True), _ACTOR)
+    try:
+        save_empty_cluster(cluster, Settings(controllers=True, keyed_draws=True), _ACTOR)
+    except Refused as error:
+        raise _AlreadyExists(str(error)) from None
 
 
 def create_row(row: ObjectModel, values: _Values) -> ObjectModel:
@@ -50,7 +57,10 @@ def create_row(row: ObjectModel, values: _Values) -> ObjectModel:
         with store.reading(row.cluster_id) as state:
             manifest = build_new_manifest(state, kind, values)
         key = _check_manifest(kind, manifest, {})
-        save_objects(row.cluster_id, [restore_values(manifest, {})], {}, _ACTOR)
+        try:
+            save_objects(row.cluster_id, [restore_values(manifest, {})], {}, _ACTOR)
+        except ObjectModified as error:
+            raise _AlreadyExists(str(error)) from None
         return _load_written_row(row.cluster_id, key, values)
 
 
@@ -66,7 +76,7 @@ def update_row(row: ObjectModel, values: _Values, base: Manifest | None) -> Obje
             raise Refused(f"{type(row).__name__} {row} no longer exists. Call create() to add it again.")
         values = _clean_values(type(row), values)
         if "manifest" in values and base is not None:
-            values["manifest"] = overlay_change(base, values["manifest"], stored.manifest)
+            values["manifest"] = overlay_change(base, complete_manifest(values["manifest"], base), stored.manifest)
         return _update_objects(row.cluster_id, [(stored, values)])[0]
 
 
@@ -75,7 +85,7 @@ def update_rows(rows: models.QuerySet[Any], values: _Values) -> int:
     check_columns(rows.model, [rows.model._meta.get_field(name).attname for name in values])
     computed = {name: value for name, value in values.items() if hasattr(value, "resolve_expression")}
     number = 0
-    with _lock_clusters(_list_clusters(rows)) as cluster_ids:
+    with lock_rows(rows) as cluster_ids:
         results = {name: dict(rows.values_list("pk", expression)) for name, expression in computed.items()}
         for cluster_id, members in _load_by_cluster(rows, cluster_ids).items():
             changes = [(row, values | {name: results[name][row.pk] for name in results}) for row in members]
@@ -87,15 +97,16 @@ def update_rows(rows: models.QuerySet[Any], values: _Values) -> int:
 def delete_rows(rows: models.QuerySet[Any]) -> int:
     """Delete the rows' objects as the admin does, and return the number of rows."""
     number = 0
-    with _lock_clusters(_list_clusters(rows)) as cluster_ids:
+    with lock_rows(rows) as cluster_ids:
         for cluster_id, members in _load_by_cluster(rows, cluster_ids).items():
             objects_delete(cluster_id, [row.object_key for row in members], _ACTOR)
             number += len(members)
     return number
 
 
-def _list_clusters(rows: models.QuerySet[Any]) -> set[int]:
-    return set(rows.order_by().values_list("cluster_id", flat=True))
+def lock_rows(rows: models.QuerySet[Any]) -> AbstractContextManager[list[int]]:
+    """Open a transaction in which no other writer changes the rows' clusters, and give their IDs."""
+    return _lock_clusters(set(rows.order_by().values_list("cluster_id", flat=True)))
 
 
 def _load_by_cluster(rows: models.QuerySet[Any], cluster_ids: list[int]) -> dict[int, list[Any]]:
@@ -164,6 +175,8 @@ def _update_objects(cluster_id: int, changes: list[tuple[ObjectModel, _Values]])
             continue
         if _check_manifest(row.object_key[0], manifest, row.manifest) != row.object_key:
             raise Refused("Namespace and name cannot be changed. Call create() for a new object.")
+        if _is_stored_after_defaults(row, manifest):
+            continue
         manifests.append(manifest)
         expected[row.object_key] = row.manifest
     if manifests:
@@ -171,9 +184,16 @@ def _update_objects(cluster_id: int, changes: list[tuple[ObjectModel, _Values]])
     return [_load_written_row(cluster_id, row.object_key, values) for row, values in changes]
 
 
+def _is_stored_after_defaults(row: ObjectModel, manifest: Manifest) -> bool:
+    with store.reading(row.cluster_id) as state:
+        _, admitted, _ = Admission(state).apply(manifest)
+    return bool(admitted == row.manifest)
+
+
 def _build_changed_manifest(row: ObjectModel, values: _Values) -> Manifest:
     if "manifest" in values:
-        return write_columns(restore_values(values["manifest"], row.manifest), values)
+        manifest = complete_manifest(values["manifest"], row.manifest)
+        return write_columns(restore_values(manifest, row.manifest), values)
     # Writing an equal value could still change its spelling.
     return write_columns(row.manifest, {name: value for name, value in values.items() if value != getattr(row, name)})
 

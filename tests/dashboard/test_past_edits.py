@@ -144,7 +144,7 @@ def test_no_form_of_the_past_writes_or_opens_a_transaction(cluster, operator):
         responses = [operator.get(f"{path}at={cluster.seq}") for path in pages]
         responses += [operator.post(address, fields | {name: "all"}) for name in ("_hints", "_preview", "_check")]
     assert {response.status_code for response in responses} == {200}
-    assert {query["sql"].split()[0] for query in queries} <= {"SELECT", "WITH"}
+    assert {query["sql"].split()[0] for query in queries} <= {"SELECT", "WITH", "DECLARE"}
 
 
 def test_a_form_of_the_past_is_checked_against_that_moment(cluster, operator):

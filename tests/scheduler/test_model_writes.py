@@ -4,19 +4,23 @@ import random
 import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
+from threading import Barrier
 
 import pytest
 from django.core import serializers
 from django.core.exceptions import ValidationError
 from django.core.management import CommandError, call_command
 from django.db import connection, transaction
-from django.db.models import F
+from django.db.models import F, QuerySet
 from django.db.models.signals import post_delete, post_save
 from django.forms import modelform_factory
+from django.test.utils import CaptureQueriesContext
 
 from scheduler import execution, store
 from scheduler.engine.errors import Invalid, PodiumError, Refused
+from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster, Event, KubeObject, Node, Pod, Profile, QueueEntry, UnitedDeployment
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.inventory import get_workloads
@@ -28,6 +32,7 @@ from scheduler.store.cache import LRUCache
 from tests.sampling import IS_FULL
 from tests.scheduler import admin_page
 from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.test_grace_periods import a_deployment
 
 pytestmark = pytest.mark.django_db
 TAINT = {"key": "team", "value": "a", "effect": "NoSchedule"}
@@ -370,6 +375,67 @@ def test_concurrent_updates_and_steps_lose_nothing():
     with ThreadPoolExecutor(3) as threads:
         list(threads.map(work, range(8)))
     assert Node.objects.values_list("max_pods", "pod_count").get() == (118, 8)
+
+
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize("model", [Node, Cluster])
+def test_of_two_callers_of_get_or_create_one_creates(cluster, model, monkeypatch):
+    barrier, prepare = Barrier(2), QuerySet._extract_model_params
+
+    def wait_after_lookup(*args, **kwargs):
+        barrier.wait(20)
+        return prepare(*args, **kwargs)
+
+    def call(_):
+        try:
+            return model.objects.get_or_create(name="n", **({"cluster": cluster} if model is Node else {}))
+        finally:
+            connection.close()
+
+    monkeypatch.setattr(QuerySet, "_extract_model_params", wait_after_lookup)
+    with ThreadPoolExecutor(2) as pool:
+        (first, is_first_new), (second, is_second_new) = pool.map(call, range(2))
+    assert (first, is_first_new) == (second, not is_second_new)
+
+
+def test_update_or_create_locks_the_cluster_before_the_row(cluster):
+    with CaptureQueriesContext(connection) as queries:
+        cluster.node_set.update_or_create(name="node-1", defaults={"zone": "z"})
+    texts = [query["sql"] for query in queries]
+    reads_row = next(index for index, text in enumerate(texts) if '"scheduler_node"."manifest"' in text)
+    assert any(text.startswith('SELECT "scheduler_cluster"."id"') for text in texts[:reads_row])
+
+
+@pytest.mark.parametrize(
+    ("model", "lookups", "manifest"),
+    [
+        (KubeObject, {"kind": "PriorityClass"}, {"value": 5}),
+        (KubeObject, {"kind": "Deployment"}, {"spec": a_deployment()["spec"]}),
+        (KubeObject, {"kind": "Service", "namespace": "shop"}, {"spec": {"ports": [{"port": 80}]}}),
+        (Node, {}, {"spec": {"taints": [TAINT]}}),
+        (Node, {}, a_node("x")),
+        (Pod, {}, {"spec": {"nodeSelector": {}}}),
+        (Pod, {}, a_pod("x")),
+        (UnitedDeployment, {}, {"metadata": {"labels": {"a": "b"}}}),
+    ],
+)
+def test_a_repeated_update_or_create_changes_nothing(cluster, model, lookups, manifest):
+    rows = model.objects.filter(name="x")
+    write = partial(model.objects.update_or_create, cluster=cluster, name="x", **lookups)
+    write(defaults={"manifest": manifest})
+    while take_step(cluster.pk):
+        pass
+    with expect_no_change(cluster):
+        assert write(defaults={"manifest": manifest}) == (rows.get(), False)
+        rows.update(manifest=manifest)
+    write(defaults={"manifest": merge_patch(manifest, {"metadata": {"labels": {"new": "label"}}})})
+    assert ",new=label," in rows.get().labels
+
+
+@pytest.mark.parametrize("select", [QuerySet.values, QuerySet.values_list, QuerySet.distinct])
+def test_a_queryset_of_columns_deletes_nothing(cluster, select):
+    with expect_no_change(cluster), pytest.raises(TypeError):
+        select(cluster.node_set.all(), "name").delete()
 
 
 def test_loaddata_takes_a_whole_dump_and_no_rows_without_their_log(cluster, node, tmp_path, capsys):
