@@ -25,6 +25,8 @@ _KIND_FIELD = re.compile(rf"""kind"?: *["']?({KIND}|{POLICY}\b)""")
 _AKS = ("aks.azure.com", "SchedulerConfiguration")
 _OPENSHIFT = ("config.openshift.io", "Scheduler")
 _TALOS = "KubeSchedulerConfig"
+_TALOS_SCHEDULER_KEYS = {"config", "env", "extraArgs", "extraVolumes", "image", "resources"}
+_TALOS_CLUSTER_KEYS = {"allowSchedulingOnControlPlanes", "apiServer", "controllerManager", "etcd", "proxy", "scheduler"}
 _NO_PLUGINS = {"disabled": [{"name": "*"}]}
 # What cluster-kube-scheduler-operator configures for each value of `spec.profile`.
 _OPENSHIFT_PROFILES: dict[str, Manifest] = {
@@ -76,8 +78,8 @@ def find_configurations(value: Any) -> list[Any]:
         return [_convert_openshift(_get_mapping(value, "spec"))]
     if value.get("kind") == _TALOS and "/" not in str(value.get("apiVersion")):
         return [_read_talos(value)]
-    if "kind" not in value and (talos := _get_mapping(value, "cluster", "scheduler", "config")):
-        return [DEFAULT_DOCUMENT | talos]
+    if _is_talos_machine(value):
+        return [_read_talos_machine(_get_mapping(value, "cluster").get("scheduler") or {})]
     return []
 
 
@@ -124,6 +126,29 @@ def _read_talos(value: Manifest) -> Manifest:
     if not isinstance(config, dict) or "profiles" in value:
         raise FileError(InputProblem("config", 0, f"expected the fields of a {KIND} under this key"))
     return DEFAULT_DOCUMENT | config
+
+
+def _is_talos_machine(value: Manifest) -> bool:
+    """Return whether this is the one document of a Talos machine configuration, or of a patch, that has no kind."""
+    cluster, machine = _get_mapping(value, "cluster"), _get_mapping(value, "machine")
+    if "kind" in value:
+        return False
+    if _get_mapping(cluster, "scheduler", "config"):
+        return True
+    if value.get("version") == "v1alpha1":
+        return bool(cluster or machine)
+    is_patch = bool(machine or cluster.keys() & _TALOS_CLUSTER_KEYS)
+    return is_patch and value.keys() <= {"cluster", "machine"}
+
+
+def _read_talos_machine(scheduler: Any) -> Manifest:
+    """Without `config`, the default profile runs, unless a KubeSchedulerConfig comes with this document."""
+    if isinstance(scheduler, dict):
+        config = scheduler.get("config") or {}
+        is_misplaced = not config and scheduler.keys() - _TALOS_SCHEDULER_KEYS
+        if isinstance(config, dict) and not is_misplaced:
+            return DEFAULT_DOCUMENT | config
+    raise FileError(InputProblem("cluster.scheduler.config", 0, f"expected the fields of a {KIND} under this key"))
 
 
 def _convert_openshift(spec: Manifest) -> Manifest:

@@ -38,6 +38,11 @@ LOG = (
 )
 OPENSHIFT = "apiVersion: config.openshift.io/v1\nkind: Scheduler\nmetadata: {name: cluster}\nspec: {%s}\n"
 ALPHA = "apiVersion: kubescheduler.config.k8s.io/v1alpha1\nkind: KubeSchedulerConfiguration\n"
+TALOS_MACHINE = "version: v1alpha1\nmachine: {type: controlplane}\ncluster: {clusterName: example}\n---\n"
+TALOS_SCHEDULER = "apiVersion: v1alpha1\nkind: KubeSchedulerConfig\nconfig:\n" + indent(PLAIN, "  ")
+TALOS_OTHERS = (
+    "---\napiVersion: v1alpha1\nkind: VolumeConfig\nname: STATE\n---\napiVersion: v1alpha1\nkind: KubeNodeConfig\n"
+)
 FORMS = {
     "aks": json.dumps(
         {"apiVersion": "aks.azure.com/v1alpha1", "kind": "SchedulerConfiguration", "spec": {"rawConfig": PLAIN}}
@@ -46,7 +51,9 @@ FORMS = {
     "talos": yaml.safe_dump(
         {"cluster": {"token": "secret", "scheduler": {"config": {"profiles": PACKING["profiles"]}}}}
     ),
-    "talos-1.14": "apiVersion: v1alpha1\nkind: KubeSchedulerConfig\nconfig:\n" + indent(PLAIN, "  "),
+    "talos-1.14": TALOS_SCHEDULER,
+    "talos-1.14-machine": TALOS_MACHINE + TALOS_SCHEDULER + TALOS_OTHERS,
+    "talos-1.14-patches": "cluster: {proxy: {disabled: true}}\n---\nmachine: {type: worker}\n---\n" + TALOS_SCHEDULER,
     "two-documents": PLAIN + "---\napiVersion: v1alpha1\nkind: HostnameConfig\n",
     "markdown": f"Use this:\n```yaml\n{PLAIN}```\n",
     "log": LOG,
@@ -109,6 +116,19 @@ def test_a_named_profile_runs_beside_the_default_one_everywhere(write, admin_cli
             assert state.configuration == expected
 
 
+@pytest.mark.parametrize("text", [TALOS_MACHINE, "cluster: {scheduler: {extraArgs: {v: '2'}}}"], ids=range(2))
+def test_a_talos_machine_without_scheduler_settings_has_the_default_profile(write, text):
+    cluster, machine = write(CLUSTER, text + "\n" + TALOS_OTHERS)
+    expected = offline.read([str(cluster)], None).profiles.by_name
+    assert offline.read([str(cluster)], machine).profiles.by_name == expected
+    assert offline.read([str(cluster), str(machine)], None).profiles.by_name == expected
+
+
+def test_helm_values_are_no_talos_machine(write):
+    with pytest.raises(offline.Unreadable):
+        offline.read_configuration_file(*write("cluster: {name: a}"))
+
+
 def test_saving_unchanged_yaml_adds_no_profile():
     own = DEFAULT_DOCUMENT | {"profiles": [{"schedulerName": "own"}]}
     document = build_document(own)
@@ -150,8 +170,10 @@ def test_what_has_no_effect_is_reported(write, text, warning):
         (LOG[:900], ":1: the configuration in this log is cut off"),
         (ALPHA + "algorithmSource: {policy: {}}", "the Policy itself"),
         ("apiVersion: v1alpha1\nkind: KubeSchedulerConfig\nprofiles: []", "config: expected the fields"),
+        ("version: v1alpha1\ncluster: {scheduler: {profiles: []}}", "scheduler.config: expected the fields"),
+        ("version: v1alpha1\ncluster: {scheduler: {config: text}}", "scheduler.config: expected the fields"),
     ],
-    ids=range(3),
+    ids=range(5),
 )
 def test_an_incomplete_configuration_is_refused(write, text, error):
     with pytest.raises(offline.Unreadable, match=error):
