@@ -1,5 +1,6 @@
 """Watches every database write, so that an error can say what was saved and `/healthz` learns of each failure."""
 
+import errno
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -14,6 +15,7 @@ from django.dispatch import Signal
 
 write_failed = Signal()
 _WRITE = re.compile(r'\s*(?:INSERT (?:OR IGNORE )?INTO|UPDATE|DELETE FROM) "?(\w+)')
+_DISK_ERRORS = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EROFS, errno.EIO)
 _BOOKKEEPING_MODELS = frozenset({"Checkpoint", "Edit", "LogEntry", "Session", "UploadChunk"})
 
 
@@ -79,6 +81,11 @@ def watch_connection(connection: Any, **_: object) -> None:
     if _execute not in connection.execute_wrappers:
         connection.execute_wrappers.insert(0, _execute)  # Django removes a temporary wrapper from the end
         connection.commit = watch_write(connection, commits=True)(connection.commit)
+
+
+def is_disk_error(error: OSError) -> bool:
+    """Return whether a disk is full, read-only or broken."""
+    return error.errno in _DISK_ERRORS
 
 
 @contextmanager

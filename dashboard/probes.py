@@ -6,7 +6,7 @@ from django.db import Error, connection
 from django.http import HttpRequest, HttpResponse
 
 from dashboard.access import SECURITY_HEADERS
-from scheduler.services.write_failures import has_recent_failure
+from scheduler.services.write_failures import has_disk_failure, has_recent_failure
 
 
 def _check_database() -> str:
@@ -16,7 +16,10 @@ def _check_database() -> str:
 
 
 def _check_writes() -> str:
-    return _check_database() or ("database writes fail" if has_recent_failure() else "")
+    _check_database()
+    if has_recent_failure():
+        return "database writes fail"
+    return "disk writes fail" if has_disk_failure() else ""
 
 
 # Each check returns what is wrong, or "".

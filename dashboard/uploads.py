@@ -8,16 +8,19 @@ from collections.abc import Awaitable, Callable, MutableMapping
 from importlib import import_module
 from typing import Any, TypeAlias
 
+from asgiref.sync import sync_to_async
 from channels.db import database_sync_to_async
 from django.conf import settings
 from django.contrib.auth import get_user
 from django.http import HttpRequest, parse_cookie
 from django.template.loader import render_to_string
 
+from config.write_tracking import is_disk_error
 from dashboard.api import get_bearer_token, is_api
 from scheduler.engine.parsing.yaml_parser import limit_total_aliases
 from scheduler.services.access import IMPORT
 from scheduler.services.tokens import authenticate_token
+from scheduler.services.write_failures import report_disk_failure
 
 Message: TypeAlias = MutableMapping[str, Any]
 Receive: TypeAlias = Callable[[], Awaitable[Message]]
@@ -28,6 +31,7 @@ MIB = 1 << 20
 ORDINARY_BYTES = 8 * MIB
 IMPORT_PATH = "/import/"
 API_IMPORT_PATH = "/api/v1/imports"
+_ERROR_PAGES = {413: "413.html", 503: "503-disk.html"}
 
 
 class TooLargeError(Exception):
@@ -37,7 +41,7 @@ class TooLargeError(Exception):
 class BoundedBodies:
     """ASGI middleware that responds with 413 and stops reading once a request body exceeds its limit.
 
-    It also limits what the YAML aliases in a body expand to.
+    It also limits what the YAML aliases in a body expand to, and responds with 503 if the disk cannot hold a body.
     """
 
     def __init__(self, application: Application) -> None:
@@ -45,6 +49,7 @@ class BoundedBodies:
 
     async def __call__(self, scope: MutableMapping[str, Any], receive: Receive, send: Send) -> None:
         limit, read = await get_body_limit(scope), 0
+        has_answered = False
 
         async def bounded_receive() -> Message:
             nonlocal read
@@ -54,13 +59,22 @@ class BoundedBodies:
                 raise TooLargeError
             return message
 
+        async def send_answer(message: Message) -> None:
+            nonlocal has_answered
+            has_answered = True
+            await send(message)
+
         try:
             if get_content_length(scope) > limit:
                 raise TooLargeError
             with limit_total_aliases():
-                await self.application(scope, bounded_receive, send)
+                await self.application(scope, bounded_receive, send_answer)
         except TooLargeError:
-            await _send_too_large(limit, scope, send)
+            await _send_error(413, f"The request is too large: the limit is {limit // MIB} MiB.", scope, send)
+        except OSError as error:
+            if has_answered or not is_disk_error(error):
+                raise
+            await _send_error(503, await sync_to_async(report_disk_failure)(error), scope, send)
 
 
 def get_content_length(scope: MutableMapping[str, Any]) -> int:
@@ -99,14 +113,13 @@ def accepts_html(scope: MutableMapping[str, Any]) -> bool:
     return b"text/html" in dict(scope["headers"]).get(b"accept", b"")
 
 
-async def _send_too_large(limit: int, scope: Message, send: Send) -> None:
-    sentence = f"The request is too large: the limit is {limit // MIB} MiB."
-    if is_api(scope["path"]):
+async def _send_error(status: int, sentence: str, scope: Message, send: Send) -> None:
+    if is_api(scope["path"]) or dict(scope["headers"]).get(b"accept", b"").startswith(b"application/json"):
         text, kind = json.dumps({"ok": False, "error": sentence}).encode(), b"application/json"
     elif accepts_html(scope):
-        text, kind = render_to_string("413.html", {"sentence": sentence}).encode(), b"text/html"
+        text, kind = render_to_string(_ERROR_PAGES[status], {"sentence": sentence}).encode(), b"text/html"
     else:
         text, kind = f"{sentence}\n".encode(), b"text/plain"
     headers = [(b"content-type", kind + b"; charset=utf-8"), (b"content-length", str(len(text)).encode())]
-    await send({"type": "http.response.start", "status": 413, "headers": [*headers, (b"connection", b"close")]})
+    await send({"type": "http.response.start", "status": status, "headers": [*headers, (b"connection", b"close")]})
     await send({"type": "http.response.body", "body": text})

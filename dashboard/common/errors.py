@@ -14,7 +14,7 @@ from django.shortcuts import render
 from django.urls import NoReverseMatch, Resolver404, ResolverMatch, resolve, reverse
 from django.views import defaults
 
-from config.write_tracking import SavedWrites, get_saved_writes, track_writes
+from config.write_tracking import SavedWrites, get_saved_writes, is_disk_error, track_writes
 from dashboard.access import may_read, wants_json
 from dashboard.common.views import read_at_seq, refuse, show
 from scheduler.admin.drawer import is_in_drawer
@@ -23,6 +23,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
 from scheduler.services.addresses import strip_base_path
 from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.write_failures import report_disk_failure
 
 DEEPEST = 8  # limit on the path segments examined, because the URL is untrusted
 TEXTS = {
@@ -116,19 +117,26 @@ def server_error(request: HttpRequest) -> HttpResponse:
     error = sys.exception()
     if isinstance(error, _OUTAGES) or (wants_json(request) and isinstance(error, Error)):
         return _answer_database_error(request)
+    if isinstance(error, OSError) and is_disk_error(error):
+        return _answer_storage_error(request, report_disk_failure(error), "503-disk.html")
     return refuse("Internal error. See the server log.", 500) if wants_json(request) else defaults.server_error(request)
 
 
 def _answer_database_error(request: HttpRequest) -> HttpResponse:
+    return _answer_storage_error(request, "The database failed; see the server log.", "503.html")
+
+
+def _answer_storage_error(request: HttpRequest, sentence: str, template: str) -> HttpResponse:
     """Return a 503 response that says what the request has saved."""
     with suppress(Error):
         list(get_messages(request))  # discards them: the admin announces a success before it commits
     outcome = "Try again in a moment."
     if request.method not in ("GET", "HEAD"):
         outcome = get_saved_writes().describe() or f"This request saved nothing. {outcome}"
-    if wants_json(request) or is_in_drawer(request):
-        return refuse(f"The database failed; see the server log. {outcome}", 503)
-    return render(None, "503.html", {"outcome": outcome}, status=503)
+    is_scripted = is_in_drawer(request) or request.headers.get("accept", "").startswith("application/json")
+    if wants_json(request) or is_scripted:
+        return refuse(f"{sentence} {outcome}", 503)
+    return render(None, template, {"sentence": sentence, "outcome": outcome}, status=503)
 
 
 def csrf_failure(request: HttpRequest, reason: str = "") -> HttpResponse:

@@ -1,6 +1,5 @@
 """The form for importing a cluster from a file, pasted text, a sample or a kubeconfig context."""
 
-import uuid
 from typing import Any
 
 import msgspec
@@ -20,7 +19,7 @@ from scheduler.models import Cluster
 from scheduler.models.cluster import DNS_LABEL
 from scheduler.services.names import free_name
 from scheduler.services.restrictions import Reader, get_own_imports, may_use_name
-from scheduler.services.uploads import delete_old_uploads, get_directory
+from scheduler.services.uploads import store_upload
 
 MIB = 1 << 20
 PASTED = "pasted.yaml"
@@ -130,11 +129,5 @@ class ImportForm(forms.Form):
         chosen |= {"supplied": supplied} if (supplied := self._dump_supplied()) else {}
         if data["context"]:
             return {"context": data["context"], **chosen}
-        delete_old_uploads()
-        directory = get_directory() / uuid.uuid4().hex
-        directory.mkdir(mode=0o700)
-        path = directory / "upload"
-        with path.open("wb") as target:
-            for chunk in data["file"].chunks() if data["file"] else [data["text"].encode()]:
-                target.write(chunk)
+        path = store_upload(data["file"].chunks() if data["file"] else [data["text"].encode()])
         return {"file": str(path), "file_name": data["file"].name if data["file"] else PASTED, **chosen}

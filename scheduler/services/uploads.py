@@ -6,7 +6,8 @@ is moved into the database when its job starts, and a process that needs it make
 
 import shutil
 import time
-from collections.abc import Iterator
+import uuid
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from datetime import timedelta
 from pathlib import Path
@@ -27,6 +28,20 @@ def get_directory() -> Path:
     directory = Path(settings.DATA_DIR / "uploads")
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     return directory
+
+
+def store_upload(chunks: Iterable[bytes]) -> Path:
+    """Write an upload to the data directory, and return its path. Raises `OSError`, and then keeps no part of it."""
+    delete_old_uploads()
+    path = get_directory() / uuid.uuid4().hex / "upload"
+    path.parent.mkdir(mode=0o700)
+    try:
+        with path.open("wb") as file:
+            file.writelines(chunks)
+    except OSError:
+        shutil.rmtree(path.parent, ignore_errors=True)
+        raise
+    return path
 
 
 def share_upload(path: Path) -> None:

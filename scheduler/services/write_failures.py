@@ -1,4 +1,4 @@
-"""Failed database writes, recorded in Redis because the database cannot record them."""
+"""Failed writes, recorded in Redis because the database cannot record them."""
 
 import time
 from contextlib import suppress
@@ -12,6 +12,7 @@ TTL_SECONDS = 60
 _FAILURE_KEY = "podium:write-failure"
 _STOPPED_KEY = "podium:stopped:{}"
 _ANY_FAILURE_KEY = "podium:any-write-failure"
+_DISK_FAILURE_KEY = "podium:disk-failure"
 _SILENT_SECONDS = 10  # so that a Redis server that hangs does not delay every write
 _silent_until = 0.0
 
@@ -30,13 +31,25 @@ def record_any_failure() -> None:
         _silent_until = 0.0
 
 
+def report_disk_failure(error: OSError) -> str:
+    """Record in Redis that a file could not be written, and return a sentence for the user."""
+    with suppress(*Unavailable):
+        client().set(_DISK_FAILURE_KEY, 1, ex=TTL_SECONDS)
+    return f"The server cannot write to its disk: {error.strerror}."
+
+
+def has_disk_failure() -> bool:
+    """Return True if a file could not be written recently, and no log has grown since."""
+    return bool(_read_key(_DISK_FAILURE_KEY))
+
+
 def record_success() -> None:
     """Record that a log has grown. Other writes do not count, because a full disk can still update a row."""
     global _silent_until
     if time.monotonic() < _silent_until:
         return
     try:
-        client().delete(_ANY_FAILURE_KEY)
+        client().delete(_ANY_FAILURE_KEY, _DISK_FAILURE_KEY)
     except Unavailable:
         _silent_until = time.monotonic() + _SILENT_SECONDS
 

@@ -1,10 +1,12 @@
 """When the database rejects writes, the run state, the health check and commands all say so."""
 
+import errno
 import os
 import resource
 from contextlib import contextmanager
 from itertools import count
-from unittest.mock import patch
+from pathlib import Path
+from unittest.mock import Mock, patch
 
 import pytest
 from django.contrib.admin.models import LogEntry
@@ -21,7 +23,7 @@ from scheduler.runner import loop
 from scheduler.services import run_start
 from scheduler.services.fixes import branch_with_remedy, find_pod_remedy
 from scheduler.services.sql import insert_values
-from scheduler.services.write_failures import STOP_REASON, has_recent_failure
+from scheduler.services.write_failures import STOP_REASON, has_recent_failure, record_success
 from tests.scheduler.admin_page import edited, opened, page, run_action
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.running import runner, seqs, turns
@@ -212,3 +214,17 @@ def test_a_commit_without_an_answer_may_have_been_saved():
     with track_writes(saved), pytest.raises(OperationalError), transaction.atomic():
         connection.connection.close()
     assert "may have been saved" in saved.describe()
+
+
+@pytest.mark.parametrize("accept", ["text/html", "application/json"])
+def test_an_import_onto_a_full_disk_gets_503_and_leaves_no_file(admin_client, monkeypatch, settings, tmp_path, accept):
+    settings.DATA_DIR, admin_client.raise_request_exception = tmp_path, False
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "open", Mock(side_effect=OSError(errno.ENOSPC, "No space left on device")))
+        response = admin_client.post("/import/", {"text": "kind: Node"}, headers={"accept": accept})
+    health = admin_client.get("/healthz")
+    record_success()
+    assert (response.status_code, "disk: No space left" in response.text) == (503, True)
+    assert response["Content-Type"].startswith(accept)
+    assert (health.text, admin_client.get("/healthz").text) == ("disk writes fail\n", "ok\n")
+    assert not list((tmp_path / "uploads").iterdir())

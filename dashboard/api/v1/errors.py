@@ -24,7 +24,7 @@ STATUSES = {
     409: "It is not possible in the current state, for example because the cluster is a read-only mirror.",
     413: "The request body is too large.",
     429: "The server is busy. Repeat the request after Retry-After seconds.",
-    503: "The database is unavailable.",
+    503: "The database or the disk is unavailable.",
 }
 
 

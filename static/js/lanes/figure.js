@@ -107,7 +107,7 @@ export function buildFigure(picture, width, resolve) {
   });
   const data = listShades(picture).map((shade) => {
     const points = shapes.filter(([name]) => SHADES[name] === shade).flatMap(([, outline]) => [...outline, outline[0], [null, null]]);
-    const line = { width: shade.line ? 0.6 : 0, color: resolve(shade.line ?? shade.fill) };
+    const line = { width: shade.line ? 0.6 : 0, color: resolve(shade.line ?? shade.fill), simplify: false }; // or small steps become slopes
     const [x, y] = [0, 1].map((axis) => points.map((point) => point[axis]));
     return { type: 'scatter', mode: 'lines', name: shade.name, fill: 'toself', fillcolor: resolve(shade.fill), line, x, y };
   });

@@ -1,11 +1,16 @@
 """Bodies are bounded while they arrive: large ones only for imports, and only by those who may import."""
 
+import errno
+import os
+from unittest.mock import Mock
+
 import pytest
 from django.contrib.auth.models import Permission, User
 from django.test import Client
 
 from dashboard import uploads
 from dashboard.uploads import MIB, BoundedBodies
+from scheduler.services import write_failures
 
 SESSION = (b"cookie", b"a=b; sessionid=abc")
 INVENTED = (b"cookie", b"sessionid=invented")
@@ -105,3 +110,21 @@ def test_only_who_may_import_may_send_much(permissions, may):
     assert not uploads.may_import("invented")
     browser.logout()
     assert not uploads.may_import(key)
+
+
+def fail_on_full_disk(*args, **kwargs):
+    raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+
+@pytest.mark.parametrize("accept", [b"text/html", b"application/json"])
+async def test_a_body_that_the_disk_cannot_hold_gets_503(plain_static, monkeypatch, accept):
+    monkeypatch.setattr(write_failures, "client", Mock())
+    sent = []
+
+    async def send(message):
+        sent.append(message)
+
+    scope = {"type": "http", "method": "POST", "path": "/import/", "headers": [(b"accept", accept)]}
+    await BoundedBodies(fail_on_full_disk)(scope, None, send)
+    assert (sent[0]["status"], b"disk: No space left" in sent[1]["body"]) == (503, True)
+    assert dict(sent[0]["headers"])[b"content-type"].startswith(accept)
