@@ -4,10 +4,9 @@ A style is a number for a colour and a fill: 1 to 8 are solid, 9 to 16 hollow, 1
 """
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from heapq import nsmallest
-from threading import Lock
 from zlib import crc32
 
 from scheduler.engine.cluster.node_info import NodeInfo
@@ -24,17 +23,19 @@ Squares = list[list[int]]
 class OwnerStyles:
     """Assigns a square style (colour and fill) to each pod owner in a cluster.
 
-    The first 24 owners, starting with those that have the most pods, permanently get a unique style. Further owners
-    share styles, but never on the same node unless it has more than 24 owners.
+    The first 24 `owners`, or else those with the most pods on the nodes, get a unique style. Further owners share
+    styles, but never on the same node unless it has more than 24 owners.
     """
 
-    def __init__(self, infos: Iterable[NodeInfo] = ()) -> None:
+    def __init__(self, infos: Iterable[NodeInfo] = (), owners: Sequence[str] = ()) -> None:
         pods = Counter(get_owner_key(pod.pod) for info in infos for pod in info.pods)
         self._given: dict[str, int] = {}
         self._pinned: Mapping[str, int] = {}
-        self._mutex = Lock()
-        for name in nsmallest(STYLE_COUNT, pods, key=lambda name: (-pods[name], name)):
-            self._get_style(name)
+        for name in owners[:STYLE_COUNT] or rank_owners(pods):
+            self._given[name] = self._get_style(name)
+
+    def matches(self, other: "OwnerStyles") -> bool:
+        return self._given == other._given and self._pinned == other._pinned
 
     def pin(self, styles: Mapping[str, int]) -> None:
         """Give these owners the styles that they have elsewhere, in place of any that were pinned before."""
@@ -60,13 +61,17 @@ class OwnerStyles:
         return found
 
     def _get_style(self, name: str) -> int:
-        if pinned := self._pinned.get(name):
-            return pinned
-        if name not in self._given and len(self._given) < STYLE_COUNT:
-            with self._mutex:
-                if name not in self._given and len(self._given) < STYLE_COUNT:
-                    self._given[name] = _find_free_style(get_default_style(name), self._given.values())
-        return self._given.get(name) or get_default_style(name)
+        """An unknown owner has the style that it would be given next."""
+        if style := self._pinned.get(name) or self._given.get(name):
+            return style
+        if len(self._given) == STYLE_COUNT:
+            return get_default_style(name)
+        return _find_free_style(get_default_style(name), self._given.values())
+
+
+def rank_owners(pods: Counter[str]) -> list[str]:
+    """Return as many owners as there are styles, starting with the one that has the most pods."""
+    return nsmallest(STYLE_COUNT, pods, key=lambda name: (-pods[name], name))
 
 
 def get_owner_key(pod: Pod) -> str:

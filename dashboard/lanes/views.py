@@ -4,7 +4,7 @@ from django.http import HttpRequest, HttpResponse
 
 from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq
-from dashboard.lanes.presenters.picture import present_run
+from dashboard.lanes.presenters.picture import load_affected_owners, present_run
 from scheduler.analysis.lives.progress import describe_progress
 from scheduler.models import Cluster
 from scheduler.selectors.history import find_run
@@ -21,11 +21,12 @@ def get_lanes(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """
     run = find_run(cluster, read_at_seq(request, cluster) or cluster.seq)
     opened = None if "strip" in request.GET else request.GET.getlist("open")[-_MAX_OPENED:]
+    affected = [] if opened is None else load_affected_owners(cluster, run)
     with reading_lives(cluster, run.seq, run) as lives:
         has_end = lives.seq >= run.ranges[-1].last
         return json_response(
             {
-                "picture": present_run(cluster, run, lives, opened),
+                "picture": present_run(cluster, run, lives, opened, affected),
                 "cycle": lives.cycle.get(run.seq),
                 "clock": format_clock(lives.clock.get(run.seq), lives.start_us),
                 "progress": describe_progress(lives, run.seq),

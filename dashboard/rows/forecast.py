@@ -3,8 +3,8 @@
 from collections import Counter
 from collections.abc import Iterator
 
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.schemas import RowsView
-from dashboard.nodes.presenters.rows import sync_owner_styles
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.nodes import Group, RowQuery, Selection, assemble_view, present_node, select_rows, sort_by_zone
 from dashboard.rows.schemas import NodeRow
@@ -24,7 +24,7 @@ def present_forecast_rows(cluster_id: int, state: Simulation, pair: RunPair, que
     present = {info.name: info for info in state.cluster}
     ends = dict.fromkeys(present, _ABSENT) | compare_node_ends(pair)
     nodes = [present.get(name) or end.edited or end.without or NodeInfo(name) for name, end in ends.items()]
-    resources, styles = pair_resources(), sync_owner_styles(cluster_id, state)
+    resources, styles = pair_resources(), load_owner_styles(cluster_id, state)
     edited = {key[2] for key in pair.assessment.edited if key[0] == "Node"}
     redrawn, affected = find_redrawn_owners(pair), set(list_affected_owners(pair))
 

@@ -2,8 +2,9 @@
 
 from collections.abc import Iterable
 
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.schemas import CycleView, RowsView
-from dashboard.nodes.presenters.rows import node_rows, sync_owner_styles
+from dashboard.nodes.presenters.rows import node_rows
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.changes import Objects, Subject, describe_changes
 from dashboard.rows.nodes import (
@@ -73,7 +74,8 @@ def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
 
 def _build_view(state: Simulation, cluster_id: int, changes: dict[Subject, str], query: RowQuery) -> RowsView:
     nodes, resources = list(state.cluster), pair_resources()
-    known, styles = node_rows(cluster_id, nodes), sync_owner_styles(cluster_id, state)
+    styles = load_owner_styles(cluster_id, state)
+    known = node_rows(cluster_id, nodes, styles)
     changed = {subject.name: text for subject, text in changes.items() if subject.kind == "Node"}
 
     def select_changed() -> Selection:

@@ -5,11 +5,11 @@ from dataclasses import replace
 from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.board.steps import read_phase
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
-from dashboard.cycles.presenters.loading import open_attempt
+from dashboard.cycles.presenters.loading import open_styled_attempt
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.schemas import RowsView
-from dashboard.nodes.presenters.rows import get_owner_styles
 from dashboard.rows.cycle import build_cycle_rows
 from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
 from dashboard.rows.step import load_step_rows
@@ -46,7 +46,7 @@ def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsV
         attempt = preview_attempt(state, pod)
         if attempt is None:
             return None
-        return build_cycle_rows(attempt, get_owner_styles(cluster.pk, attempt.cycle.snapshot.infos), query)
+        return build_cycle_rows(attempt, load_owner_styles(cluster.pk, state), query)
 
 
 def _load_cycle_rows(request: HttpRequest, cluster: Cluster, seq: int, query: RowQuery) -> RowsView:
@@ -56,8 +56,7 @@ def _load_cycle_rows(request: HttpRequest, cluster: Cluster, seq: int, query: Ro
         raise Http404("No cycle has begun yet.")
     if record.decision is None:
         record = replace(record, phase=read_phase(request) or record.phase)
-    with open_attempt(cluster, record) as attempt:
-        styles = get_owner_styles(cluster.pk, attempt.cycle.snapshot.infos)
+    with open_styled_attempt(cluster, record) as (attempt, styles):
         if request.GET.get("version") == "today":
             return build_cycle_rows(recompute_today(attempt), styles, query, "Computed in process.")
         return build_cycle_rows(attempt, styles, query)

@@ -23,11 +23,18 @@ class DecidingReason(NamedTuple):
     summary: str
 
 
-class ReasonFinder:
-    """Runs the filters for at most `attempts` different pods of a state, which must not change meanwhile."""
+FilterResults = dict[str, tuple[_Kinds, DecidingReason | None]]
 
-    def __init__(self, state: SimulationState, attempts: int) -> None:
+
+class ReasonFinder:
+    """Runs the filters for at most `attempts` different pods of a state, which must not change meanwhile.
+
+    Finders of states with the same objects can share `results`, which saves time and changes no answer.
+    """
+
+    def __init__(self, state: SimulationState, attempts: int, results: FilterResults | None = None) -> None:
         self._state, self._attempts = state, attempts
+        self._results = {} if results is None else results
         self._found: dict[Hashable, tuple[_Kinds, DecidingReason | None]] = {}
 
     @property
@@ -45,7 +52,9 @@ class ReasonFinder:
         if shape not in self._found:
             if self.is_exhausted:
                 return None
-            self._found[shape] = self._run_filters(pod)
+            if pod.key not in self._results:
+                self._results[pod.key] = self._run_filters(pod)
+            self._found[shape] = self._results[pod.key]
         kinds, found = self._found[shape]
         return found if kinds == _list_kinds(rejections) else None
 

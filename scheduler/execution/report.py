@@ -4,7 +4,7 @@ import time
 from collections import OrderedDict
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Literal, TypedDict, cast
+from typing import Literal, NotRequired, TypedDict, cast
 
 import msgspec
 
@@ -33,13 +33,15 @@ class Report(TypedDict):
     """The executor and timings of one scheduling cycle.
 
     `executor` is the one that scored, or would have if no scoring was needed. `phases` maps phase names to
-    milliseconds. `note` describes any fallback or failure, and is otherwise empty.
+    milliseconds. `note` describes any fallback or failure, and is otherwise empty. `popped_seq` is the cycle's
+    first event.
     """
 
     executor: Literal["celery", "in_process"]
     tasks: list[TaskTime]
     phases: dict[str, float]
     note: str
+    popped_seq: NotRequired[int]
 
 
 class Recorder:
@@ -47,8 +49,14 @@ class Recorder:
     may be on other machines.
     """
 
-    def __init__(self) -> None:
-        self.report: Report = {"executor": "in_process", "tasks": [], "phases": {}, "note": ""}
+    def __init__(self, popped_seq: int = 0) -> None:
+        self.report: Report = {
+            "executor": "in_process",
+            "tasks": [],
+            "phases": {},
+            "note": "",
+            "popped_seq": popped_seq,
+        }
         self._zero = time.time()
 
     @contextmanager
@@ -95,14 +103,19 @@ def save_report(cluster_id: int, number: int, report: Report) -> None:
         return
 
 
-def load_report(cluster_id: int, number: int) -> Report | None:
-    """Return the execution report of cycle `number`, or None if it has expired or the runner did not record one."""
+def load_report(cluster_id: int, number: int, popped_seq: int = 0) -> Report | None:
+    """Return the execution report of cycle `number`, or None if it has expired or the runner did not record one.
+
+    An undo frees the number, so pass the cycle's first event to get no other cycle's report.
+    """
     key = _key(cluster_id, number)
     try:
         packed = cast("bytes | None", client().get(key))
     except Unavailable:
         packed = None
-    return msgspec.json.decode(packed, type=Report) if packed else _recent.get(key)
+    report = msgspec.json.decode(packed, type=Report) if packed else _recent.get(key)
+    is_of_another_cycle = report and popped_seq and report.get("popped_seq", popped_seq) != popped_seq
+    return None if is_of_another_cycle else report
 
 
 def _key(cluster_id: int, number: int) -> str:

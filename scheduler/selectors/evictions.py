@@ -26,15 +26,11 @@ def preview_evictions(simulation: Simulation, cluster_id: int, command: DrainNod
     identity, _ = store.identity_of(cluster_id)
     omissions = list_unlogged_omissions(Cluster.objects.get(pk=cluster_id), simulation.settings)
     key = identity, simulation.seq, command, omissions
-    return _cache.get_or_create(key, lambda: _simulate_within_limits(simulation, command, omissions))
-
-
-def _simulate_within_limits(
-    simulation: Simulation, command: DrainNodes | DeleteNodes, omissions: tuple[str, ...]
-) -> EvictionPreview:
     try:
-        return simulate_evictions(simulation, command, limit_preview(simulation), omissions)
-    except PodiumError as error:
+        return _cache.get_or_create(
+            key, lambda: simulate_evictions(simulation, command, limit_preview(simulation), omissions)
+        )
+    except PodiumError as error:  # not cached, as a busy machine may be the cause
         return build_unknown_preview(simulation, command, str(error))
 
 

@@ -39,7 +39,7 @@ _queues: LRUCache[tuple[int, datetime, int, int], dict[str, Diagnosis]] = LRUCac
 _snapshots: LRUCache[tuple[int, datetime, int], Provenance] = LRUCache(16)
 _counts: LRUCache[tuple[int, datetime, int], int] = LRUCache(256)
 _Advice: TypeAlias = tuple[list[Remedy], tuple[FirstFix, ...]]
-_remedies: LRUCache[tuple[int, datetime, int, str, str], _Advice] = LRUCache(128)
+_remedies: LRUCache[tuple[int, datetime, int, int, str, str], _Advice] = LRUCache(128)
 
 
 def get_observed_us(cluster: Cluster) -> int:
@@ -130,11 +130,14 @@ def get_remedies(cluster: Cluster, finding: Finding) -> list[Remedy]:
 
 
 def _get_advice(cluster: Cluster, finding: Finding) -> _Advice:
+    observed_us = get_observed_us(cluster)
+
     def simulate() -> _Advice:
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            return advise_on(_create_finder(cluster, simulation, get_observed_us(cluster)), finding)
+            return advise_on(_create_finder(cluster, simulation, observed_us), finding)
 
-    return _remedies.get_or_create((cluster.pk, cluster.created, cluster.seq, finding.id, finding.status), simulate)
+    key = cluster.pk, cluster.created, cluster.seq, observed_us, finding.id, finding.status
+    return _remedies.get_or_create(key, simulate)
 
 
 def get_diagnoses(

@@ -1,7 +1,7 @@
 """Why Pending pods were last rejected, read incrementally from the event log."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
 from typing import Any, NamedTuple
@@ -9,10 +9,11 @@ from typing import Any, NamedTuple
 import msgspec
 
 from scheduler import store
-from scheduler.analysis.pending_reasons import DecidingReason, ReasonFinder
+from scheduler.analysis.pending_reasons import DecidingReason, FilterResults, ReasonFinder
 from scheduler.engine.explain.pending.text import sort_rejections, summarize_rejections
 from scheduler.engine.objects import Pod
 from scheduler.engine.runtime.diagnosis import RejectedNodes
+from scheduler.engine.state.state import SimulationState
 from scheduler.store.cache import LRUCache
 
 EVENT_CACHE_SIZE = 16  # clusters × kinds
@@ -28,12 +29,13 @@ REJECTION_CACHE_SIZE = 2_000
 class Rejection:
     """Why nodes rejected a pod in its latest cycle, the last filter's reason first, and the number of nodes.
 
-    A live dashboard needs this for every frame, so it is built once per cycle and keeps what `decide` finds.
+    A live dashboard needs this for every frame, so it is built once per cycle. What `decide` finds depends on a state,
+    so each caller gets a copy.
     """
 
     refusals: list[RejectedNodes]
     nodes: int
-    _worded: tuple[Pod, str] | None = None
+    _worded: list[tuple[Pod, str]] = field(default_factory=list)  # the latest, shared with the copies
     deciding: DecidingReason | None = None
     is_decided: bool = False
 
@@ -53,13 +55,26 @@ class Rejection:
         """Return the deciding reason if `decide` found it, else the counts by reason, or "" if no node was checked."""
         if self.deciding:
             return self.deciding.summary
-        worded = self._worded
+        worded = next(iter(self._worded), None)
         if worded is None or worded[0] is not pod:
-            worded = self._worded = pod, summarize_rejections(self.refusals, self.nodes, pod)
+            worded = pod, summarize_rejections(self.refusals, self.nodes, pod)
+            self._worded[:] = [worded]
         return worded[1]
 
 
 _rejection_cache: LRUCache[tuple[int, datetime, int], Rejection] = LRUCache(REJECTION_CACHE_SIZE)
+_filter_results: LRUCache[tuple[store.Identity, int], FilterResults] = LRUCache(32)
+
+
+def decide_rejections(cluster_id: int, state: SimulationState, rejections: dict[str, Rejection], attempts: int) -> None:
+    """Find the pods' deciding reasons in a stored state. The filters run again only after an object has changed."""
+    if not rejections:
+        return
+    results_key = store.identity_of(cluster_id)[0], store.find_unchanged_seq(cluster_id, state.seq)
+    finder = ReasonFinder(state, attempts, _filter_results.get_or_create(results_key, dict))
+    for key, rejection in rejections.items():
+        if pod := state.pod(key):
+            rejection.decide(finder, pod)
 
 
 def get_last_rejections(cluster_id: int, keys: Iterable[str], up_to: int) -> dict[str, Rejection]:
@@ -71,8 +86,8 @@ def get_last_rejections(cluster_id: int, keys: Iterable[str], up_to: int) -> dic
         return {}
     identity = store.identity_of(cluster_id)[0]
     return {
-        key: _rejection_cache.get_or_create(
-            (*identity, logged.seq), partial(read_rejection, logged.payload["decision"])
+        key: replace(
+            _rejection_cache.get_or_create((*identity, logged.seq), partial(read_rejection, logged.payload["decision"]))
         )
         for key, logged in ended.items()
     }
@@ -91,7 +106,7 @@ class CachedEvents(NamedTuple):
     newest: Newest
 
 
-_event_cache: LRUCache[tuple[int, datetime, str], CachedEvents] = LRUCache(EVENT_CACHE_SIZE)
+_event_cache: LRUCache[tuple[int, datetime, str, int], CachedEvents] = LRUCache(EVENT_CACHE_SIZE)
 
 
 def get_latest_events(cluster_id: int, kind: str, pods: Iterable[str], up_to: int) -> dict[str, store.EventRow]:
@@ -102,7 +117,7 @@ def get_latest_events(cluster_id: int, kind: str, pods: Iterable[str], up_to: in
     wanted = list(pods)
     if not wanted:
         return {}
-    key = (*store.identity_of(cluster_id)[0], kind)
+    key = (*store.identity_of(cluster_id)[0], kind, store.pruned_seq(cluster_id))
     known = _event_cache.get(key)
     newest = _catch_up(cluster_id, kind, known, up_to) if known and _can_catch_up(cluster_id, known.seq, up_to) else {}
     newest |= _query_latest_events(cluster_id, kind, [pod for pod in wanted if pod not in newest], up_to)

@@ -106,7 +106,7 @@ def summarize_step(
             outlook = _Outlook("These steps were undone. Step goes to the latest state.")
         elif hasattr(cluster, "mirror") or not may_predict:
             outlook = unpredicted
-        elif is_thrifty and _needs_long_trial(cluster, state):
+        elif is_thrifty and _needs_long_trial(state):
             outlook = _Outlook(_UNTRIED)
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
@@ -125,10 +125,8 @@ def _is_large(cluster: Cluster) -> bool:
     return any(model.objects.filter(cluster=cluster)[_MAX_QUICK_ROWS:].exists() for model in (Pod, Node, KubeObject))
 
 
-def _needs_long_trial(cluster: Cluster, state: Simulation) -> bool:
-    if state.can_schedule or state.settings.controllers or has_ended(cluster, state.seq):
-        return False
-    return len(state.pods) > _MAX_TRIED_PODS and _outlooks.get((cluster.pk, cluster.created, state.seq)) is None
+def _needs_long_trial(state: Simulation) -> bool:
+    return not (state.can_schedule or state.settings.controllers) and len(state.pods) > _MAX_TRIED_PODS
 
 
 def describe_finished_run(cluster: Cluster) -> str:

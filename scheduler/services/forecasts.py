@@ -43,6 +43,7 @@ class Forecast(NamedTuple):
     affected: Sequence[ObjectKey]
 
 
+_MAX_SAVED_OWNERS = 60  # more than the lanes draw
 _Key = tuple[int, datetime, int, int]
 _forecasts: LRUCache[_Key, Forecast] = LRUCache(256)
 _pairs: LRUCache[_Key, RunPair] = LRUCache(2)
@@ -79,7 +80,8 @@ def save_forecast(edit: Edit, forecast: Forecast) -> None:
     """Keep the outcome with the edit, so that its doubts outlast Run. A masked one replaces no other."""
     if edit.forecast is None or not are_values_hidden():
         with suppress(DatabaseError):  # the user still gets the answer
-            Edit.objects.filter(pk=edit.pk).update(forecast=msgspec.to_builtins(forecast.outcome))
+            stored = msgspec.to_builtins(forecast.outcome) | {"affected": forecast.affected[:_MAX_SAVED_OWNERS]}
+            Edit.objects.filter(pk=edit.pk).update(forecast=stored)
 
 
 def summarize_pair(pair: RunPair, last: Edit) -> Forecast:

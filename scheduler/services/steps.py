@@ -21,7 +21,7 @@ from scheduler.store.visibility import select_visible
 
 _MAX_OBSERVED = 5_000  # events
 _ends: LRUCache[store.Identity, int] = LRUCache(64)
-_facts: LRUCache[tuple[int, datetime, bool], SnapshotFacts] = LRUCache(32)
+_facts: LRUCache[tuple[int, datetime, int, bool], SnapshotFacts] = LRUCache(32)
 
 
 def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> int | None:
@@ -48,12 +48,13 @@ def has_ended(cluster: Cluster, seq: int) -> bool:
 def load_snapshot_facts(cluster_id: int, state: Simulation) -> SnapshotFacts:
     """Return the facts of the cluster's snapshot, masked if `state` is, so that the two can be compared."""
     cluster = Cluster.objects.get(pk=cluster_id)
+    seq = get_snapshot_seq(cluster)
 
     def find() -> SnapshotFacts:
-        _, snapshot = store.borrow(cluster_id, get_snapshot_seq(cluster))
+        _, snapshot = store.borrow(cluster_id, seq)
         return examine_snapshot(select_visible(snapshot) if state.is_masked else snapshot)
 
-    return _facts.get_or_create((cluster_id, cluster.created, state.is_masked), find)
+    return _facts.get_or_create((cluster_id, cluster.created, seq, state.is_masked), find)
 
 
 def recall_failures(cluster_id: int, seq: int) -> Failures:

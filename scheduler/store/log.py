@@ -81,6 +81,22 @@ def newest_of_kind(cluster_id: int, kind: str, after: int, last: int, limit: int
     return _query_events(f"{_WITHIN} AND kind = %s ORDER BY seq DESC LIMIT %s", cluster_id, after, last, kind, limit)
 
 
+def find_added_objects(cluster_id: int, object_kind: str, after: int, last: int, limit: int) -> list[EventRow]:
+    """Return the first `limit` events with after < seq ≤ last that added an object of a kind, even if undone."""
+    which = f"{_WITHIN} AND kind = %s AND object_key LIKE %s ORDER BY seq LIMIT %s"
+    return _query_events(which, cluster_id, after, last, "ObjectAdded", f"{object_kind}/%", limit)
+
+
+def find_unchanged_seq(cluster_id: int, seq: int) -> int:
+    """Return an event up to `seq` after which only the queues and the clock have changed."""
+    floor = seq - seq % CHUNK
+    is_quiet = "kind IN ('PodMoved', 'CycleStarted', 'PhaseReached', 'ClockAdvanced') OR outcome = 'unschedulable'"
+    rows = _rows(
+        f"SELECT seq {_LOG} AND {_WITHIN} AND NOT ({is_quiet}) ORDER BY seq DESC LIMIT 1", cluster_id, floor, seq
+    )
+    return int(rows[0][0]) if rows else floor
+
+
 def find_newest_per_object(cluster_id: int, kind: str, object_keys: Sequence[str], last: int) -> Iterator[EventRow]:
     """Yield each object's newest event of a kind up to event `last`, in any order. Undone events are ignored."""
     stretches = lineage(cluster_id, last)

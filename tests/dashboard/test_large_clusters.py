@@ -31,7 +31,8 @@ def test_the_end_is_claimed_only_once_a_step_has_found_it_or_a_caller_waits(clus
         step = admin_client.get("/c/test/step.json?thrifty=1").json()
         assert (step["is_done"], step["next"]) == (False, steps._UNTRIED)
         assert services.take_step(cluster.pk) is None
-        assert admin_client.get("/c/test/step.json?thrifty=1").json()["is_done"]
+        assert admin_client.get("/c/test/step.json").json()["is_done"]
+        assert admin_client.get("/c/test/step.json?thrifty=1").json() == step
         services.nodes_cordon(cluster.pk, ["a1"])
         assert not admin_client.get("/c/test/step.json?thrifty=1").json()["is_done"]
     assert admin_client.get("/c/test/step.json").json()["is_done"]

@@ -6,6 +6,7 @@ import numpy as np
 
 from dashboard.board.schemas import IncomingNode, IncomingNodes
 from dashboard.common.formatting import format_cores
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.rows import NodeRows, node_rows
 from dashboard.nodes.presenters.tiles import Marks, build_tiles
 from dashboard.nodes.schemas import ClusterView, Tile, TileGroup
@@ -24,7 +25,7 @@ LISTED_INCOMING = 3
 def build_cluster_view(simulation: Simulation, cluster_id: int, marks: Marks) -> ClusterView:
     used = usage(simulation)
     extra = extra_resource(used)
-    nodes = node_rows(cluster_id, used.infos)
+    nodes = node_rows(cluster_id, used.infos, load_owner_styles(cluster_id, simulation))
     return {
         "node_count": len(used.infos),
         "pods_bound": len(simulation.cluster.pods),

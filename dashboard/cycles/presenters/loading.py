@@ -5,10 +5,11 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from dashboard.common.colours import OwnerStyles
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.cycle import build_cycle_view
 from dashboard.cycles.presenters.filters import build_tile_marks
 from dashboard.cycles.schemas import CycleView
-from dashboard.nodes.presenters.rows import get_owner_styles, sync_owner_styles
 from dashboard.nodes.presenters.tiles import Marks
 from dashboard.rows.cycle import build_cycle_rows
 from scheduler import execution, store
@@ -37,8 +38,14 @@ def open_attempt(cluster: Cluster, record: CycleRecord) -> Iterator[Attempt]:
     only inside the `with` block.
     """
     with store.reading(cluster.pk, record.popped_seq) as simulation:
-        sync_owner_styles(cluster.pk, simulation)
         yield _build_attempt(simulation, cluster.pk, record)
+
+
+@contextmanager
+def open_styled_attempt(cluster: Cluster, record: CycleRecord) -> Iterator[tuple[Attempt, OwnerStyles]]:
+    """Like `open_attempt`, with the owners' styles in that state."""
+    with store.reading(cluster.pk, record.popped_seq) as simulation:
+        yield _build_attempt(simulation, cluster.pk, record), load_owner_styles(cluster.pk, simulation)
 
 
 def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
@@ -46,9 +53,9 @@ def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
     key = (cluster.pk, cluster.created, record.popped_seq, record.phase, record.finished_seq)
     if found := _cache.get(key):
         return found
-    with open_attempt(cluster, record) as made:
+    with open_styled_attempt(cluster, record) as (made, styles):
         view, marks = build_cycle_view(made), build_tile_marks(made)
-        view["node_rows"] = build_cycle_rows(made, get_owner_styles(cluster.pk, made.cycle.snapshot.infos))
+        view["node_rows"] = build_cycle_rows(made, styles)
     if evictions := list_evictions(cluster.pk, record):
         view["evictions"] = evictions
     return _cache.put(key, PresentedCycle(view, marks))
@@ -64,5 +71,5 @@ def load_latest_cycle(cluster: Cluster, seq: int, phase: str = "") -> PresentedC
 
 
 def _build_attempt(simulation: Simulation, cluster_id: int, record: CycleRecord) -> Attempt:
-    report = execution.load_report(cluster_id, record.number)
+    report = execution.load_report(cluster_id, record.number, record.popped_seq)
     return recompute_attempt(simulation.cycle_for_open(), record, dict(report) if report else None)

@@ -14,25 +14,34 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import RecordedRun
 from scheduler.services.edit_wording import describe_edit
-from scheduler.services.forecasts import peek_forecast
 from scheduler.services.history import is_in_lineage
+from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
 
 _MAX_MARKS = 40  # of edits, and of other marks
 _KINDS = ("edit", "scenario", "gap", "node")  # by which a moment is named
 
 
-def present_run(cluster: Cluster, run: RecordedRun, lives: Lives, opened: Container[str] | None) -> Picture:
-    """Draw a stored run. If `opened` is None, all its pods share one strip."""
+def present_run(
+    cluster: Cluster, run: RecordedRun, lives: Lives, opened: Container[str] | None, affected: Sequence[ObjectKey] = ()
+) -> Picture:
+    """Draw a stored run, preferring the `affected` owners. If `opened` is None, all its pods share one strip."""
     axis = Axis.span_runs(lives)
     painter = Painter(lives, axis, run.seq)
     edits = _list_edits(cluster, run, lives)
     if opened is None:
         lanes = [painter.draw_strip(lives.census)]
     else:
-        lanes = list(
-            LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(_peek_affected(cluster, edits))
-        )
+        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(affected))
     return frame_lanes(lanes, lives, axis, run.seq, _mark_edits(cluster, edits, lives))
+
+
+def load_affected_owners(cluster: Cluster, run: RecordedRun) -> list[ObjectKey]:
+    """Return the owners that the saved forecast of the run's last edit names. Call this outside `reading_lives`."""
+    rows = Edit.objects.filter(cluster=cluster.pk, first_seq__lte=run.ranges[-1].last).defer("commands").reverse()
+    edit = next((row for row in rows.iterator(20) if is_in_lineage(run.ranges, row.first_seq)), None)
+    if edit is None or edit.forecast is None or screen_outcome(cluster, edit) is WITHHELD_OUTCOME:
+        return []
+    return [(kind, namespace, name) for kind, namespace, name in edit.forecast.get("affected", ())]
 
 
 def present_pod_lane(lives: Lives, key: str, seq: int) -> Picture | None:
@@ -56,12 +65,6 @@ def frame_lanes(lanes: list[Lane], lives: Lives, axis: Axis, seq: int, edits: Se
 def _list_edits(cluster: Cluster, run: RecordedRun, lives: Lives) -> list[Edit]:
     rows = Edit.objects.filter(cluster=cluster.pk, first_seq__range=(lives.first_seq + 1, lives.seq))
     return [row for row in rows.defer("commands", "forecast") if is_in_lineage(run.ranges, row.first_seq)]
-
-
-def _peek_affected(cluster: Cluster, edits: Sequence[Edit]) -> Sequence[ObjectKey]:
-    """Return the owners that the last edit affects, if its forecast is cached."""
-    forecast = peek_forecast(cluster, edits[-1:]) if edits else None
-    return forecast.affected if forecast else ()
 
 
 def _mark_edits(cluster: Cluster, edits: Sequence[Edit], lives: Lives) -> list[Mark]:

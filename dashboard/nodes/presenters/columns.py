@@ -6,7 +6,8 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from dashboard.nodes.presenters.rows import NodeRows, node_rows, sync_owner_styles
+from dashboard.common.owner_styles import load_owner_styles
+from dashboard.nodes.presenters.rows import NodeRows, node_rows
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.selectors.usage import CPU, MEMORY, Usage, usage
@@ -81,14 +82,14 @@ class Fleet:
 def build_fleet(simulation: Simulation, cluster_id: int) -> Fleet:
     """Build the columns for all nodes of the simulation. Call this inside `store.reading`."""
     used = usage(simulation)
-    sync_owner_styles(cluster_id, simulation)
+    styles = load_owner_styles(cluster_id, simulation)
     pods = np.array([len(info.pods) for info in used.infos], np.int64)
     max_pods = np.array([_get_max_pods(info) for info in used.infos], np.int64)
     allocatable, requested = {**used.allocatable, PODS: max_pods}, {**used.requested, PODS: pods}
     for name in (CPU, MEMORY):
         allocatable.setdefault(name, np.zeros(len(pods), np.int64))
         requested.setdefault(name, np.zeros(len(pods), np.int64))
-    return Fleet(node_rows(cluster_id, used.infos), Usage(used.infos, allocatable, requested))
+    return Fleet(node_rows(cluster_id, used.infos, styles), Usage(used.infos, allocatable, requested))
 
 
 def _get_max_pods(info: object) -> int:

@@ -57,8 +57,8 @@ _mutex = Lock()  # keeps concurrent requests from recomputing the same 40 attemp
 def load_recent_cycles(cluster: Cluster) -> list[CycleColumns]:
     """Return the per-node results of the last 40 finished cycles, oldest first, recomputing them unless cached."""
     ended = Event.objects.filter(build_lineage_filter(cluster.pk, cluster.seq), cluster=cluster, kind="CycleFinished")
-    numbers = list(ended.order_by("-seq").values_list("cycle", flat=True)[:CYCLES])
-    key = (cluster.pk, cluster.created, *numbers)
+    by_seq = dict(ended.order_by("-seq").values_list("seq", "cycle")[:CYCLES])
+    key, numbers = (cluster.pk, cluster.created, *by_seq), list(by_seq.values())  # an undo frees a cycle's number
     with _mutex:
         if (found := _cache.get(key)) is not None:
             return found

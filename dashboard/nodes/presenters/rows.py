@@ -1,6 +1,6 @@
 """Cached display data derived from Node objects: zone, state and taints. Only changed nodes are recomputed."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from operator import is_
 from typing import Literal
 
@@ -8,12 +8,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from dashboard.common.colours import OwnerStyles
-from dashboard.uniteddeployments.presenters.colours import find_subset_styles
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.state.state import SimulationState
 from scheduler.reports.short_names import common_prefix, common_suffix
 from scheduler.store.cache import LRUCache
 
@@ -53,26 +51,13 @@ class NodeRows:
 _cache: LRUCache[int, NodeRows] = LRUCache(CACHED_CLUSTERS)
 
 
-def node_rows(cluster_id: int, infos: list[NodeInfo]) -> NodeRows:
-    """Return the display data for the nodes. The same cached object is returned until a node changes."""
+def node_rows(cluster_id: int, infos: list[NodeInfo], styles: OwnerStyles | None = None) -> NodeRows:
+    """Return the display data for the nodes. The same cached object is returned until a node or a style changes."""
     names, objects = [info.name for info in infos], [info.node for info in infos]
-    old = _cache.get(cluster_id)
-    if old is not None and old.names == names and all(map(is_, old.objects, objects)):
-        return old
-    styles = old.looks if old is not None else OwnerStyles(infos)
-    return _cache.put(cluster_id, _build_rows(names, objects, old, styles))
-
-
-def get_owner_styles(cluster_id: int, infos: list[NodeInfo]) -> OwnerStyles:
-    """Return the styles that all pages give to the cluster's pod owners."""
-    return (_cache.get(cluster_id) or node_rows(cluster_id, infos)).looks
-
-
-def sync_owner_styles(cluster_id: int, state: SimulationState) -> OwnerStyles:
-    """Give this state's subsets their colours among the owners' styles, and return those."""
-    styles = get_owner_styles(cluster_id, list(state.cluster))
-    styles.pin(find_subset_styles(state))
-    return styles
+    old, styles = _cache.get(cluster_id), styles or OwnerStyles(infos)
+    if old is None or old.names != names or not all(map(is_, old.objects, objects)):
+        return _cache.put(cluster_id, _build_rows(names, objects, old, styles))
+    return old if old.looks.matches(styles) else _cache.put(cluster_id, replace(old, looks=styles))
 
 
 def _build_rows(names: list[str], objects: list[Node | None], old: NodeRows | None, styles: OwnerStyles) -> NodeRows:

@@ -57,8 +57,9 @@ def build_tiles(used: Usage, nodes: NodeRows, cluster_id: int, extra: str, marks
     old = _cache.get(cluster_id)
     if old is not None and _has_same_layout(old, new):
         new.tiles.extend(old.tiles)
-        for at in _find_changed_rows(old, new):
-            squares = old.tiles[at]["pods"] if old.pods[at] == new.pods[at] else None
+        restyled = _find_restyled_rows(old, new)
+        for at in {*_find_changed_rows(old, new), *restyled}:
+            squares = old.tiles[at]["pods"] if old.pods[at] == new.pods[at] and at not in restyled else None
             new.tiles[at] = _build_tile(new, at, squares)
     else:
         new.tiles.extend(_build_tile(new, at) for at in range(len(nodes.names)))
@@ -87,6 +88,13 @@ def _collect_tile_values(used: Usage, nodes: NodeRows, extra: str, marks: Marks)
 def _has_same_layout(old: Shown, new: Shown) -> bool:
     same_nodes = old.nodes is new.nodes or old.nodes.names == new.nodes.names
     return same_nodes and old.extra == new.extra
+
+
+def _find_restyled_rows(old: Shown, new: Shown) -> set[int]:
+    styles = new.nodes.looks
+    if styles.matches(old.nodes.looks):
+        return set()
+    return {at for at, tile in enumerate(old.tiles) if tile["pods"] != styles.squares(new.pods[at])}
 
 
 def _find_changed_rows(old: Shown, new: Shown) -> list[int]:

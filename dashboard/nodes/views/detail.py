@@ -17,11 +17,11 @@ from dashboard.common.actions import (
 from dashboard.common.ages import format_before_start, render_age
 from dashboard.common.colours import OwnerStyles
 from dashboard.common.formatting import count, format_percent, format_timestamp
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import cluster_or_404, paginate_rows, past_view, read_at_seq, show
 from dashboard.nodes.presenters.bars import Bar, build_bars, build_segments, list_owner_shares
 from dashboard.nodes.presenters.devices import list_node_devices
 from dashboard.nodes.presenters.recent_cycles import load_recent_cycles, summarize_recent_cycles
-from dashboard.nodes.presenters.rows import sync_owner_styles
 from dashboard.nodes.views.listing import format_status
 from dashboard.pods.views.listing import build_pod_row
 from scheduler import services, store
@@ -82,7 +82,7 @@ def _build_usage_context(cluster: Cluster, name: str) -> dict[str, Any]:
         info = simulation.cluster.infos.get(name)
         if info is None:
             return {"resources": []}
-        styles = sync_owner_styles(cluster.pk, simulation)
+        styles = load_owner_styles(cluster.pk, simulation)
         return {
             "resources": build_bars(info, styles),
             "devices": list_node_devices(simulation, name),

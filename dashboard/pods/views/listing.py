@@ -16,7 +16,6 @@ from dashboard.common.views import paginate_rows, past_view, scheduler_names, sh
 from dashboard.load import take_settle
 from dashboard.pods.presenters.deleted import search_deleted_pods
 from scheduler import store
-from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.reported import read_scheduled_condition
 from scheduler.analysis.workloads import format_owner
 from scheduler.diagnosis.pods import needs_diagnosis
@@ -26,7 +25,7 @@ from scheduler.manifests.paths import list_mappings
 from scheduler.models import Cluster, Pod
 from scheduler.selectors.past import PastRows, count_by_field, is_past, rows_of
 from scheduler.selectors.problems import get_diagnoses
-from scheduler.selectors.rejections import Rejection, get_last_rejections
+from scheduler.selectors.rejections import Rejection, decide_rejections, get_last_rejections
 
 SORTS = {
     "name": ("namespace", "name"),
@@ -107,11 +106,9 @@ def build_table_rows(pods: Iterable[Pod], cluster: Cluster, *, wait: bool = True
 
 def _add_rejections(rows: dict[str, dict[str, Any]], cluster: Cluster, rejections: dict[str, Rejection]) -> None:
     pods = {key: _decode_pod(rows[key]["pod"].manifest) for key in rejections}
-    if not all(found.is_decided for found in rejections.values()):
+    if rejections:
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            finder = ReasonFinder(simulation, _MAX_ATTEMPTS)
-            for key, found in rejections.items():
-                found.decide(finder, pods[key])
+            decide_rejections(cluster.pk, simulation, rejections, _MAX_ATTEMPTS)
     for key, found in rejections.items():
         rows[key]["why"] = found.summarize(pods[key]) or rows[key]["pod"].message
 

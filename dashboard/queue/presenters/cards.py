@@ -9,7 +9,6 @@ from typing import NamedTuple, cast
 from dashboard.common.colours import get_owner_key
 from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.schemas import Card, Lane, LaneName, QueuedWorkload
-from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.reported import read_rejections
 from scheduler.engine.events import Entry
 from scheduler.engine.explain.causes import describe_cause_for_plugin, format_cause, is_implicit_retry
@@ -22,7 +21,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us, get_leftover_flush_us
 from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.models.mirror import Mirror
-from scheduler.selectors.rejections import Rejection, get_last_rejections, get_latest_events
+from scheduler.selectors.rejections import Rejection, decide_rejections, get_last_rejections, get_latest_events
 from scheduler.store import EventRow
 
 LANE_LIMIT = 100
@@ -113,15 +112,14 @@ def _add_rejection_details(made: list[Lane], cluster_id: int, simulation: Simula
     cards += [card for lane in made for workload in lane.get("workloads", ()) for card in workload["cards"]]
     refused = {card["key"]: card for card in cards if card.get("plugins")}
     rejections = get_last_rejections(cluster_id, refused, simulation.seq)
-    for key in refused.keys() - rejections.keys():
+    for key in sorted(refused.keys() - rejections.keys()):
         if message := simulation.last_message(key):  # its last cycle was pruned
             rejections[key] = Rejection(
                 sort_rejections(read_rejections(message)), decode_fit_error(message).node_count or 0
             )
-    finder = ReasonFinder(simulation, _MAX_ATTEMPTS)
+    decide_rejections(cluster_id, simulation, rejections, _MAX_ATTEMPTS)
     for key, found in rejections.items():
-        if pod := simulation.pod(key):
-            found.decide(finder, pod)
+        pod = simulation.pod(key)
         refused[key]["plugins"] = found.sort_plugins(refused[key]["plugins"])
         if pod and (words := found.summarize(pod)):
             refused[key]["reason"] = words

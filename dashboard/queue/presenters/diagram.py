@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from dashboard.common.colours import OwnerStyles, get_owner_key
 from dashboard.common.formatting import age
-from dashboard.nodes.presenters.rows import sync_owner_styles
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.queue.presenters.arrows import list_arrows
 from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.presenters.batches import MAX_CAUSES, LoggedMove, build_batches
@@ -60,7 +60,7 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
         is_mirror=is_mirror,
     )
     diagram["latest"] = latest
-    _apply_colours(diagram, simulation, sync_owner_styles(cluster_id, simulation))
+    _apply_colours(diagram, simulation, load_owner_styles(cluster_id, simulation))
     return diagram
 
 

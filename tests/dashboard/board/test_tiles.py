@@ -35,13 +35,11 @@ def view(pk, marks):
 
 @pytest.mark.parametrize("change", CHANGES.values(), ids=CHANGES)
 @pytest.mark.parametrize("marks", WORDS, ids=["silent", "lead", "tie"])
-def test_kept_tiles_equal_fresh_ones(change, marks, monkeypatch):
+def test_kept_tiles_equal_fresh_ones(change, marks):
     pk = a_cluster(nodes=6, pods=0, bound=3).pk
     before = view(pk, Marks())
     change(pk)
     kept = view(pk, marks)
-    looks = node_rows._cache.get(pk).looks  # which owner came first is all that is not in the state
-    monkeypatch.setattr(node_rows, "OwnerStyles", lambda infos: looks)
     node_rows._cache.clear()
     tile_rows._cache.clear()
     assert kept == view(pk, marks)

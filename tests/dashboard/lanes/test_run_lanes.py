@@ -8,7 +8,7 @@ import pytest
 from dashboard.lanes.presenters.axis import Axis
 from scheduler import services, store
 from scheduler.services.commit import write
-from scheduler.services.forecasts import get_forecast, list_edits_since
+from scheduler.services.forecasts import get_forecast, list_edits_since, save_forecast
 from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
@@ -86,12 +86,15 @@ def test_an_edit_in_the_past_replaces_the_lanes_and_the_old_run_keeps_its_own(ad
     assert list_notes(admin_client, cluster) == old
 
 
-def test_the_pods_that_a_cached_forecast_names_get_lanes(admin_client):
+def test_the_pods_that_a_saved_forecast_names_get_lanes(admin_client):
     cluster = DEMOS["tour"]()
     start = cluster.seq
     change(cluster, [("Node", "", "node-a1")], {"spec": {"unschedulable": True}})
     assert "checkout" not in list_notes(admin_client, finish(cluster))
-    get_forecast(cluster, list_edits_since(cluster, start, cluster.seq))
+    edits = list_edits_since(cluster, start, cluster.seq)
+    forecast = get_forecast(cluster, edits)
+    assert "checkout" not in list_notes(admin_client, cluster)  # as in the processes that have not computed it
+    save_forecast(edits[-1], forecast)
     assert "checkout" in list_notes(admin_client, cluster)
 
 

@@ -136,7 +136,7 @@ def test_the_decisive_plugin_is_named_first_with_its_reason(browser):
     refused = get_last_rejections(made.pk, ["default/big"], ended.seq)["default/big"]
     assert [(one.plugin, one.count) for one in refused.refusals] == [("NodeResourcesFit", 4), ("NodeUnschedulable", 1)]
     assert get_last_rejections(made.pk, ["default/big"], ended.seq - 1) == {}
-    assert get_last_rejections(made.pk, ["default/big"], ended.seq)["default/big"] is refused
+    assert get_last_rejections(made.pk, ["default/big"], ended.seq)["default/big"].refusals is refused.refusals
     assert refused.sort_plugins(["NodeAffinity", "NodeName", "NodeUnschedulable", "NodeResourcesFit"]) == [
         "NodeResourcesFit",
         "NodeUnschedulable",
@@ -178,7 +178,7 @@ def test_a_card_names_the_cause_and_not_the_last_filter_or_else_only_counts(brow
     cause = "Untolerated taint gpu:NoSchedule on gpu"
     counts, found = list_reasons()
     assert (counts.startswith("Last attempt: node affinity/selector mismatch (2)"), found) == (True, cause)
-    assert list_reasons() == [cause, cause]
+    assert list_reasons() == [counts, cause]
 
 
 def test_a_gated_card_names_the_gate_and_the_plugin_that_holds_it(browser, cluster):
