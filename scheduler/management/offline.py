@@ -32,7 +32,7 @@ from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.autoscaler_inputs import build_autoscaler_commands
 from scheduler.engine.simulation.batch import START_US, load_admitted
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.objects import list_namespace_contents
+from scheduler.engine.state.removal import list_namespace_contents
 from scheduler.engine.versions import NEWEST_BEHAVIOR, Behavior
 from scheduler.management.node_option import NODES_HINT, add_nodes_option, name_nodes_option
 from scheduler.management.targets import FilesThenNames

@@ -12,7 +12,8 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.actions import FILE_ACTIONS, Action
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.objects import check_deletable, decode_manifest
+from scheduler.engine.state.objects import decode_manifest
+from scheduler.engine.state.removal import check_deletable
 from scheduler.engine.validation.updates import validate_immutable_fields
 from scheduler.manifests.admit import Admission, InvalidObject
 from scheduler.manifests.limits import MIB

@@ -2,32 +2,28 @@
 
 from collections import Counter
 from collections.abc import Iterable
+from contextlib import suppress
 
+from scheduler.engine.errors import Refused
+from scheduler.engine.events import ObjectDeleted
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.objects import list_namespace_contents
+from scheduler.engine.state.removal import remove
 
 
 def find_dependents(simulation: Simulation, keys: Iterable[ObjectKey]) -> list[ObjectKey]:
     """Return all other objects that deleting `keys` would also delete, in no particular order."""
-    chosen = list(keys)
-    seen, open_ends = set(chosen), list(chosen)
-    found: list[ObjectKey] = []
-    while open_ends:
-        key = open_ends.pop()
-        for one in _list_direct_dependents(simulation, key):
-            if one not in seen:
-                seen.add(one)
-                found.append(one)
-                open_ends.append(one)
-    return found
+    chosen, trial = dict.fromkeys(keys), fork(simulation)
+    for key in chosen:
+        with suppress(Refused):  # it went with its owner, or is protected
+            remove(trial, *key)
+    changes = (event.happening for event in trial.take_emitted())
+    deletions = (change for change in changes if isinstance(change, ObjectDeleted))
+    deleted = ((change.object_kind, change.namespace, change.name) for change in deletions)
+    return [key for key in deleted if key not in chosen]
 
 
 def count_by_kind(keys: Iterable[ObjectKey]) -> list[tuple[str, int]]:
     """Return (kind, count) pairs for the objects, most frequent kind first."""
     return Counter(key[0] for key in keys).most_common()
-
-
-def _list_direct_dependents(simulation: Simulation, key: ObjectKey) -> Iterable[ObjectKey]:
-    owned = simulation.owners.of(key) if simulation.owners is not None else ()
-    return [*owned, *(list_namespace_contents(simulation, key[2]) if key[0] == "Namespace" else ())]

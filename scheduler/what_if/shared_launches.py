@@ -41,6 +41,6 @@ def _rename_node(state: Simulation, node: Node, name: str) -> None:
     state.handle(AddObject("Node", merge_patch(state.get_manifest(key), {"metadata": {"name": name}})))
     for info in list(state.cluster.pods_on(node.name)):
         pod = state.get_manifest(pod_key := get_key("Pod", info.pod))
-        state.handle(DeleteObject(*pod_key))
+        state.handle(DeleteObject(*pod_key, cause="rescheduled"))
         state.handle(AddObject("Pod", merge_patch(pod, {"spec": {"nodeName": name}})))
     state.handle(DeleteObject(*key))

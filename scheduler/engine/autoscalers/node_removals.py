@@ -11,6 +11,7 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.state import objects
 from scheduler.engine.state.node_copies import EMPTY_SINCE, LAUNCHED_BY, STARTING
 from scheduler.engine.state.nodes import delete_nodes
+from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 
 
@@ -39,5 +40,5 @@ def plan_removal(state: SimulationState, key: ObjectKey, times_us: Iterable[int]
 
 def remove_empty_node(state: SimulationState, node: Node) -> None:
     for pod in [info.pod for info in state.cluster.pods_on(node.name) if info.pod.is_terminating]:
-        objects.remove(state, *get_key("Pod", pod), cause="node deleted", by=f"Node/{node.name}")
+        remove(state, *get_key("Pod", pod), cause="node deleted", by=f"Node/{node.name}")
     delete_nodes(state, DeleteNodes((node.name,)))

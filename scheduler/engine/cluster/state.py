@@ -15,6 +15,7 @@ from typing import cast
 from scheduler.engine.cluster.budget_index import KIND, BudgetIndex
 from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
+from scheduler.engine.cluster.dependents import DependentIndex
 from scheduler.engine.cluster.images import ImageStates
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import NodeTree
@@ -68,6 +69,7 @@ class ClusterState:
         self.pods: dict[str, PodInfo] = {}
         self.images = ImageStates()
         self.objects: dict[str, dict[str, KubernetesObject]] = {}
+        self.dependents = DependentIndex({})
         self.columns = Columns()
         self.snapshot_number = 0
         self.is_classic = False
@@ -130,6 +132,8 @@ class ClusterState:
         """Delete an object. Raise KeyError if it does not exist."""
         key = object_key(kind, namespace, name)
         old = self._objects_for_writing(kind).pop(key)
+        if old.metadata.owner_references:
+            self.dependents.replace(kind, old, None)
         if kind in self._by_namespace:
             del self._by_namespace[kind][namespace or "default"][key]
         if (namespace or "default") in self._budgets:
@@ -157,8 +161,11 @@ class ClusterState:
         namespace = new.metadata.namespace or "default"
         key = object_key(kind, namespace, new.metadata.name)
         objects = self._objects_for_writing(kind)
+        old = objects.get(key)
         if namespace in self._budgets:
-            self._update_budgets(kind, namespace, objects.get(key), new)
+            self._update_budgets(kind, namespace, old, new)
+        if new.metadata.owner_references is not (None if old is None else old.metadata.owner_references):
+            self.dependents.replace(kind, old, new)
         objects[key] = new
         if kind in self._by_namespace:
             self._by_namespace[kind].setdefault(namespace, {})[key] = new
@@ -365,6 +372,7 @@ class ClusterState:
         other.objects, other._own_kinds, other._versions = dict(self.objects), set(), dict(self._versions)
         other._touched, other._shared = set(self._touched), list(self._shared)
         other._glance, other._by_namespace = None, {}
+        other.dependents = self.dependents.fork()
         other._budgets = dict(self._budgets)
         other._shared_budgets = set(other._budgets)
         other._owns_images, other._epoch, other._cloned_position = False, self._epoch + 1, 0

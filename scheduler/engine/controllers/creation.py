@@ -25,12 +25,11 @@ from scheduler.engine.objects import (
     PersistentVolumeClaim,
     Pod,
     Workload,
-    api_kind,
     decode,
-    get_kind,
     key_of,
 )
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
+from scheduler.engine.objects.kinds import owner_reference
 from scheduler.engine.objects.placeholders import has_placeholders
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.objects import add, create_resource_claims
@@ -69,18 +68,6 @@ def digest(*parts: Any) -> str:
     text = msgspec.json.encode(parts, order="sorted")
     value = int.from_bytes(hashlib.blake2b(text, digest_size=8).digest(), "little")
     return encode_suffix(value, 10)
-
-
-def owner_reference(kind: str, owner: KubernetesObject) -> Manifest:
-    """Build the owner reference that marks `owner` as an object's controller."""
-    return {
-        "apiVersion": get_kind(kind).api_version,
-        "kind": api_kind(kind),
-        "name": owner.name,
-        "uid": owner.uid or f"uid-{owner.namespace or 'default'}-{owner.name}",
-        "controller": True,
-        "blockOwnerDeletion": True,
-    }
 
 
 def make_pod(

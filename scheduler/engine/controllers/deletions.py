@@ -4,17 +4,16 @@ from msgspec import to_builtins
 
 from scheduler.engine.commands import CompleteDeletions
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
-from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects.base import get_controller, namespace_of
 from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.state.garbage import list_deleted_owners, list_dependents, names_owner
 from scheduler.engine.state.operator_pods import find_pod_operator
-from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import delete_gracefully, recreate_pod
+from scheduler.engine.state.termination import collect_gracefully, recreate_pod
 
 OPERATOR = "Operator"
 """The kind of the keys under which operators are reconciled. It is not a kind of object."""
 _BY_USER = "user"
-_OWNED_KINDS = (*MANAGED, "ControllerRevision", "Pod")
 
 
 def name_deleter(state: SimulationState, key: ObjectKey) -> str:
@@ -33,10 +32,17 @@ def track_deletion(state: SimulationState, key: ObjectKey, old: KubernetesObject
             state.work.reconciles.mark((OPERATOR, key[1], reference.name), due_us)
     elif key[0] == "Namespace":
         state.deleted_pods = {other: pod for other, pod in state.deleted_pods.items() if other[1] != key[2]}
-    elif key[0] in MANAGED and not state.settings.controllers:
-        for kind in _OWNED_KINDS:
-            owned = (member for member in state.list_namespace(kind, key[1]) if controller_of(member) == key)
-            state.garbage.update({get_key(kind, member): key for member in owned})
+    elif state.deleted_pods:
+        state.deleted_pods = {other: pod for other, pod in state.deleted_pods.items() if not _controls(key, pod)}
+    if not state.settings.controllers:
+        for dependent in list_dependents(state, key, old):
+            if key not in (owners := state.garbage.get(dependent, ())):
+                state.garbage[dependent] = (*owners, key)
+
+
+def _controls(key: ObjectKey, pod: Pod) -> bool:
+    controller = get_controller(pod)
+    return controller is not None and names_owner(controller, key) and namespace_of(pod) == key[1]
 
 
 def has_incomplete_deletions(state: SimulationState) -> bool:
@@ -46,9 +52,8 @@ def has_incomplete_deletions(state: SimulationState) -> bool:
 def complete_deletions(state: SimulationState, command: CompleteDeletions) -> None:
     if not state.settings.controllers:
         return
-    for key, owner in _find_garbage(state).items():
-        if state.cluster.get(*key) is not None:
-            delete_gracefully(state, key, "owner deleted", f"{owner[0]}/{owner[2]}")
+    for key, owner in _find_garbage(state):
+        collect_gracefully(state, key, owner)
     replace_deleted_pods(state)
 
 
@@ -57,11 +62,8 @@ def replace_deleted_pods(state: SimulationState) -> None:
         recreate_pod(state, pod, reset_pod({"apiVersion": "v1", "kind": "Pod", **to_builtins(pod)}))
 
 
-def _find_garbage(state: SimulationState) -> dict[ObjectKey, ObjectKey]:
-    """Map each object to its owner, if the log has deleted that. An owner that the input lacks may well exist."""
-    members = {key: state.cluster.get(*key) for key in state.garbage}
-    return {
-        key: state.garbage[key]
-        for key, member in members.items()
-        if member and not member.metadata.deletion_timestamp and controller_of(member) == state.garbage[key]
-    }
+def _find_garbage(state: SimulationState) -> list[tuple[ObjectKey, ObjectKey]]:
+    """Return each object with each of its owners that was deleted while controllers were off."""
+    dependents = ((key, state.cluster.get(*key)) for key in state.garbage)
+    keys = (key for key, dependent in dependents if dependent and not dependent.metadata.deletion_timestamp)
+    return [(key, owner) for key in keys for owner in list_deleted_owners(state, key)]

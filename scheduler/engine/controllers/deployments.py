@@ -7,14 +7,16 @@ from collections import Counter
 from msgspec import to_builtins
 
 from scheduler.engine.clock import from_rfc3339, to_rfc3339
-from scheduler.engine.controllers.creation import digest, list_hash_salts, owner_reference, validate_and_add
+from scheduler.engine.controllers.creation import digest, list_hash_salts, validate_and_add
 from scheduler.engine.controllers.names import generate_uid
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import write_counts
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.state.objects import patch, remove
+from scheduler.engine.objects.kinds import owner_reference
+from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of, guess_deployment
+from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.workloads.deployment import ReplicaSetState, plan_replica_set_sizes, resolve_rollout_limits

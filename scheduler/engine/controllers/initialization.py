@@ -12,7 +12,6 @@ from scheduler.engine.cluster.resource_claims import TEMPLATE
 from scheduler.engine.commands import AddObject, Command, InitializeObjects
 from scheduler.engine.controllers.creation import (
     create_ephemeral_claims,
-    owner_reference,
     record_event,
     validate_and_add,
 )
@@ -21,6 +20,7 @@ from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claim, sync
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import PersistentVolume, Pod, PodDisruptionBudget, key_of
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
+from scheduler.engine.objects.kinds import owner_reference
 from scheduler.engine.objects.storage import StorageClass, is_default
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.state.disruption import sync_budgets

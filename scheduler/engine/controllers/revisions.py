@@ -6,12 +6,14 @@ from itertools import chain, count
 from typing import Any
 
 from scheduler.engine.clock import to_rfc3339
-from scheduler.engine.controllers.creation import digest, list_hash_salts, owner_reference, validate_and_add
+from scheduler.engine.controllers.creation import digest, list_hash_salts, validate_and_add
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import read_field
-from scheduler.engine.state.objects import patch, remove
+from scheduler.engine.objects.kinds import owner_reference
+from scheduler.engine.state.objects import patch
+from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.templates import is_same_template
 

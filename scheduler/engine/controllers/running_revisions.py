@@ -3,11 +3,12 @@
 An update in place needs that template, and a rollback its revision's name.
 """
 
-from scheduler.engine.controllers.creation import owner_reference, spec_of, validate_and_add
+from scheduler.engine.controllers.creation import spec_of, validate_and_add
 from scheduler.engine.controllers.revisions import KIND, find_revision
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.kinds import owner_reference
 from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.objects.uniteddeployment import PATCH_ANNOTATION
 from scheduler.engine.objects.uniteddeployment_status import read_updated_revision

@@ -12,7 +12,14 @@ from typing import Any
 from msgspec.structs import replace
 
 from scheduler.engine.controllers import revisions
-from scheduler.engine.controllers.creation import create_claim, make_first_replica, make_pod, spec_of
+from scheduler.engine.controllers.creation import (
+    ReconcileFailed,
+    create_claim,
+    make_first_replica,
+    make_pod,
+    record_event,
+    spec_of,
+)
 from scheduler.engine.controllers.deployments import HASH, REVISION
 from scheduler.engine.controllers.in_place import resume_imported_updates, update_pods_in_place
 from scheduler.engine.controllers.names import generate_name
@@ -20,8 +27,10 @@ from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.writing import apply_actions, delete_pods, read_status_count, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.claim_retention import sync_claim_owners
 from scheduler.engine.state.job_failures import JOB_BACKOFF, awaits_stopped_pods, measure_job_backoff
 from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.removal import is_held_claim
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.clone_set import DesiredCloneSet, plan_clone_set
@@ -89,6 +98,7 @@ def reconcile_stateful_set(state: SimulationState, key: ObjectKey, workload: Wor
         )
         return plan_stateful_set(asked, *found, awaits_stops=state.has_grace_periods)
 
+    sync_claim_owners(state, key, workload)
     return _reconcile_with_revisions(state, key, workload, decide)
 
 
@@ -159,16 +169,17 @@ def _create_pod_at_revision(
 def _create_and_mount_claims(
     state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, template: Manifest, pod: str
 ) -> Manifest:
-    """Create a pod's claims from volumeClaimTemplates, and return the pod template with volumes that use them.
-
-    The claims outlive the pod.
-    """
+    """Create a pod's claims from volumeClaimTemplates, and return the pod template with volumes that use them."""
     given = workload.spec.volume_claim_templates or []
     names = {(one.get("metadata") or {}).get("name", ""): one for one in given}
     if not names:
         return template
     for name, claim in names.items():
         create_claim(state, policies, claim, name=f"{name}-{pod}", namespace=key[1])
+        if (stored := state.cluster.get("PersistentVolumeClaim", key[1], f"{name}-{pod}")) and is_held_claim(stored):
+            message = f"create Pod {pod} in StatefulSet {key[2]} failed error: pvc {stored.name} is being deleted"
+            record_event(state, key, "Warning", "FailedCreate", message)
+            raise ReconcileFailed(message)
     spec = dict(template.get("spec") or {})
     others = [one for one in spec.get("volumes") or () if one.get("name") not in names]
     own = [{"name": name, "persistentVolumeClaim": {"claimName": f"{name}-{pod}"}} for name in names]

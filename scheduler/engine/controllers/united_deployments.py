@@ -28,8 +28,9 @@ from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL, WorkloadKind
 from scheduler.engine.objects.uniteddeployment_status import encode_alpha_status, to_manifest
-from scheduler.engine.state.objects import owners_of, patch, remove, update
+from scheduler.engine.state.objects import owners_of, patch, update
 from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import delete_gracefully
 from scheduler.engine.uniteddeployment.actions import Delete, InjectedErrors

@@ -37,12 +37,21 @@ PROVISIONER = "volume.kubernetes.io/storage-provisioner"
 CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
 
 
-def _provision(state: SimulationState, claim: PersistentVolumeClaim, node_name: str) -> dict[str, str]:
+def name_new_volume(state: SimulationState, claim: PersistentVolumeClaim) -> str:
+    """Return the name of the claim's provisioned volume. Deleted namesakes had its UID, and may have left theirs."""
+    name, number = volume_name(claim), 1
+    while (volume := get_volume(state, name)) and volume.status and volume.status.phase == "Released":
+        number += 1
+        name = f"{volume_name(claim)}-{number}"
+    return name
+
+
+def _provision(state: SimulationState, claim: PersistentVolumeClaim, name: str, node_name: str) -> dict[str, str]:
     """Create a volume for the claim on the node. Return the claim's selected-node and provisioner annotations."""
     storage_class = cast(StorageClass, state.cluster.get("StorageClass", "", class_name(claim)))
     node = cast(Node, state.cluster.get("Node", "", node_name))
     csi_node = cast(CSINode | None, state.cluster.get("CSINode", "", node_name))
-    add(state, AddObject(VOLUME, build_provisioned_volume(claim, storage_class, node, csi_node)))
+    add(state, AddObject(VOLUME, build_provisioned_volume(claim, storage_class, node, csi_node, name)))
     return {SELECTED_NODE: node_name, PROVISIONER: storage_class.provisioner}
 
 
@@ -70,8 +79,9 @@ def get_volume(state: SimulationState, name: str) -> PersistentVolume | None:
 
 def bind_claim(state: SimulationState, claim: PersistentVolumeClaim, name: str, node: str = "") -> None:
     """Bind the claim to the named volume or, without a name, to a new one provisioned for the node."""
-    annotations = {} if name else _provision(state, claim, node)
-    volume = get_volume(state, name or volume_name(claim))
+    bound_name = name or name_new_volume(state, claim)
+    annotations = {} if name else _provision(state, claim, bound_name, node)
+    volume = get_volume(state, bound_name)
     assert volume is not None
     if name:
         patch(state, VOLUME, volume, _volume_patch(volume, claim))
@@ -134,7 +144,7 @@ def _choose_provisioning_node(state: SimulationState, claim: PersistentVolumeCla
     driver = BY_PLUGIN[provisioner].driver if provisioner in BY_PLUGIN else provisioner
     has_provisioned = any(one.annotations.get(PROVISIONED_BY) == provisioner for one in state.objects(VOLUME))
     is_installed = has_provisioned or state.cluster.get("CSIDriver", "", driver) is not None
-    if not is_installed or claim.spec.selector is not None or get_volume(state, volume_name(claim)) is not None:
+    if not is_installed or claim.spec.selector is not None or get_volume(state, name_new_volume(state, claim)):
         return ""
     nodes = [
         node

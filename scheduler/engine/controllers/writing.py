@@ -36,7 +36,8 @@ def apply_actions(
 def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[PodDeletion]) -> None:
     """Delete the pods, recording the controller's reason and the owning workload with each deletion."""
     for pod in pods:
-        delete_gracefully(state, ("Pod", owner[1], pod.name), cause=pod.why, by=f"{owner[0]}/{owner[2]}")
+        if f"{owner[1]}/{pod.name}" in state.pods:  # another of them may have owned it
+            delete_gracefully(state, ("Pod", owner[1], pod.name), cause=pod.why, by=f"{owner[0]}/{owner[2]}")
 
 
 def write_counts(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:

@@ -23,7 +23,7 @@ from scheduler.engine.objects.admission_policies import (
     ValidatingWebhookConfiguration,
 )
 from scheduler.engine.objects.autoscaling import HorizontalPodAutoscaler, PodMetrics
-from scheduler.engine.objects.base import KubernetesObject, ObjectKey, Opaque
+from scheduler.engine.objects.base import KubernetesObject, Manifest, ObjectKey, Opaque
 from scheduler.engine.objects.events import Event
 from scheduler.engine.objects.karpenter import POOL_LABEL, InstanceTypeCatalog, NodeClaim, NodeClass, NodePool
 from scheduler.engine.objects.nodes import Node
@@ -331,3 +331,15 @@ def identify_manifest(manifest: dict[str, Any]) -> ObjectKey:
 def identify(kind: str, one: KubernetesObject) -> ObjectKey:
     """Return a typed object's (kind, namespace, name). The namespace is "" for cluster-scoped kinds."""
     return kind, "" if kind in CLUSTER_SCOPED else one.metadata.namespace or "default", one.metadata.name
+
+
+def owner_reference(kind: str, owner: KubernetesObject) -> Manifest:
+    """Build the owner reference that marks `owner` as an object's controller."""
+    return {
+        "apiVersion": get_kind(kind).api_version,
+        "kind": api_kind(kind),
+        "name": owner.name,
+        "uid": owner.uid or f"uid-{owner.namespace or 'default'}-{owner.name}",
+        "controller": True,
+        "blockOwnerDeletion": True,
+    }

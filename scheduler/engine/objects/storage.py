@@ -44,6 +44,7 @@ class PersistentVolumeSpec(Value, frozen=True):
     vsphere_volume: dict[str, Any] | None = None
     local: Any = None
     host_path: Any = None
+    persistent_volume_reclaim_policy: Any = None
 
 
 class PhaseStatus(Value, frozen=True):

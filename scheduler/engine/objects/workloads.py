@@ -68,6 +68,7 @@ class WorkloadSpec(Value, frozen=True):
     success_policy: Any = None
     scheduling: Any = None
     lifecycle: Any = None
+    persistent_volume_claim_retention_policy: Any = None
 
 
 class Workload(KubernetesObject, frozen=True):

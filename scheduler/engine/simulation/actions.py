@@ -41,6 +41,7 @@ from scheduler.engine.state import objects, termination
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.nodes import CORDON, delete_nodes, drain_nodes, evict_from_node, with_cordon
 from scheduler.engine.state.policies import explain_refusal
+from scheduler.engine.state.removal import check_deletable
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import BIND_COMPLETED, is_bound
 
@@ -144,7 +145,7 @@ def check_edit(kind: str, before: Manifest, after: Manifest) -> None:
 
 def _prepare_deletion(state: SimulationState, step: ScenarioStep) -> _Effect:
     _get_target(state, step)
-    objects.check_deletable(step.key)
+    check_deletable(step.key)
     if step.kind == "Node":
         return partial(delete_nodes, state, DeleteNodes((step.name,)))
     deletion = DeleteObject(*step.key, by=name_deleter(state, step.key), grace_seconds=OWN_GRACE_PERIOD)

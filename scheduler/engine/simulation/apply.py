@@ -126,7 +126,10 @@ def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> 
             state.work.readying.remove(new.key)  # any other patch leaves the pod starting
             if is_in_place_patch(happening.patch):
                 handlers.on_updated_in_place(state, new)
-    handlers.on_patched(state, kind, new, is_status=len(happening.patch) == 1 and "status" in happening.patch)
+    if old.metadata is not new.metadata and old.metadata.owner_references != new.metadata.owner_references:
+        handlers.on_updated(state, kind, old, new)
+    else:
+        handlers.on_patched(state, kind, new, is_status=len(happening.patch) == 1 and "status" in happening.patch)
 
 
 def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> None:

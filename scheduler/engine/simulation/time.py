@@ -15,7 +15,7 @@ from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.carried_edits import play_edits
 from scheduler.engine.simulation.dispatch import record_pod_completion, run_due
 from scheduler.engine.simulation.scenarios import play_due
-from scheduler.engine.state.objects import remove
+from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import remove_stopped_pod
 
@@ -117,6 +117,8 @@ def run_due_timers(state: SimulationState) -> None:
     if _is_tick(now, settings.leftover_flush_us, state.start_us):
         state.control.flush_unschedulable_leftover()
     for key in state.departures.take_due(now):
+        if key not in state.pods:  # another of them owned it
+            continue
         if is_stopping(state.pods[key]):
             remove_stopped_pod(state, state.pods[key])
             continue

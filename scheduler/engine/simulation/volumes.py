@@ -7,14 +7,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, cast
 
-from scheduler.engine.controllers.volumes import CLAIM, VOLUME, bind_claim, get_volume
+from scheduler.engine.controllers.volumes import CLAIM, VOLUME, bind_claim, get_volume, name_new_volume
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.framework.results import ClaimBinding
 from scheduler.engine.objects import PersistentVolumeClaim
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import class_name, class_not_found, is_bound
 from scheduler.engine.volumes.matching import is_reserved
-from scheduler.engine.volumes.provisioner import volume_name
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.snapshot import Snapshot
@@ -52,8 +51,8 @@ def _check_static_binding(
 def _check_provisioning(state: SimulationState, claim: PersistentVolumeClaim) -> str:
     if state.cluster.get("StorageClass", "", class_name(claim)) is None:
         return _PRE_BIND + class_not_found(class_name(claim))
-    if get_volume(state, volume_name(claim)) is not None:
-        return f'{_PRE_BIND}persistentvolume "{volume_name(claim)}" exists already'
+    if get_volume(state, new_name := name_new_volume(state, claim)) is not None:
+        return f'{_PRE_BIND}persistentvolume "{new_name}" exists already'
     return ""
 
 

@@ -72,7 +72,12 @@ class ClaimUsers:
     def iterate_users(self, pod: Pod) -> Iterator[Pod]:
         """Yield the pods that use one of this pod's claims."""
         for name, _ in iter_claim_names(pod, ephemeral=False):
-            yield from filter(None, map(self._state.pod, sorted(self._get_index(namespace_of(pod))[name])))
+            yield from self.iterate_claim_users(namespace_of(pod), name)
+
+    def iterate_claim_users(self, namespace: str, claim: str) -> Iterator[Pod]:
+        for pod in filter(None, map(self._state.pod, sorted(self._get_index(namespace)[claim]))):
+            if any(name == claim for name, _ in iter_claim_names(pod)):  # a pod may have been replaced by a namesake
+                yield pod
 
     def find_shared(self, pod: Pod) -> Iterator[SharedClaim]:
         """Yield each other pod that has a node and uses one of this pod's single-node volumes.

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
-from scheduler.engine.objects.base import get_controller, get_key, namespace_of, read_field
+from scheduler.engine.objects.base import get_controller, namespace_of, read_field
 from scheduler.engine.objects.pods import is_daemon, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import (
     KIND,
@@ -22,6 +22,7 @@ from scheduler.engine.state.disruption import (
     list_budgets,
     write_status,
 )
+from scheduler.engine.state.garbage import has_deleted_controller
 from scheduler.engine.state.objects import has_active_controller
 from scheduler.engine.state.state import SimulationState
 
@@ -101,7 +102,7 @@ def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
 def plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
     if get_controller(pod) is None:
         return PodEviction(pod, "lost", BARE)
-    if get_key("Pod", pod) in simulation.garbage:
+    if has_deleted_controller(simulation, pod):
         return PodEviction(pod, "lost", "its owner was deleted")
     return PodEviction(pod, "replaced" if has_active_controller(simulation, pod) else "requeued")
 

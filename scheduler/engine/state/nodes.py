@@ -12,6 +12,7 @@ from scheduler.engine.state import objects
 from scheduler.engine.state.drains import Drain
 from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_node_deletion
 from scheduler.engine.state.operator_pods import find_successor, switch_primaries
+from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import evict_pods
 
@@ -91,9 +92,9 @@ def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
         evictions = plan_node_deletion(state, name)
         claims = (claim for claim in state.objects("NodeClaim") if isinstance(claim, NodeClaim))
         owners = [claim.name for claim in claims if claim.parsed_status.node_name == name and not claim.namespace]
-        objects.remove(state, "Node", "", name)
+        remove(state, "Node", "", name)
         for owner in owners:
-            objects.remove(state, "NodeClaim", "", owner, cause="node deleted", by=f"Node/{name}")
+            remove(state, "NodeClaim", "", owner, cause="node deleted", by=f"Node/{name}")
         evict_pods(state, _list_leaving(evictions), 0)
 
 

@@ -24,7 +24,6 @@ from scheduler.engine.framework.cluster_event import (
 from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.hints.changes import node_changes, pod_changes
 from scheduler.engine.objects import (
-    CLUSTER_SCOPED,
     ControllerRevision,
     KubernetesObject,
     Node,
@@ -36,18 +35,16 @@ from scheduler.engine.objects import (
     key_of,
     select_kinds,
 )
-from scheduler.engine.objects.base import get_controller, get_key, namespace_of
+from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE
+from scheduler.engine.state.garbage import names_owner
 from scheduler.engine.state.owners import Owners, controller_of, is_indexed
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.volumes.claims import iter_claim_names
 
-_Hold = Callable[[Pod, str, str], bool]
 _REVISED_KINDS = select_kinds(lambda kind: kind.has_revisions)
-_PROTECTED_NAMESPACES = ("default", "kube-system", "kube-public")
 _NODE_ADD, _NODE_DELETE = event_of(NODE, Action.ADD), event_of(NODE, Action.DELETE)
 
 
@@ -146,99 +143,33 @@ def patch(state: SimulationState, kind: str, old: KubernetesObject, fields: dict
         state.control.move_all(event, old, new)
 
 
-def remove(
+def replace_owners(
     state: SimulationState,
     kind: str,
-    namespace: str,
-    name: str,
-    cause: str = "",
-    by: str = "",
-    *,
-    hold: _Hold | None = None,
-    has_stopped: bool = False,
+    old: KubernetesObject,
+    former: Sequence[ObjectKey],
+    added: Sequence[Manifest] = (),
 ) -> None:
-    """Delete an object with its dependents, or a namespace with its contents, and requeue pods that may benefit.
-
-    `hold` gets each pod with its cause and `by` first, and returns True if the pod stays for now.
-    Raises Refused if the object does not exist or is a protected namespace.
-    """
-    if kind == "Namespace":
-        _remove_namespace(state, name, cause, by, hold)
-        return
-    if hold and isinstance(pod := state.cluster.get(kind, namespace, name), Pod) and hold(pod, cause, by):
-        return
-    _remove(state, kind, namespace, name, cause, by, has_stopped)
-    dependents = [(owned, f"{kind}/{name}") for owned in reversed(_list_owned(state, kind, namespace, name))]
-    while dependents:  # iterative, because a chain of owners may exceed the recursion limit
-        owned, owner = dependents.pop()
-        dependent = state.cluster.get(*owned)
-        if hold and isinstance(dependent, Pod) and hold(dependent, "owner deleted", owner):
-            continue
-        if dependent is not None:
-            _remove(state, *owned, cause="owner deleted", by=owner)
-            dependents += [(one, f"{owned[0]}/{owned[2]}") for one in reversed(_list_owned(state, *owned))]
+    """Remove an object's references to the `former` owners, and append the `added` ones."""
+    stored = state.get_manifest(identify(kind, old))["metadata"].get("ownerReferences") or ()
+    pairs = zip(stored, old.metadata.owner_references or (), strict=True)
+    kept = [whole for whole, reference in pairs if not any(names_owner(reference, owner) for owner in former)]
+    patch(state, kind, old, {"metadata": {"ownerReferences": [*kept, *added] or None}})
 
 
-def check_deletable(key: ObjectKey) -> None:
-    """Raise Refused for a namespace that the API server protects."""
-    kind, _, name = key
-    if kind == "Namespace" and name in _PROTECTED_NAMESPACES:
-        raise Refused(f'namespaces "{name}" is forbidden: this namespace may not be deleted')
-
-
-def _remove_namespace(state: SimulationState, name: str, cause: str, by: str, hold: _Hold | None) -> None:
-    """Delete a namespace and its contents, as the namespace controller does, recording it as the cause."""
-    check_deletable(("Namespace", "", name))
-    if state.cluster.get("Namespace", "", name) is None:
-        raise Refused(f"Namespace {name} does not exist.")
-    _remove(state, "Namespace", "", name, cause, by)
-    for key in list_namespace_contents(state, name):
-        if state.cluster.get(*key) is not None:  # it may have been deleted with its owner
-            remove(state, *key, cause="namespace deleted", by=f"Namespace/{name}", hold=hold)
-
-
-def list_namespace_contents(state: SimulationState, namespace: str) -> list[ObjectKey]:
-    """Return the keys of a namespace's objects, with pods last so that their controllers are deleted first."""
-    kinds = (kind for kind in state.cluster.objects if kind not in CLUSTER_SCOPED)
-    inside = (
-        (kind, one.namespace or "default", one.name)
-        for kind in kinds
-        for one in state.cluster.objects[kind].values()
-        if (one.namespace or "default") == namespace
-    )
-    return sorted(inside, key=lambda key: (key[0] == "Pod", key))
-
-
-def _list_owned(state: SimulationState, kind: str, namespace: str, name: str) -> Sequence[ObjectKey]:
-    return state.owners.of((kind, namespace, name)) if state.owners is not None else ()
-
-
-def _remove(
-    state: SimulationState, kind: str, namespace: str, name: str, cause: str, by: str, has_stopped: bool = False
+def discard(
+    state: SimulationState, key: ObjectKey, old: KubernetesObject, cause: str, by: str, has_stopped: bool = False
 ) -> None:
-    old = state.cluster.get(kind, namespace, name)
-    if old is None:
-        raise Refused(f"{kind} {namespace + '/' if namespace else ''}{name} does not exist.")
+    """Delete one object without its dependents, and requeue pods that may benefit."""
     if isinstance(old, Pod):
         state.control.remove(old.key)
-    state.emit(ObjectDeleted(kind, namespace, name, cause, by, has_stopped))
+    state.emit(ObjectDeleted(*key, cause, by, has_stopped))
     if isinstance(old, Pod):
         _handle_pod_delete(state, old)
-        if old.spec.volumes and state.settings.controllers and cause != "rescheduled":
-            remove_ephemeral_claims(state, old)
     elif isinstance(old, Node):
         state.control.move_all(_NODE_DELETE, old, None)
-    elif event := state.control.hints.get_kind_event(kind, Action.DELETE):
+    elif event := state.control.hints.get_kind_event(key[0], Action.DELETE):
         state.control.move_all(event, old, None)
-
-
-def remove_ephemeral_claims(state: SimulationState, pod: Pod) -> None:
-    """Delete the claims that a deleted pod owned, as the garbage collector does."""
-    for name, is_ephemeral in iter_claim_names(pod):
-        claim = state.cluster.get("PersistentVolumeClaim", namespace_of(pod), name) if is_ephemeral else None
-        owner = get_controller(claim) if claim else None
-        if owner is not None and (owner.kind, owner.name) == ("Pod", pod.name):
-            _remove(state, "PersistentVolumeClaim", namespace_of(pod), name, "owner deleted", f"Pod/{pod.name}")
 
 
 def activate(state: SimulationState, command: ActivatePods) -> None:
@@ -327,7 +258,7 @@ def release_resource_claim(state: SimulationState, claim: ResourceClaim, pod: Po
     if fields := resource_claims.build_release_patch(claim, pod):
         patch(state, resource_claims.CLAIM, claim, fields)
     if resource_claims.is_owned_by(claim, pod) and not resource_claims.list_other_consumers(claim, pod):
-        _remove(state, *get_key(resource_claims.CLAIM, claim), cause="owner deleted", by=f"Pod/{pod.name}")
+        discard(state, get_key(resource_claims.CLAIM, claim), claim, "owner deleted", f"Pod/{pod.name}")
 
 
 def _handle_pod_delete(state: SimulationState, pod: Pod) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from threading import Lock
 from typing import Any
 
+from scheduler.engine.cluster.dependents import CONTROLLED_KINDS
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, kind_of, select_kinds
 from scheduler.engine.objects.base import Manifest, get_controller, get_key
 from scheduler.engine.objects.uniteddeployment import WorkloadKind
@@ -42,7 +43,7 @@ _NO_POD_CACHES: dict[str, OwnedPodCache] = {}
 
 
 def is_indexed(kind: str) -> bool:
-    return kind in MANAGED or kind in ("Pod", "ControllerRevision")
+    return kind in CONTROLLED_KINDS
 
 
 class Owners:
@@ -75,7 +76,7 @@ class Owners:
             self._orphans[kind].pop(key, None)
             if is_orphan(value):
                 self._orphans[kind][key] = None
-        if owner is not None:
+        if owner is not None and kind in CONTROLLED_KINDS:
             self._owned.setdefault(owner, {}).setdefault(kind, {})[key] = None
             self._invalidate(owner, kind, value.name)
         return owner

@@ -67,7 +67,7 @@ class SimulationState(ABC):
         self.decoded: KubernetesObject | None = None  # the object of the ObjectAdded event that is being emitted
         self.owners: Owners | None = None
         self.work = Work()
-        self.garbage: dict[ObjectKey, ObjectKey] = {}  # objects and their owners, deleted while controllers were off
+        self.garbage: dict[ObjectKey, tuple[ObjectKey, ...]] = {}  # the owners deleted while controllers were off
         self.deleted_pods: dict[ObjectKey, Pod] = {}  # which their operators have yet to replace
         self.name_histories: dict[str, int] = {}  # see `controllers.names`
         # Only simulations of files set these three; they are not part of the log.

@@ -12,8 +12,8 @@ from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
 from scheduler.engine.events import CoverageChanged
 from scheduler.engine.notices import Coverage
-from scheduler.engine.objects import Node, ObjectKey, Pod, merge_patch
-from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
+from scheduler.engine.objects import Node, ObjectKey, Pod, kind_of, merge_patch
+from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
 from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.pods import (
@@ -34,6 +34,7 @@ from scheduler.engine.state.node_conditions import is_out_of_service
 from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.policies import GRACE_US
+from scheduler.engine.state.removal import Hold, collect_garbage, remove, remove_ephemeral_claims
 from scheduler.engine.state.state import SimulationState
 
 _CASCADES = ("owner deleted", "namespace deleted")
@@ -56,13 +57,30 @@ def delete_gracefully(
     seconds: int = OWN_GRACE_PERIOD,
     reason: str = "",
 ) -> None:
-    """Delete an object as `objects.remove` does, but leave the running pods Terminating for `seconds`.
+    """Delete an object as `remove` does, but leave the running pods Terminating for `seconds`.
 
     `reason` is that of their DisruptionTarget condition, if it does not follow from `cause`. Raises Refused.
     """
+    hold = _build_hold(state, seconds, reason)
+    target = state.cluster.get(*key)
+    remove(state, *key, cause, by, hold=hold)
+    if hold and isinstance(target, Pod) and is_active(target):
+        count_job_failure(state, target, cause, by, begins=True, ends=target.key not in state.pods)
+        sync_simulated_budgets(state, key[1])
+
+
+def collect_gracefully(state: SimulationState, key: ObjectKey, owner: ObjectKey) -> None:
+    """Collect an object whose owner was deleted earlier, and leave the running pods Terminating."""
+    hold = _build_hold(state, OWN_GRACE_PERIOD)
+    collect_garbage(state, [(key, owner)], hold)
+    if hold and key[0] == "Pod":
+        sync_simulated_budgets(state, key[1])
+
+
+def _build_hold(state: SimulationState, seconds: int, reason: str = "") -> Hold | None:
+    """Return the function that leaves a running pod Terminating for `seconds`, or None if pods stop at once."""
     if not seconds or (seconds == OWN_GRACE_PERIOD and not state.has_grace_periods):
-        objects.remove(state, *key, cause, by)
-        return
+        return None
 
     def hold(pod: Pod, cause: str, by: str) -> bool:
         period = get_grace_seconds(pod) if seconds == OWN_GRACE_PERIOD else seconds
@@ -72,11 +90,7 @@ def delete_gracefully(
             _mark_terminating(state, pod, period, cause, by, reason)
         return stays
 
-    target = state.cluster.get(*key)
-    objects.remove(state, *key, cause, by, hold=hold)
-    if isinstance(target, Pod) and is_active(target):
-        count_job_failure(state, target, cause, by, begins=True, ends=target.key not in state.pods)
-        sync_simulated_budgets(state, key[1])
+    return hold
 
 
 def get_grace_seconds(pod: Pod) -> int:
@@ -141,7 +155,7 @@ def remove_stopped_pod(state: SimulationState, pod: Pod) -> None:
     cause, by = pod.annotations.get(DELETION_CAUSE, ""), pod.annotations.get(DELETED_BY, "")
     is_replaced = f"{namespace_of(pod)}/{_name_replacement(pod)}" in state.pods
     copy = None if is_replaced else _copy_for_requeue(state, pod, cause)
-    objects.remove(state, *get_key("Pod", pod), cause, by, has_stopped=True)
+    remove(state, *get_key("Pod", pod), cause, by, hold=_build_hold(state, OWN_GRACE_PERIOD), has_stopped=True)
     count_job_failure(state, pod, cause, by, begins=False, ends=True)
     if copy is not None:
         recreate_pod(state, pod, copy)
@@ -162,7 +176,7 @@ def _copy_pod(state: SimulationState, pod: Pod) -> Manifest:
 def recreate_pod(state: SimulationState, pod: Pod, copy: Manifest) -> None:
     """Add the copy of a pod, in place of its controller."""
     if pod.key not in state.pods:
-        objects.remove_ephemeral_claims(state, pod)
+        remove_ephemeral_claims(state, pod)
     timestamp = to_rfc3339(state.now_us // SECOND_US * SECOND_US)
     objects.add(state, AddObject("Pod", assign_identity("Pod", copy, timestamp)))
     state.create_claims(state.pods[f"{namespace_of(pod)}/{copy['metadata']['name']}"])
@@ -194,6 +208,7 @@ def preempt_pod(state: SimulationState, pod: Pod, preemptor: str) -> None:
 def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: str = "") -> None:
     """Evict the pods from their nodes. Those whose controller is not simulated come back once they are gone."""
     copies = [(pod, _copy_for_requeue(state, pod)) for pod in pods if not pod.is_terminating]
+    owners = {pod.key: _find_stored_controller(state, pod) for pod, copy in copies if copy is not None}
     for pod in pods:
         if pod.key not in state.pods:  # another of them owned it
             continue
@@ -201,9 +216,16 @@ def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: st
             delete_gracefully(state, get_key("Pod", pod), "evicted", pod.node_name, seconds, reason)
         elif not seconds:
             remove_stopped_pod(state, pod)
+    ownerless = {key for key, owner in owners.items() if owner and state.cluster.get(*owner) is None}
     for pod, copy in copies:
-        if copy is not None and pod.key not in state.pods:
+        if copy is not None and pod.key not in state.pods and pod.key not in ownerless:
             recreate_pod(state, pod, copy)
+
+
+def _find_stored_controller(state: SimulationState, pod: Pod) -> ObjectKey | None:
+    controller = get_controller(pod)
+    key = controller and (kind_of(controller.api_version, controller.kind), namespace_of(pod), controller.name)
+    return key if key and state.cluster.get(*key) else None
 
 
 def list_awaited_pods(state: SimulationState, pod: Pod) -> list[Pod]:

@@ -21,10 +21,10 @@ def volume_name(claim: PersistentVolumeClaim) -> str:
 
 
 def build_provisioned_volume(
-    claim: PersistentVolumeClaim, storage_class: StorageClass, node: Node, csi_node: CSINode | None
+    claim: PersistentVolumeClaim, storage_class: StorageClass, node: Node, csi_node: CSINode | None, name: str = ""
 ) -> Manifest:
     """Build a CSI PersistentVolume of the requested size, bound to the claim and limited to the node's topology."""
-    name, spec = volume_name(claim), claim.spec
+    name, spec = name or volume_name(claim), claim.spec
     size = ((spec.resources.requests if spec.resources else None) or {}).get(STORAGE)
     in_tree = BY_PLUGIN.get(storage_class.provisioner)
     driver = in_tree.driver if in_tree is not None else storage_class.provisioner
@@ -38,7 +38,7 @@ def build_provisioned_volume(
             "capacity": {} if size is None else {STORAGE: size},
             "accessModes": list(spec.access_modes or ()),
             "claimRef": claim_reference(claim),
-            "persistentVolumeReclaimPolicy": "Delete",
+            "persistentVolumeReclaimPolicy": "Retain" if storage_class.reclaim_policy == "Retain" else "Delete",
             "storageClassName": class_name(claim),
             "volumeMode": spec.volume_mode or "Filesystem",
             "csi": {"driver": driver, "volumeHandle": name},

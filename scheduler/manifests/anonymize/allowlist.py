@@ -60,6 +60,7 @@ PARTS = DISKS | _words("""
     onPodConditions onExitCodes lastState terminated metrics resource target securityContext capabilities seccompProfile
     appArmorProfile windowsOptions os nfs cephfs fc flexVolume
     schedulingGroup workloadRef schedulingPolicy podGroups policy basic gang schedulingConstraints inPlaceUpdateStrategy
+    persistentVolumeClaimRetentionPolicy
 """)
 """Fields that hold nested objects, or lists of them, which are anonymised recursively."""
 
@@ -79,6 +80,7 @@ PLAIN = _words("""
     completionMode deletionGracePeriodSeconds timeAdded restartCount exitCode finishedAt qosClass attached
     averageUtilization desiredReplicas lastPodEventTime unschedulableLastSeconds gracePeriodSeconds
     privileged allowPrivilegeEscalation runAsNonRoot runAsUser procMount hostProcess hostPID hostIPC
+    whenDeleted whenScaled persistentVolumeReclaimPolicy
 """)
 """Fields that are copied unchanged, because they hold numbers, timestamps or Kubernetes enum values."""
 

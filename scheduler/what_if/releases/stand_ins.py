@@ -10,12 +10,12 @@ from scheduler.analysis.caveats import Caveat, format_title
 from scheduler.analysis.workloads import Obstacle, summarize_workload
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.controllers import injection
-from scheduler.engine.controllers.creation import admit_pod, build_admission_context, owner_reference
+from scheduler.engine.controllers.creation import admit_pod, build_admission_context
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import capitalize
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_key
-from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.kinds import identify_manifest, owner_reference
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.operators.groups import CONTAINER_LISTS, PodGroup, patch_template

@@ -30,6 +30,7 @@ from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.providers import BY_NODE_CLASS, Provider
 from scheduler.engine.state import objects
 from scheduler.engine.state.node_copies import STARTING, copy_node_objects, list_taken_node_names
+from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import KARPENTER
 from scheduler.engine.volumes.zones import ZONE
@@ -64,7 +65,7 @@ def advance_claim(state: SimulationState, key: ObjectKey, claim: NodeClaim) -> i
         pools = [pool for pool in list_pools(state) if pool.name == claim.labels.get(POOL_LABEL)]
         _launch(state, claim, next(iter(find_instance_types(state, pools).values()), ()))
     elif is_unavailable(state, claim.labels):
-        objects.remove(state, *key, cause="machine lost")
+        remove(state, *key, cause="machine lost")
     elif not claim.parsed_status.node_name:
         _register(state, claim)
     return 0
@@ -87,7 +88,7 @@ def _launch(state: SimulationState, claim: NodeClaim, types: Sequence[InstanceTy
     zones = Counter(machine.labels.get(ZONE, "") for machine in machines if machine.is_launched)
     if (launch := choose_launch(claim.parsed, types, labels=claim.labels, zone_counts=zones)) is None:
         record_event(state, key, "Warning", "InsufficientCapacityError", "No known instance type is available")
-        objects.remove(state, *key, cause="launch failed")
+        remove(state, *key, cause="launch failed")
         return
     labels = {name: value for name, value in launch.labels.items() if value or name != ZONE}
     status = {

@@ -13,6 +13,7 @@ import numpy as np
 
 from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
+from scheduler.engine.cluster.dependents import DependentIndex
 from scheduler.engine.cluster.images import ImageState
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import zone_key
@@ -134,6 +135,7 @@ def restore(data: ClusterData) -> ClusterState:
     cluster = ClusterState()
     cluster.objects = _restore_objects(data)
     cluster._own_kinds = set(cluster.objects)
+    cluster.dependents = DependentIndex(cluster.objects)
     nodes = {node.name: node for node in data.nodes}
     pods = cast("dict[str, Pod]", cluster.objects["Pod"])
     for names in data.zones:

@@ -25,10 +25,10 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 14
+CHECKPOINT_FORMAT = 15
 """The version of the checkpoint format.
 
-Formats 4, 5, 11, 12 and 13 have the same layout with fewer fields, so the store replays the log instead.
+Formats 4, 5, 11, 12, 13 and 14 have the same layout with fewer fields, so the store replays the log instead.
 """
 
 
@@ -148,7 +148,7 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
         tally=state.tally.dump(),
         work=_dump_work(state.work),
         node_timers=state.node_timers.dump(),
-        garbage=list(state.garbage.items()),
+        garbage=[(key, owner) for key, owners in state.garbage.items() for owner in owners],
         deleted_pods=list(state.deleted_pods.items()),
         name_histories=state.name_histories,
     )
@@ -156,7 +156,7 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
 
 def restore(data: Checkpoint) -> Simulation:
     """Rebuild a simulation from a checkpoint. Raises ValueError for an unsupported format."""
-    if data.format not in (4, 5, 11, 12, 13, CHECKPOINT_FORMAT):
+    if data.format not in (4, 5, 11, 12, 13, 14, CHECKPOINT_FORMAT):
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us
@@ -173,7 +173,9 @@ def restore(data: Checkpoint) -> Simulation:
     _restore_queue(state, data.queue)
     _restore_work(state, data.work)
     state.node_timers = NodeTimers(data.node_timers)
-    state.garbage, state.deleted_pods = dict(data.garbage), dict(data.deleted_pods)
+    for dependent, owner in data.garbage:
+        state.garbage[dependent] = (*state.garbage.get(dependent, ()), owner)
+    state.deleted_pods = dict(data.deleted_pods)
     state.name_histories = dict(data.name_histories)
     if data.open_cycle is not None:
         state.open_cycle = _restore_cycle(state, data.open_cycle)

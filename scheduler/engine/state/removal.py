@@ -1,0 +1,197 @@
+"""Removes an object with what goes with it: its dependents, a namespace's contents, and a collected claim's volume.
+
+Source: v1.34.1 pkg/controller/{garbagecollector,namespace,volume/pvcprotection,volume/persistentvolume}.
+"""
+
+from collections.abc import Callable
+
+from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.cluster import resource_claims
+from scheduler.engine.errors import Refused
+from scheduler.engine.objects import (
+    CLUSTER_SCOPED,
+    KubernetesObject,
+    ObjectKey,
+    PersistentVolume,
+    PersistentVolumeClaim,
+    Pod,
+    Workload,
+)
+from scheduler.engine.objects.base import get_controller, get_key, namespace_of, read_field
+from scheduler.engine.objects.kinds import build_key
+from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
+from scheduler.engine.objects.resource import ResourceClaim
+from scheduler.engine.state.attachments import ClaimUsers
+from scheduler.engine.state.claim_retention import STATEFUL_KINDS, sync_claim_owners
+from scheduler.engine.state.garbage import list_dependents, names_owner
+from scheduler.engine.state.objects import discard, patch, replace_owners
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.volumes.claims import iter_claim_names
+from scheduler.engine.volumes.matching import is_reserved
+
+Hold = Callable[[Pod, str, str], bool]
+"""Gets a pod with the cause and `by` of its deletion, and returns True if the pod stays for now."""
+_Garbage = tuple[ObjectKey, ObjectKey]
+"""A dependent, and its owner that was deleted."""
+_CLAIM, _VOLUME = "PersistentVolumeClaim", "PersistentVolume"
+_OWNER_DELETED = "owner deleted"
+_PROTECTED_NAMESPACES = ("default", "kube-system", "kube-public")
+
+
+def remove(
+    state: SimulationState,
+    kind: str,
+    namespace: str,
+    name: str,
+    cause: str = "",
+    by: str = "",
+    *,
+    hold: Hold | None = None,
+    has_stopped: bool = False,
+) -> None:
+    """Delete an object with its dependents, or a namespace with its contents, and requeue pods that may benefit.
+
+    Raises Refused if the object does not exist or is a protected namespace.
+    """
+    key = build_key(kind, namespace, name)
+    check_deletable(key)
+    old = state.cluster.get(*key)
+    if old is None:
+        raise Refused(f"{kind} {namespace + '/' if namespace else ''}{name} does not exist.")
+    if hold and not has_stopped and isinstance(old, Pod) and hold(old, cause, by):
+        return
+    garbage = _remove_one(state, key, old, cause, by, has_stopped)
+    if kind == "Namespace":
+        for member in list_namespace_contents(state, name):
+            if state.cluster.get(*member) is not None:  # it may have been deleted with its owner
+                remove(state, *member, cause="namespace deleted", by=f"Namespace/{name}", hold=hold)
+    if garbage:
+        collect_garbage(state, garbage, hold)
+
+
+def check_deletable(key: ObjectKey) -> None:
+    """Raise Refused for a namespace that the API server protects."""
+    kind, _, name = key
+    if kind == "Namespace" and name in _PROTECTED_NAMESPACES:
+        raise Refused(f'namespaces "{name}" is forbidden: this namespace may not be deleted')
+
+
+def list_namespace_contents(state: SimulationState, namespace: str) -> list[ObjectKey]:
+    """Return the keys of a namespace's objects, with pods last so that their controllers are deleted first."""
+    kinds = (kind for kind in state.cluster.objects if kind not in CLUSTER_SCOPED)
+    inside = (
+        get_key(kind, member)
+        for kind in kinds
+        for member in state.cluster.objects[kind].values()
+        if namespace_of(member) == namespace
+    )
+    return sorted(inside, key=lambda key: (key[0] == "Pod", key))
+
+
+def _remove_one(
+    state: SimulationState, key: ObjectKey, old: KubernetesObject, cause: str, by: str, has_stopped: bool = False
+) -> list[_Garbage]:
+    """Delete one object, and return what that leaves to collect now."""
+    if key[0] in STATEFUL_KINDS and isinstance(old, Workload):  # its controller may not have had a turn
+        sync_claim_owners(state, key, old)
+    discard(state, key, old, cause, by, has_stopped)
+    if cause == "rescheduled":  # the same pod is added again
+        return []
+    garbage = [(dependent, key) for dependent in list_dependents(state, key, old)] if state.settings.controllers else []
+    if isinstance(old, Pod) and (old.spec.volumes or old.spec.resource_claims):
+        garbage += _list_held_claims(state, old)
+    elif isinstance(old, PersistentVolumeClaim) and cause == _OWNER_DELETED:
+        _reclaim_volume(state, old)
+    return garbage
+
+
+def collect_garbage(state: SimulationState, garbage: list[_Garbage], hold: Hold | None = None) -> None:
+    """Delete the dependents and theirs, depth first. One that has another owner only loses the deleted one."""
+    waiting = garbage[::-1]  # iterative, because a chain of owners may exceed the recursion limit
+    while waiting:
+        key, owner = waiting.pop()
+        if (dependent := state.cluster.get(*key)) is not None:
+            waiting += reversed(_collect(state, key, dependent, owner, hold))
+
+
+def _collect(
+    state: SimulationState, key: ObjectKey, dependent: KubernetesObject, owner: ObjectKey, hold: Hold | None
+) -> list[_Garbage]:
+    by = f"{owner[0]}/{owner[2]}"
+    if is_held_claim(dependent):
+        by = dependent.annotations.get(DELETED_BY, by)
+    elif not all(names_owner(reference, owner) for reference in dependent.metadata.owner_references or ()):
+        replace_owners(state, key[0], dependent, [owner])
+        return []
+    if dependent.metadata.finalizers and "orphan" in read_field(dependent.metadata.finalizers, list[str], []):
+        _orphan_dependents(state, key, dependent)
+    if isinstance(dependent, Pod):
+        if hold and hold(dependent, _OWNER_DELETED, by):
+            return []
+    elif _is_in_use(state, dependent):
+        _hold_claim(state, key[0], dependent, by)
+        return []
+    return _remove_one(state, key, dependent, _OWNER_DELETED, by)
+
+
+def _orphan_dependents(state: SimulationState, key: ObjectKey, owner: KubernetesObject) -> None:
+    for dependent_key in list_dependents(state, key, owner):
+        if (dependent := state.cluster.get(*dependent_key)) is not None:
+            replace_owners(state, dependent_key[0], dependent, [key])
+
+
+# --- claims -----------------------------------------------------------------------------------------------------------
+
+
+def is_held_claim(claim: KubernetesObject) -> bool:
+    """Return whether this is a collected claim that stays Terminating only for as long as a pod uses it."""
+    is_claim = isinstance(claim, PersistentVolumeClaim | ResourceClaim)
+    return is_claim and bool(claim.metadata.deletion_timestamp) and DELETION_CAUSE in claim.annotations
+
+
+def _is_in_use(state: SimulationState, claim: KubernetesObject) -> bool:
+    if isinstance(claim, ResourceClaim):
+        pods = (state.pod(f"{namespace_of(claim)}/{user.name}") for user in claim.reserved_for)
+        return any(pods)
+    if not isinstance(claim, PersistentVolumeClaim):
+        return False
+    users = ClaimUsers(state, state.owners.claim_users if state.owners is not None else None)
+    return any(pod.node_name for pod in users.iterate_claim_users(namespace_of(claim), claim.name))
+
+
+def _hold_claim(state: SimulationState, kind: str, claim: KubernetesObject, by: str) -> None:
+    if not is_held_claim(claim):
+        annotations = {DELETION_CAUSE: _OWNER_DELETED, DELETED_BY: by}
+        metadata = {"deletionTimestamp": to_rfc3339(state.now_us), "annotations": annotations}
+        patch(state, kind, claim, {"metadata": metadata})
+
+
+def _list_held_claims(state: SimulationState, pod: Pod) -> list[_Garbage]:
+    """Return the collected claims that the deleted pod was keeping."""
+    keys = [(_CLAIM, namespace_of(pod), name) for name, _ in iter_claim_names(pod)]
+    if pod.spec.resource_claims and (claims := state.cluster.objects.get(resource_claims.CLAIM)):
+        keys += [get_key(resource_claims.CLAIM, claim) for claim in resource_claims.list_existing_claims(pod, claims)]
+    return [(key, get_key("Pod", pod)) for key in keys if (claim := state.cluster.get(*key)) and is_held_claim(claim)]
+
+
+def remove_ephemeral_claims(state: SimulationState, pod: Pod) -> None:
+    """Delete the claims of a deleted pod's ephemeral volumes, even while controllers are off."""
+    for name, is_ephemeral in iter_claim_names(pod):
+        claim = state.cluster.get(_CLAIM, namespace_of(pod), name) if is_ephemeral else None
+        owner = get_controller(claim) if claim else None
+        if owner is not None and names_owner(owner, get_key("Pod", pod)):
+            collect_garbage(state, [((_CLAIM, namespace_of(pod), name), get_key("Pod", pod))])
+
+
+def _reclaim_volume(state: SimulationState, claim: PersistentVolumeClaim) -> None:
+    """Delete or release a deleted claim's volume, so that a new claim of the same name does not get it."""
+    key = _VOLUME, "", claim.spec.volume_name or ""
+    volume = state.cluster.get(*key)
+    if not isinstance(volume, PersistentVolume) or not is_reserved(volume, claim):
+        return
+    if volume.spec.persistent_volume_reclaim_policy == "Delete":
+        remove(state, *key, _OWNER_DELETED, f"{_CLAIM}/{claim.name}")
+    else:
+        is_unique = claim.uid and not claim.uid.startswith("uid-")  # a simulated claim has its namesake's UID
+        reference = {"uid": claim.uid if is_unique else f"{claim.uid or claim.name}-deleted"}
+        patch(state, _VOLUME, volume, {"spec": {"claimRef": reference}, "status": {"phase": "Released"}})
