@@ -1,7 +1,7 @@
 """Finds what a run did not simulate although it matters. Each caveat turns `ok` into `unknown`."""
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import cast
 
 from msgspec.structs import replace
@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from scheduler.analysis.blockers import find_absent_kinds, find_blockers
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.preparation import RESTORED
-from scheduler.analysis.workloads import Obstacle
+from scheduler.analysis.workloads import Obstacle, list_owners
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.admission.value_reads import may_read_values
 from scheduler.engine.controllers.volumes import get_volume
@@ -18,6 +18,7 @@ from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
 from scheduler.engine.objects import (
     CSIDriver,
     CSINode,
+    ObjectKey,
     PersistentVolume,
     PersistentVolumeClaim,
     Pod,
@@ -135,6 +136,19 @@ def judge_controller(state: Simulation, pod: Pod) -> Caveat | None:
     lack = "is incomplete in" if state.cluster.get(*(controller_of(pod) or ("", "", ""))) else "is not in"
     text = f"{owner.kind} {owner.name} {lack} the input. Copies of its pods were scheduled instead."
     return Caveat.unknown("missing-controller", text)
+
+
+def judge_owning_pod(run: Run, key: ObjectKey, pods: Iterable[Pod]) -> Caveat | None:
+    """Return a doubt if these pods of a controller were collected with a pod that owned them, and that is replaced."""
+    if not any(pod.key in run.deleted and run.deleted[pod.key].cause == "owner deleted" for pod in pods):
+        return None
+    for kind, namespace, name in list_owners(run.before, key):
+        owner = run.before.pod(f"{namespace}/{name}") if kind == "Pod" else None
+        deletion = run.deleted.get(owner.key) if owner and get_controller(owner) else None
+        if deletion and deletion.cause not in ("owner deleted", "namespace deleted", "completed"):
+            text = f"Pod {name} takes the pods that it owns with it. Whether they are created again is not simulated."
+            return Caveat.unknown("unknown-controller", text)
+    return None
 
 
 def judge_placement(run: Run, pod: Pod) -> Iterator[Caveat]:

@@ -23,7 +23,7 @@ from tests.engine.garbage_cases import CRON, build_service, build_set
 from tests.engine.storage_builders import a_class
 from tests.sampling import IS_FULL
 from tests.what_if import manifests as build
-from tests.what_if.asking import read
+from tests.what_if.asking import ask, read
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 SEEDS = range(int(os.environ.get("TEST_DELETIONS", 200 if IS_FULL else 6)))
@@ -134,3 +134,24 @@ def test_the_forecast_of_a_deleted_cron_job_names_its_pod(tmp_path):
     outcome = forecast_last(cluster).outcome
     assert (outcome.verdict, outcome.heading) == ("ok", "1 pod of `default/cron` is deleted.")
     assert not store.state_at(cluster.pk).pods
+
+
+def test_a_release_removes_the_workload_of_a_custom_resource_that_it_drops():
+    resource = {"apiVersion": "example.test/v1", "kind": "Database", "metadata": {"name": "main"}}
+    stateful, pod = build.running(build.workload("StatefulSet", "db", 1), "n1")
+    objects = [build.node("n1"), merge_patch(ANCHOR, HELM), merge_patch(resource, HELM), own(stateful, [resource]), pod]
+    result = ask(objects, "apply", [ANCHOR], scope="whole", seeds=1)
+    assert (result.verdict, [(row.status, row.after) for row in result.workloads]) == ("ok", [("removed", 0)])
+
+
+@pytest.mark.parametrize(("is_replaced", "verdict"), [(True, "unknown"), (False, "fails")])
+def test_only_a_pod_that_is_replaced_may_bring_back_the_pods_that_it_owned(is_replaced, verdict, tmp_path):
+    owners = build.running(build.deployment("web", 1), "n1") if is_replaced else [build.pod("web-0", "n1")]
+    objects = [build.node("n1"), build.node("n2"), *owners, build.pod("worker", "n2", owner=("v1", "Pod", "web-0"))]
+    assert ask(objects, "drain", nodes=("n1",), force=True, seeds=1).verdict == verdict
+    cluster = import_objects(tmp_path, objects)
+    services.nodes_drain(cluster.pk, ["n1"])
+    cluster.refresh_from_db()
+    assert forecast_last(cluster).outcome.verdict == verdict
+    finish_run(cluster)
+    assert "default/worker" not in store.state_at(cluster.pk).pods

@@ -141,10 +141,15 @@ class Installation:
         return True
 
     def _delete(self, key: ObjectKey) -> None:
-        if self._run.after.cluster.get(*key):
-            self._run.change("delete", key)
-            self._assessment.required.pop(key, None)
-            self._assessment.deleted.add(key)
+        state = self._run.after
+        if state.cluster.get(*key) is None:
+            return
+        controllers = [other for other in self._assessment.baseline.replicas if state.cluster.get(*other)]
+        self._run.change("delete", key)
+        collected = (other for other in controllers if state.cluster.get(*other) is None)
+        for deleted in (key, *collected):
+            self._assessment.required.pop(deleted, None)
+            self._assessment.deleted.add(deleted)
 
     def _record_recreation(self, key: ObjectKey, cause: str) -> None:
         self._assessment.deleted.discard(key)
