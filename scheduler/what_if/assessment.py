@@ -284,7 +284,7 @@ class Assessment:
         updated = list_updated_in_place(before, after)
         result.updated_in_place = 0 if key in self.failures else len(updated)
         moved = [pod for pod in disrupted if not (is_node_bound(pod) and pod.key not in self.run.victims)]
-        if owner_doubt := unknowns.judge_owning_pod(self.run, key, before.pods):
+        if owner_doubt := unknowns.judge_owning_pod(self.run, before.pods):
             self.add(result.mark_unknown(owner_doubt))
             return result
         if key in self.deleted and not state.cluster.get(*key):

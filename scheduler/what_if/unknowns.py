@@ -18,14 +18,13 @@ from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
 from scheduler.engine.objects import (
     CSIDriver,
     CSINode,
-    ObjectKey,
     PersistentVolume,
     PersistentVolumeClaim,
     Pod,
     Workload,
     kind_of,
 )
-from scheduler.engine.objects.base import get_controller, namespace_of
+from scheduler.engine.objects.base import get_controller, get_key, namespace_of
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION
 from scheduler.engine.objects.storage import is_required_on_node
 from scheduler.engine.simulation.simulation import Simulation
@@ -39,6 +38,8 @@ from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.volumes.claims import iter_claim_names
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.run import Run, needs_copy
+
+_FINAL_CAUSES = ("owner deleted", "namespace deleted", "completed", "scaled down")
 
 
 def judge_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> Caveat | None:
@@ -138,14 +139,13 @@ def judge_controller(state: Simulation, pod: Pod) -> Caveat | None:
     return Caveat.unknown("missing-controller", text)
 
 
-def judge_owning_pod(run: Run, key: ObjectKey, pods: Iterable[Pod]) -> Caveat | None:
-    """Return a doubt if these pods of a controller were collected with a pod that owned them, and that is replaced."""
-    if not any(pod.key in run.deleted and run.deleted[pod.key].cause == "owner deleted" for pod in pods):
-        return None
-    for kind, namespace, name in list_owners(run.before, key):
-        owner = run.before.pod(f"{namespace}/{name}") if kind == "Pod" else None
-        deletion = run.deleted.get(owner.key) if owner and get_controller(owner) else None
-        if deletion and deletion.cause not in ("owner deleted", "namespace deleted", "completed"):
+def judge_owning_pod(run: Run, pods: Iterable[Pod]) -> Caveat | None:
+    """Return a doubt if one of these pods was collected with a pod that owned it, and that has a controller."""
+    collected = (pod for pod in pods if pod.key in run.deleted and run.deleted[pod.key].cause == "owner deleted")
+    chains = (list_owners(run.before, get_key("Pod", pod))[1:] for pod in collected)
+    for _, namespace, name in (key for chain in chains for key in chain if key[0] == "Pod"):
+        owner, deletion = run.before.pod(f"{namespace}/{name}"), run.deleted.get(f"{namespace}/{name}")
+        if owner and get_controller(owner) and deletion and deletion.cause not in _FINAL_CAUSES:
             text = f"Pod {name} takes the pods that it owns with it. Whether they are created again is not simulated."
             return Caveat.unknown("unknown-controller", text)
     return None

@@ -66,6 +66,7 @@ def has_same_settings(kind: str, stored: Manifest, new: Manifest) -> bool:
     rolling = {"partition": 0, "podUpdatePolicy": "ReCreate", "maxUnavailable": 1} | _DEFAULT_BUDGETS.get(kind, {})
     defaults = {
         "strategy" if kind == "Deployment" else "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": rolling},
+        "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain", "whenScaled": "Retain"},
         "podManagementPolicy": "OrderedReady",
         "progressDeadlineSeconds": 600,
         "replicas": 1,

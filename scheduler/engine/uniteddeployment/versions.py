@@ -81,6 +81,11 @@ def _upgrade_scale_strategy(spec: Manifest, metadata: Manifest, *, is_alpha: boo
         spec["scaleStrategy"] = strategy
 
 
+def convert_update_strategy(strategy: Manifest, api_version: str) -> Manifest:
+    """Return a CloneSet's update strategy as the API server serves it in the other API version, `api_version`."""
+    return _flatten_update_strategy(strategy) if api_version == ALPHA_API_VERSION else _nest_update_strategy(strategy)
+
+
 def _nest_update_strategy(strategy: Manifest) -> Manifest:
     rolling = {key: value for key, value in strategy.items() if key not in ("type", "rollingUpdate")}
     rolling |= get_nested(strategy, "rollingUpdate")

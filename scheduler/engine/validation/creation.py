@@ -6,7 +6,7 @@ Source: kubernetes v1.34.1 pkg/apis/{core,apps,batch,policy,autoscaling,networki
 
 import re
 from collections.abc import Callable, Iterator
-from functools import cache
+from functools import cache, partial
 from typing import Any
 from zoneinfo import available_timezones
 
@@ -20,7 +20,13 @@ from scheduler.engine.validation.metadata import validate_labels
 from scheduler.engine.validation.rules import check_syntax, forbidden, invalid_value, one_of, required, wrong_type
 from scheduler.engine.validation.services import ServiceFields, validate_service
 from scheduler.engine.validation.templates import TemplateSpec, validate_pod_spec
-from scheduler.engine.validation.workload_specs import Amount, RollingUpdate, Strategy
+from scheduler.engine.validation.workload_specs import (
+    Amount,
+    RetentionPolicy,
+    RollingUpdate,
+    Strategy,
+    validate_retention,
+)
 from scheduler.engine.values import cron, syntax
 
 _NAME_LENGTHS = {"CronJob": 52, "Job": 63, "StatefulSet": 52}  # the rest of a label's 63 characters is a suffix
@@ -57,6 +63,7 @@ class _WorkloadSpec(Value, frozen=True):
     service_name: str = ""
     min_ready_seconds: int = 0
     progress_deadline_seconds: int = 600
+    persistent_volume_claim_retention_policy: RetentionPolicy = RetentionPolicy()
 
 
 class _JobTemplate(Value, frozen=True):
@@ -109,12 +116,14 @@ def validate_new_object(kind: str, manifest: Manifest) -> list[Invalid]:
     errors = list(validate_labels("metadata.labels", metadata.labels))
     if len(metadata.name) > (limit := _NAME_LENGTHS.get(kind, len(metadata.name))):
         errors.append(invalid_value("metadata.name", metadata.name, f"must be no more than {limit} characters"))
-    if kind in ("StatefulSet", "ConfigMap", "Secret", "Ingress"):
-        rule = syntax.check_dns_label if kind == "StatefulSet" else syntax.check_dns_subdomain
+    if kind in ("StatefulSet", "AdvancedStatefulSet", "ConfigMap", "Secret", "Ingress"):
+        rule = syntax.check_dns_label if kind.endswith("StatefulSet") else syntax.check_dns_subdomain
         errors += check_syntax("metadata.name", metadata.name, rule) if metadata.name else ()
     if kind not in _RULES:
         return errors
     schema, validate = _RULES[kind]
+    if schema is KruiseSpec:
+        validate = partial(validate_kruise_spec, version=str(manifest.get("apiVersion", "")).rpartition("/")[2])
     try:
         found = list(validate(kind, msgspec.convert(manifest if schema is _Data else manifest.get("spec", {}), schema)))
     except msgspec.ValidationError as error:
@@ -135,6 +144,7 @@ def _validate_workload(kind: str, spec: _WorkloadSpec) -> Iterator[Invalid]:
         yield forbidden("selector", "`selector` not auto-generated, and `manualSelector` is not true")
     yield from one_of("podManagementPolicy", spec.pod_management_policy, ("OrderedReady", "Parallel"))
     yield from check_syntax("serviceName", spec.service_name, syntax.check_dns_label) if spec.service_name else ()
+    yield from validate_retention(spec.persistent_volume_claim_retention_policy)
     for index, claim in enumerate(claims):
         for error in _validate_claim(kind, claim.spec):
             yield error.prefix_path(f"volumeClaimTemplates[{index}].spec")

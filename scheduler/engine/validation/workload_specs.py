@@ -15,7 +15,7 @@ from scheduler.engine.objects import ObjectMeta, PersistentVolumeClaim, PodSpec,
 from scheduler.engine.objects.base import Value, read_field
 from scheduler.engine.objects.workloads import CronJob, DaemonSet, StatefulSet
 from scheduler.engine.validation.affinity import validate_label_selector
-from scheduler.engine.validation.rules import in_range, wrong_type
+from scheduler.engine.validation.rules import in_range, one_of, wrong_type
 
 Amount: TypeAlias = int | str | None
 """A number, or a percentage of the replicas."""
@@ -45,6 +45,11 @@ class Ordinals(Value, frozen=True):
 
 class ScaleStrategy(Value, frozen=True):
     max_unavailable: Amount = None
+
+
+class RetentionPolicy(Value, frozen=True):
+    when_deleted: str = ""
+    when_scaled: str = ""
 
 
 class PodTemplate(Value, frozen=True):
@@ -95,6 +100,11 @@ def _validate_rolling_update(path: str, given: RollingUpdate) -> Iterator[Invali
         if isinstance(value, int):
             yield from in_range(f"{path}.{name}", value, 0)
     yield from in_range(f"{path}.minReadySeconds", given.min_ready_seconds, 0)
+
+
+def validate_retention(policy: RetentionPolicy) -> Iterator[Invalid]:
+    for name, value in (("whenDeleted", policy.when_deleted), ("whenScaled", policy.when_scaled)):
+        yield from one_of(f"persistentVolumeClaimRetentionPolicy.{name}", value, ("Retain", "Delete"))
 
 
 def validate_cron_job(given: CronJob) -> Iterator[Invalid]:

@@ -144,7 +144,7 @@ class RunPair:
             if is_lost and effect.owner[0] == "Pod" and effect.owner not in judged:
                 result.workloads = [row for row in result.workloads if row.key != effect.owner]
                 result.workloads.append(WorkloadResult(*effect.owner, 1, 0, 1, "down", "It never gets a node."))
-        lives = self.differences.own_lives
+        lives = (life for life in self.differences.own_lives if life.cause != "owner deleted")
         uncontrolled = {life.controller for life in lives if life.deletion and needs_copy(state, life.pod)}
         for row in result.workloads:
             has_lost_pods = row.status in FAILING or (row.status != "removed" and row.after < row.before)

@@ -22,6 +22,7 @@ from scheduler.engine.objects.field_sets import (
     split_value,
 )
 from scheduler.engine.uniteddeployment.templates import is_same_template
+from scheduler.engine.uniteddeployment.versions import convert_update_strategy
 from scheduler.engine.validation.equivalence import are_equivalent
 
 _RESTARTED = {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": ""}}}}
@@ -62,8 +63,10 @@ def merge_workload(live: Manifest, new: Manifest, ownership: Ownership | None = 
         applied = [Ownership(found.fields) for found in read_managers(live) if found.name == LAST_APPLIED]
         ownership = applied[0] if applied else claim_all_fields(live)
     old, annotations = live.get("spec") or {}, live["metadata"].get("annotations") or {}
-    spec = merge_object({"spec": old}, {"spec": new.get("spec") or {}}, ownership)["spec"]
     kind = kind_of(new["apiVersion"], new["kind"])
+    if kind == "CloneSet" and old.get("updateStrategy") and live.get("apiVersion") not in (None, new["apiVersion"]):
+        old = old | {"updateStrategy": convert_update_strategy(old["updateStrategy"], new["apiVersion"])}
+    spec = merge_object({"spec": old}, {"spec": new.get("spec") or {}}, ownership)["spec"]
     if "template" in spec and "template" in old and is_same_template(kind, old["template"], spec["template"]):
         spec["template"] = old["template"]
     metadata = {**live["metadata"], "labels": new["metadata"].get("labels") or {}}

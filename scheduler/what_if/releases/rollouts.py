@@ -22,7 +22,7 @@ from scheduler.engine.objects import (
     Workload,
 )
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.uniteddeployment import get_subset_name
+from scheduler.engine.objects.uniteddeployment import ALPHA_API_VERSION, get_subset_name
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
@@ -132,10 +132,12 @@ def _find_subset_errors(state: SimulationState, key: ObjectKey) -> dict[str, str
         return {}
     # While pods are reserved, the controller overrides maxUnavailable, so the template's strategy is judged.
     strategy = get_nested({"spec": united.spec}, *united.spec_path, "updateStrategy")
+    version = {} if united.api_version == ALPHA_API_VERSION else {"apiVersion": united.api_version}  # it has either
     errors: dict[str, str | None] = {}
     for (kind, _, _), workload in summarize_workload(state, key).members.items():
         if kind in IN_PLACE_KINDS:
-            for error in validate_new_object(kind, {"spec": spec_of(workload) | {"updateStrategy": strategy}}):
+            spec = spec_of(workload) | {"updateStrategy": strategy}
+            for error in validate_new_object(kind, {**version, "spec": spec}):
                 errors.setdefault(str(error), get_subset_name(workload))
     return errors
 
