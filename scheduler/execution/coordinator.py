@@ -45,7 +45,7 @@ def decide(
     overrides PODIUM_RANGE_SIZE (see `split_ranges`). The execution report
     is saved for `load_report(cluster_id, cycle.number)`.
     """
-    recorder = Recorder(cycle.popped_seq)
+    recorder = Recorder()
     reporter = ProgressReporter(cycle.number, recorder.report, observe, quiet)
     _prepare(cycle, recorder)
     raw: Rows = {}
@@ -70,7 +70,7 @@ def preview_phase(
 
     This serves stepping by phase. Scores are not logged, so finishing the cycle computes them again.
     """
-    recorder = Recorder(cycle.popped_seq)
+    recorder = Recorder()
     reporter = ProgressReporter(cycle.number, recorder.report, observe, quiet)
     _prepare(cycle, recorder)
     if cycle.needs_scoring:

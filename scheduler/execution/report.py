@@ -4,7 +4,7 @@ import time
 from collections import OrderedDict
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Literal, NotRequired, TypedDict, cast
+from typing import Literal, TypedDict, cast
 
 import msgspec
 
@@ -33,15 +33,13 @@ class Report(TypedDict):
     """The executor and timings of one scheduling cycle.
 
     `executor` is the one that scored, or would have if no scoring was needed. `phases` maps phase names to
-    milliseconds. `note` describes any fallback or failure, and is otherwise empty. `popped_seq` is the cycle's
-    first event.
+    milliseconds. `note` describes any fallback or failure, and is otherwise empty.
     """
 
     executor: Literal["celery", "in_process"]
     tasks: list[TaskTime]
     phases: dict[str, float]
     note: str
-    popped_seq: NotRequired[int]
 
 
 class Recorder:
@@ -49,14 +47,8 @@ class Recorder:
     may be on other machines.
     """
 
-    def __init__(self, popped_seq: int = 0) -> None:
-        self.report: Report = {
-            "executor": "in_process",
-            "tasks": [],
-            "phases": {},
-            "note": "",
-            "popped_seq": popped_seq,
-        }
+    def __init__(self) -> None:
+        self.report: Report = {"executor": "in_process", "tasks": [], "phases": {}, "note": ""}
         self._zero = time.time()
 
     @contextmanager
@@ -103,19 +95,14 @@ def save_report(cluster_id: int, number: int, report: Report) -> None:
         return
 
 
-def load_report(cluster_id: int, number: int, popped_seq: int = 0) -> Report | None:
-    """Return the execution report of cycle `number`, or None if it has expired or the runner did not record one.
-
-    An undo frees the number, so pass the cycle's first event to get no other cycle's report.
-    """
+def load_report(cluster_id: int, number: int) -> Report | None:
+    """Return the execution report of cycle `number`, or None if it has expired or the runner did not record one."""
     key = _key(cluster_id, number)
     try:
         packed = cast("bytes | None", client().get(key))
     except Unavailable:
         packed = None
-    report = msgspec.json.decode(packed, type=Report) if packed else _recent.get(key)
-    is_of_another_cycle = report and popped_seq and report.get("popped_seq", popped_seq) != popped_seq
-    return None if is_of_another_cycle else report
+    return msgspec.json.decode(packed, type=Report) if packed else _recent.get(key)
 
 
 def _key(cluster_id: int, number: int) -> str:

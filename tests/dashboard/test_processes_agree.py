@@ -9,9 +9,8 @@ from difflib import unified_diff
 
 import pytest
 
-from dashboard.nodes.presenters.recent_cycles import load_recent_cycles
 from scheduler import execution, services, store
-from scheduler.engine.commands import DrainNodes, Schedule
+from scheduler.engine.commands import DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster, Node, Pod
 from scheduler.selectors import evictions
@@ -163,10 +162,10 @@ def test_a_reason_names_the_taint_of_the_event_that_is_shown(admin_client, order
 
 def test_an_owner_keeps_its_colour_whichever_event_is_seen_first(admin_client, restart):
     cluster = create_cluster("tour")
-    start = read_head(cluster)
-    services.nodes_drain(cluster.pk, ["node-a1"])
-    services.objects_apply(cluster.pk, [a_pod(f"late-{number}", nodeName="node-b1") for number in range(8)])
-    moments = [start, read_head(cluster)]
+    moments = [
+        services.objects_apply(cluster.pk, [a_pod(f"{name}-{n}", nodeName="node-b1") for n in range(4)]).last_seq
+        for name in ("z-early", "a-late")
+    ]
     colours = set()
     for order in (1, -1):
         restart()
@@ -174,19 +173,6 @@ def test_an_owner_keeps_its_colour_whichever_event_is_seen_first(admin_client, r
             text = admin_client.get(f"/c/tour/node-rows.json?at={seq}").text
             colours.update(re.findall(r'"owner":"(.*?)","colour":(\d)', text))
     assert len(colours) == len(dict(colours)) > 5
-
-
-@pytest.mark.django_db(transaction=True)
-def test_a_cycle_shows_nothing_of_an_undone_one_with_its_number(admin_client):
-    cluster = a_cluster(nodes=3, pods=1, bound=0, name="test")
-    services.cycle_step(cluster.pk)
-    assert '"start_ms"' in admin_client.get("/c/test/cycles/1.json").text
-    undone = load_recent_cycles(Cluster.objects.get())
-    services.undo(cluster.pk)
-    services.nodes_cordon(cluster.pk, ["node-0"])
-    services.execute(cluster.pk, Schedule())  # as a fast run does, without timings
-    assert load_recent_cycles(Cluster.objects.get()) is not undone
-    assert '"start_ms"' not in admin_client.get("/c/test/cycles/1.json").text
 
 
 def test_a_preview_that_ran_out_of_time_is_tried_again(monkeypatch):

@@ -57,7 +57,6 @@ class Even(Plugin):
 
 class FakeCycle:
     number = 7
-    popped_seq = 30
     score_plugin_names = ("Even", "Odd")
     whole_lists = ()
     score_errors = None

@@ -71,5 +71,5 @@ def load_latest_cycle(cluster: Cluster, seq: int, phase: str = "") -> PresentedC
 
 
 def _build_attempt(simulation: Simulation, cluster_id: int, record: CycleRecord) -> Attempt:
-    report = execution.load_report(cluster_id, record.number, record.popped_seq)
+    report = execution.load_report(cluster_id, record.number)
     return recompute_attempt(simulation.cycle_for_open(), record, dict(report) if report else None)

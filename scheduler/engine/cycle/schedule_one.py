@@ -64,9 +64,6 @@ class Cycle(CycleContext):
     reduce will run. `state` holds each plugin's own data under its name.
     """
 
-    popped_seq = 0
-    """The event that began it, if one did. Unlike `number`, it is not used again after an undo."""
-
     def __init__(
         self,
         snapshot: Snapshot,

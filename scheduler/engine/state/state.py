@@ -239,7 +239,7 @@ class SimulationState(ABC):
     def cycle_for_open(self) -> Cycle:
         """Return a runnable Cycle for the open cycle, on the state when its pod was popped. Raises Refused if none."""
         opened = self.get_open_cycle()
-        cycle = self._build_cycle(
+        return self._build_cycle(
             opened.snapshot,
             opened.profile,
             opened.pod,
@@ -249,8 +249,6 @@ class SimulationState(ABC):
             opened.popped_us,
             opened.has_keyed_draws,
         )
-        cycle.popped_seq = opened.popped_seq
-        return cycle
 
     def get_open_cycle(self) -> OpenCycle:
         """Return the scheduling cycle in progress. Raises Refused if there is none."""
