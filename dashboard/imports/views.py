@@ -85,7 +85,8 @@ def import_page(request: HttpRequest) -> HttpResponseBase:
         readings = read_messages(pasted, anonymise=form.cleaned_data["anonymise"])
         return show(request, "imports/messages.html", "import", **build_reading_context(readings))
     elif form.is_valid():
-        job = import_jobs.import_start(request.user, form.cleaned_data["name"], keyed_draws=True, **form.arguments())
+        arguments = {"keyed_draws": True, "resume": "if-recorded", **form.arguments()}
+        job = import_jobs.import_start(request.user, form.cleaned_data["name"], **arguments)
         return _redirect_to_job(request, job)
     if request.method == "POST" and _is_scripted(request):
         return JsonResponse({"ok": False, "errors": form.errors.get_json_data()}, status=400)

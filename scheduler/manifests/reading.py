@@ -149,6 +149,7 @@ class Reader:
         self.server_version, self._version_source = "", "the API server"
         self.coverage = Coverage()  # of live lists, and from the records of dumps and exports
         self.autoscaling = Autoscaling()
+        self.runs: dict[tuple[str, int], Any] = {}  # of exports, unchecked, by file and line
         self._grace_periods = True
         self._kubelet_versions: set[str] = set()
         self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
@@ -452,6 +453,8 @@ class Reader:
             self.add_node_groups(found)
         if record.configuration:
             self.configurations[f"{name}:{line}"] = record.configuration
+        if record.run is not None:
+            self.runs[name, line] = record.run
 
     def _read_rest(self, name: str, data: Data, start: int) -> Iterator[Item]:
         """Read the YAML that follows JSON documents, with the line numbers of the whole file."""

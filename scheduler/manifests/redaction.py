@@ -54,11 +54,10 @@ def redact_manifest(manifest: Manifest, secret: bytes = b"", keep: Sequence[str]
 
     What a release can update keeps their digests, which are empty without a `secret`.
     """
-    redact_status(manifest.get("status"))
     metadata = manifest.get("metadata")
     if not isinstance(metadata, dict) or not isinstance(metadata.get("annotations") or {}, dict):
-        replace_unread_values(manifest, keep)
-        return remove_values(manifest)
+        return redact_patch(manifest, keep)
+    redact_status(manifest.get("status"))
     kind = identify_manifest(manifest)[0]
     is_reduced = REDUCED_ANNOTATION in (metadata.get("annotations") or ())  # it has only what Podium reads
     if not (metadata.get("ownerReferences") or is_reduced or kind in _NOT_COMPARED):
@@ -72,6 +71,13 @@ def redact_manifest(manifest: Manifest, secret: bytes = b"", keep: Sequence[str]
     if not is_reduced:
         replace_unread_values(manifest, keep)
     return remove_values(manifest) if has_sensitive_values(manifest) else manifest
+
+
+def redact_patch(patch: Manifest, keep: Sequence[str] = ()) -> Manifest:
+    """Drop the values in place as `redact_manifest` does, from a part of a manifest, which gets no digests."""
+    redact_status(patch.get("status"))
+    replace_unread_values(patch, keep)
+    return remove_values(patch)
 
 
 def compute_digests(manifest: Manifest, secret: bytes, keep: Sequence[str] = ()) -> Digests:

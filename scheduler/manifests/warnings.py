@@ -108,10 +108,13 @@ class ImportNotices(Notices):
 
     def see(self, manifest: Manifest) -> None:
         super().see(manifest)
+        name = key(manifest) if manifest["metadata"].get("namespace") else manifest["metadata"]["name"]
+        self.see_values(manifest, f"{manifest['kind']} {name}")
+
+    def see_values(self, manifest: Manifest, title: str) -> None:
         for names, applies in ((self._sensitive, has_sensitive_values), (self._masked, is_masked)):
             if applies(manifest):
-                name = key(manifest) if manifest["metadata"].get("namespace") else manifest["metadata"]["name"]
-                names.add(f"{manifest['kind']} {name}")
+                names.add(title)
 
     def list_notices(self) -> list[Notice]:
         return [

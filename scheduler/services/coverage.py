@@ -7,7 +7,9 @@ from scheduler.analysis.coverage import list_input_notices
 from scheduler.engine.notices import Coverage, Notice
 from scheduler.engine.settings import Settings
 from scheduler.manifests.record import Record, build_record
+from scheduler.manifests.recorded_run import record_run
 from scheduler.models import Cluster
+from scheduler.store.visibility import are_values_hidden, reveal_values
 
 
 def list_unlogged_omissions(cluster: Cluster, settings: Settings) -> tuple[str, ...]:
@@ -27,9 +29,16 @@ def complete_settings(cluster: Cluster, settings: Settings) -> Settings:
 
 
 def load_record(cluster: Cluster, seq: int) -> Record | None:
-    """Return the metadata (settings and missing-data notices) to include in an export of the cluster at event `seq`."""
-    with store.reading(cluster.pk, seq) as state:
-        return build_record(complete_settings(cluster, state.settings), state.configuration)
+    """Return the metadata to include in an export of the cluster at event `seq`, masked if the request must be."""
+    is_masked = are_values_hidden()
+    with reveal_values(), store.reading(cluster.pk, seq) as state:
+        run = None if hasattr(cluster, "mirror") else record_run(state, is_masked=is_masked)
+        return build_record(complete_settings(cluster, state.settings), state.configuration, run)
+
+
+def describe_left_out(record: Record | None) -> str:
+    """Return a warning about what the export with this record lacks of its run, or ""."""
+    return str(record.run.describe_left_out()) if record and record.run else ""
 
 
 def load_input_notices(cluster: Cluster) -> list[Notice]:

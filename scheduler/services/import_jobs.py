@@ -93,7 +93,7 @@ def import_start(user: Any, name: str, **arguments: Any) -> Job:
     """Create a background job that imports a cluster called `name`. It starts once the transaction commits.
 
     `arguments` gives the source (`file` and `file_name`, or `sample`, or `context`) and the options `skip_invalid`,
-    `replace`, `reschedule`, `anonymise`, `redact`, `keyed_draws` and `supplied` (`SuppliedInputs` as JSON data).
+    `replace`, `reschedule`, `anonymise`, `redact`, `keyed_draws`, `resume` and `supplied` (`SuppliedInputs` as JSON).
     """
     with transaction.atomic():
         share_upload(_get_upload(arguments))
@@ -306,6 +306,7 @@ def _run_import(job: Job, report_progress: "_ProgressReporter", upload: Path) ->
         anonymise=wanted.get("anonymise", False),
         redact=wanted.get("redact", False),
         keyed_draws=wanted.get("keyed_draws", False),
+        resume=wanted.get("resume", "never"),
         supplied=msgspec.convert(wanted.get("supplied", {}), SuppliedInputs),
         actor=actor,
         progress=report_progress,

@@ -51,8 +51,9 @@ from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.live.lists import read_live
 from scheduler.manifests.omissions import REDACTED, SKIPPED
-from scheduler.manifests.order import newest_us
+from scheduler.manifests.order import WAITING_POD, newest_us
 from scheduler.manifests.reading import PROGRESS_EVERY, Progress, Reader
+from scheduler.manifests.recorded_run import RecordedRun
 from scheduler.manifests.redaction import get_digest_secret, list_kept_annotations, redact_manifest
 from scheduler.manifests.report import Report
 from scheduler.manifests.reschedule import reschedule_pods
@@ -60,6 +61,7 @@ from scheduler.manifests.sources import Source
 from scheduler.manifests.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.warnings import NO_NODES, ImportNotices, Names, Notices, overfull
 from scheduler.models import Cluster
+from scheduler.services import resuming
 from scheduler.services.clusters import BeforeCommit, cluster_create, validate_cluster
 from scheduler.services.commit import execute
 from scheduler.services.edit_marks import mark_snapshot
@@ -101,6 +103,7 @@ def cluster_import(
     grace_periods: bool | None = None,
     keyed_draws: bool = False,
     nodes: StarterNodes | None = None,
+    resume: resuming.Resume = "never",
 ) -> Imported:
     """Import a new cluster from files or a kubeconfig context. Any error prevents storing it, unless `skip_invalid`.
 
@@ -109,6 +112,7 @@ def cluster_import(
     and an exception from it rolls everything back. Raises `Invalid` if `supplied` does not suit the cluster.
 
     `configuration`, with the warnings from reading it, and `grace_periods` override those of the input.
+    `resume` says whether to continue the run that an export records.
     """
     validate_cluster(Cluster(name=name), replace)
     reader = Reader(limits, progress)
@@ -122,15 +126,21 @@ def cluster_import(
             add_starter_nodes(reader, nodes, kube_version)
         elif reader.has_cluster_recipe and not reader.entries:
             reader.report.warnings.append(NO_NODES)
+        run = resuming.select_run(reader, resume, is_redacted=redact)
         wanted = bool(reader.entries) and (skip_invalid or not reader.report.faults)
         if wanted:
             reader.add_supplied(supplied)
         if wanted and reschedule:
             reschedule_pods(reader)
         if wanted and redact:
-            _redact_objects(reader, list_kept_annotations(keep_annotations))
+            _redact_objects(reader, list_kept_annotations(keep_annotations), run)
+        arrivals = resuming.list_arrivals(reader, run) if run else []
         if wanted and anonymise:
             anonymise_objects(reader)
+        if run and anonymise:
+            run = resuming.anonymise_run(reader, run)
+        for position, entry in enumerate(arrivals):  # every rewrite has set their order anew
+            entry.order = WAITING_POD, position
         notices = reader.list_notices(examples=not anonymise)
         if anonymise and (reader.configurations or configuration):
             reader.configurations.clear()
@@ -144,16 +154,25 @@ def cluster_import(
         notices += configuration_notices
         shown = (notice for notice in (*reader.report.warnings, *notices) if notice is not SKIPPED)  # errors are listed
         reader.report.warnings = list(dict.fromkeys(shown))
-        settings = reader.build_settings(kube_version).replace_coverage(reader.coverage.add_omissions(notices))
-        settings = msgspec.structs.replace(settings, controllers=controllers).switch_keyed_draws(on=keyed_draws)
+        settings = _build_settings(reader, kube_version, run).replace_coverage(reader.coverage.add_omissions(notices))
+        if controllers:
+            settings = msgspec.structs.replace(settings, controllers=True)
+        if keyed_draws and not (run and resume == "if-recorded"):
+            settings = settings.switch_keyed_draws(on=True)
         if grace_periods is not None:
             settings = msgspec.structs.replace(settings, grace_periods=grace_periods)
         return _import(
-            name, reader, settings, configuration, wanted, replace, actor, progress, before_commit, reschedule
+            name, reader, settings, configuration, wanted, replace, actor, progress, before_commit, reschedule, run
         )
 
 
-def _redact_objects(reader: Reader, keep: Sequence[str]) -> None:
+def _build_settings(reader: Reader, kube_version: str, run: RecordedRun | None) -> Settings:
+    if run is None:
+        return reader.build_settings(kube_version)
+    return set_version(msgspec.structs.replace(reader.build_settings(), **run.settings), kube_version)
+
+
+def _redact_objects(reader: Reader, keep: Sequence[str], run: RecordedRun | None) -> None:
     changed, secret = 0, get_digest_secret()
 
     def redact(manifest: dict[str, Any]) -> dict[str, Any]:
@@ -163,6 +182,7 @@ def _redact_objects(reader: Reader, keep: Sequence[str]) -> None:
         return redacted
 
     reader.rewrite("Checking for sensitive values", redact)
+    changed += resuming.redact_scenario(run, keep) if run else 0
     reader.coverage = reader.coverage.add_notices([REDACTED] if changed else [])
     reader.report.notes.append(f"Redacted: sensitive values were dropped from {count(changed, 'object')}.")
 
@@ -178,29 +198,36 @@ def _import(
     progress: Progress | None,
     before_commit: Callable[[Imported], None] | None,
     is_rescheduled: bool,
+    run: RecordedRun | None,
 ) -> Imported:
     schedulers = Profiles.from_configuration(configuration, NEWEST_BEHAVIOR).by_name
     report, seen = reader.report, ImportNotices(schedulers, settings.behavior, configuration)
     supply = ImportedManifests(reader, seen)
     cluster = None
+    for step in run.scenario if run else ():
+        seen.see_values(step.manifest or {}, f"{step.object} in the scenario")
 
     def whole(stored: Cluster, simulation: Simulation) -> None:
         report.warnings += reader.unknown.list_notices() + seen.list_notices() + _list_overcommit_warnings(simulation)
         report.warnings += _initialize_unapplied(stored, simulation, supply.unapplied, actor)
         if not is_rescheduled:  # otherwise the reports are about another placement
-            _repeat_failures(stored, simulation, actor)
+            _repeat_failures(stored, simulation, actor, run)
+        if run:
+            resuming.load_remaining_steps(stored, simulation, run, actor)
         mark_snapshot(stored)
         if before_commit is not None:
             before_commit(Imported(report, stored))
 
     if supply and wanted:
         report.notes.append(settings.describe_version())
+        report.notes += [resuming.describe_run(run)] if run else []
         cluster = cluster_create(
             name,
             supply,
+            seed=run.seed if run else 1,
             configuration=configuration,
             settings=settings,
-            start_us=supply.newest_us or START_US,
+            start_us=resuming.compute_start_us(reader, run) if run else supply.newest_us or START_US,
             actor=actor,
             progress=progress,
             replace=replace,
@@ -278,10 +305,11 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
     ]
 
 
-def _repeat_failures(cluster: Cluster, simulation: Simulation, actor: str) -> None:
+def _repeat_failures(cluster: Cluster, simulation: Simulation, actor: str, run: RecordedRun | None) -> None:
     """Attempt the pods that the real scheduler reported as unschedulable, so that they are in that queue here too."""
     reports = ReportIndex(simulation)
-    waiting = (queued.pod for queued in simulation.queue.list_queue(ACTIVE))
+    untried = set(run.queue or ()) if run else set()
+    waiting = (queued.pod for queued in simulation.queue.list_queue(ACTIVE) if queued.key not in untried)
     if keys := [pod.key for pod in waiting if reports.find_scheduling_failure(pod)][:MAX_REPEATED_FAILURES]:
         execute(cluster.pk, FailPods(tuple(keys)), actor=actor)
         cluster.refresh_from_db()

@@ -32,6 +32,7 @@ class ImportOptions(Schema):
     anonymise: bool = Field(False, description="Replace names and drop what scheduling does not read.")
     node_groups: list[str] = Field([], description="Size limits of cluster-autoscaler's groups, as `NAME:MIN:MAX`.")
     keyed_draws: bool = Field(False, description="Draw names and ties per pod, so that an edit redraws no others.")
+    resume: bool = Field(False, description="Use the seed, clock, settings and scenario that an export records.")
 
 
 class Progress(Schema):
@@ -113,7 +114,8 @@ def start_import(
     )
     if not form.is_valid():
         raise InvalidObject([Invalid(str(errors[0]), field) for field, errors in form.errors.items()])
-    job = import_jobs.import_start(request.user, options.name, keyed_draws=options.keyed_draws, **form.arguments())
+    arguments = {"keyed_draws": options.keyed_draws, "resume": "always" if options.resume else "never"}
+    job = import_jobs.import_start(request.user, options.name, **arguments, **form.arguments())
     return Status(202, _describe_job(job))
 
 

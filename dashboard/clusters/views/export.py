@@ -17,14 +17,15 @@ from scheduler.reports.chrome_trace import write_chrome_trace
 from scheduler.reports.event_log import write_event_log
 from scheduler.selectors.past import objects_of
 from scheduler.services.access import mask_for_user
-from scheduler.services.coverage import load_record
+from scheduler.services.coverage import describe_left_out, load_record
 
 TABLES = (("pods-csv", "Pods"), ("cycles-csv", "Cycles"), ("moves-csv", "Moves"))
 
 
 @past_view
 def export_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    return show(request, "clusters/export.html", "export", cluster, tables=TABLES)
+    left_out = describe_left_out(load_record(cluster, cluster.seq))
+    return show(request, "clusters/export.html", "export", cluster, tables=TABLES, left_out=left_out)
 
 
 @past_view

@@ -13,7 +13,7 @@ from scheduler.management.running import cluster_named
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.list_writer import write_json, write_yaml
 from scheduler.models import Cluster
-from scheduler.services.coverage import load_record
+from scheduler.services.coverage import describe_left_out, load_record
 from scheduler.services.past import objects_at
 
 EXAMPLE = "Example: %(prog)s demo --at 120 > demo-event-120.yaml"
@@ -30,6 +30,8 @@ class Command(PodiumCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["name"])
         objects, record = _objects(cluster, options["at"]), load_record(cluster, options["at"] or cluster.seq)
+        if warning := describe_left_out(record):
+            self.stderr.write(f"warning: {warning}")
         write = write_json if options["output"] == "json" else write_yaml
         try:
             write(objects, get_raw_stream(self.stdout), record)

@@ -60,6 +60,9 @@ class Command(PodiumCommand):
         add_config_option(parser)
         add_nodes_option(parser)
         parser.add_argument("--controllers", action="store_true", help="switch the workload controllers on")
+        parser.add_argument(
+            "--resume", action="store_true", help="use the seed, clock, settings and scenario that an export records"
+        )
         add_grace_option(parser)
         add_draws_option(parser)
         add_version_option(parser)
@@ -94,6 +97,7 @@ class Command(PodiumCommand):
                     grace_periods=options["grace_periods"],
                     keyed_draws=options["keyed_draws"],
                     nodes=read_nodes_option(options),
+                    resume="always" if options["resume"] else "never",
                 )
         except (FileError, Unreadable) as error:
             self._stop(str(error))
