@@ -29,7 +29,9 @@ EXPENSIVE_ROUTES = frozenset(
     }
 )  # fmt: skip
 SETTLE = "settle"
-"""The query parameter that makes a page wait for the dry run of a long queue, and an edit run to its result."""
+"""The query parameter that makes an edit run to its result. On a page that only reads, it is an old name of `_WAIT`."""
+_WAIT = "wait"
+"""The query parameter that makes a request wait its turn, and a page wait for the dry run of a long queue."""
 EXPENSIVE_POST_ROUTES = frozenset(
     {
         "scheduler_node_changelist",
@@ -61,7 +63,7 @@ def _is_forecast(scope: Message) -> bool:
 def is_expensive(scope: Message) -> bool:
     is_read = scope["method"] in ("GET", "HEAD")
     query = parse_qs(scope["query_string"].decode("latin-1"))
-    if SETTLE in query or (is_read and "at" in query):
+    if SETTLE in query or _WAIT in query or (is_read and "at" in query):
         return True
     try:
         route = resolve(scope["path"]).url_name
@@ -73,10 +75,10 @@ def is_expensive(scope: Message) -> bool:
     return route in (EXPENSIVE_ROUTES if is_read else EXPENSIVE_POST_ROUTES)
 
 
-def take_settle(request: HttpRequest) -> bool:
-    """Return whether the request has `?settle=`, and remove that, so that the page's links do not inherit it."""
+def take_wait(request: HttpRequest) -> bool:
+    """Return whether the request has `?wait=`, and remove that, so that the page's links do not inherit it."""
     query = request.GET.copy()
-    is_asked = any(query.pop(SETTLE, ()))
+    is_asked = any([*query.pop(_WAIT, ()), *query.pop(SETTLE, ())])
     request.GET = query  # type: ignore[assignment]
     return is_asked
 

@@ -65,7 +65,7 @@ def measure_pages(checkout: Path) -> list[float]:
 
         time_page(0)  # loads the state and the templates
         before = median(time_page(PODS // 2 + number) for number in range(PAGES))
-        dry_run = time_page(PODS // 2, "?settle=1")
+        dry_run = time_page(PODS // 2, "?wait=1")
         return [before, dry_run, median(time_page(PODS // 2 + PAGES + number) for number in range(PAGES))]
 
 

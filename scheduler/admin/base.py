@@ -197,7 +197,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
     def delete_rows(self, request: HttpRequest, cluster_id: int, rows: list[Any]) -> None:
         """Delete objects of one cluster in a single commit."""
         keys = [self.key_of(row) for row in rows]
-        record_commit(request, cluster_id, objects_delete(cluster_id, keys, actor_of(request)))
+        record_commit(request, cluster_id, objects_delete(cluster_id, keys, actor_of(request), requeues=False))
 
     def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:
         """List the side effects of the deletion, then the first `LISTED` objects, for the confirmation page."""

@@ -73,7 +73,7 @@ class NodeActions(ObjectAdmin):
         if answer is None:
             return page.shown(drain_preview(page.rows), danger=True)
         verb = "Started draining" if answer["graceful"] else "Drained"
-        self._each(request, rows, verb, partial(nodes_drain, **answer))
+        self._each(request, rows, verb, partial(nodes_drain, requeues=False, **answer))
         return None
 
     @admin.action(description="Add a taint…", permissions=["change"])
@@ -189,7 +189,7 @@ def chosen(rows: list[Node], *says: str) -> Preview:
 
 def drain_preview(rows: list[Node]) -> Preview:
     """Return the what-if analysis's verdict on draining these nodes, and the outcome for each of their pods."""
-    previews = _preview_by_cluster(rows, lambda names: DrainNodes(names, ignore_budgets=False))
+    previews = _preview_by_cluster(rows, lambda names: DrainNodes(names, ignore_budgets=False, requeues=False))
     listed = [_format_row(eviction, preview) for preview in previews.values() for eviction in preview.evictions]
     sentences = [f"{count(len(rows), 'node')} will be cordoned.", *_describe_previews(rows, previews)]
     return Preview(sentences, ("Pod", "Node", SENTENCE), listed)
@@ -197,7 +197,7 @@ def drain_preview(rows: list[Node]) -> Preview:
 
 def describe_deletion(rows: list[Node]) -> list[str]:
     """Return sentences with the what-if analysis's verdict on deleting these nodes and the outcome for their pods."""
-    return _describe_previews(rows, _preview_by_cluster(rows, DeleteNodes))
+    return _describe_previews(rows, _preview_by_cluster(rows, partial(DeleteNodes, requeues=False)))
 
 
 def _preview_by_cluster(

@@ -13,7 +13,7 @@ from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.resource_claims import CLAIM, MAX_CONSUMERS, build_reserve_patch, generate_claims
 from scheduler.engine.cluster.snapshot import Snapshot
-from scheduler.engine.controllers.creation import admit_claim
+from scheduler.engine.controllers.creation import admit_claim, build_pod_request
 from scheduler.engine.cycle.room import divide_free_resources, is_countable
 from scheduler.engine.errors import Invalid, NotSimulated
 from scheduler.engine.framework.reasons import GANG_SCHEDULING
@@ -24,6 +24,7 @@ from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.policy_rulings import has_policies, rule_on_request
 
 MAX_SCHEDULED_REPLICAS = 300
 
@@ -42,9 +43,12 @@ class Capacity:
     message: str = ""
     room: Counter[str] | None = None
     by_sample: tuple["Capacity", ...] = dataclasses.field(default=(), compare=False)
+    is_denied: bool = False  # by an admission policy
 
     @property
-    def limit(self) -> Literal["nodes", "search", "quota"]:
+    def limit(self) -> Literal["nodes", "search", "quota", "policy"]:
+        if self.is_denied:
+            return "policy"
         return "quota" if self.room is not None else "search" if self.method == "at least" else "nodes"
 
 
@@ -59,11 +63,21 @@ def count_schedulable_replicas(simulation: Simulation, pod: Pod, *variants: Pod,
     for capacity in found:
         room |= capacity.replicas
     capacity = next((capacity for capacity in found if capacity.method == "at least"), found[0])
-    allowed, message = min(_count_admitted(simulation, sample, room.total()) for sample in (pod, *variants))
     by_sample = tuple(found)
+    denials = [_explain_denial(simulation, sample) for sample in (pod, *variants)]
+    if room and all(denials):
+        return Capacity(Counter(), capacity.method, denials[0], room, by_sample, is_denied=True)
+    allowed, message = min(_count_admitted(simulation, sample, room.total()) for sample in (pod, *variants))
     if allowed == room.total():
         return dataclasses.replace(capacity, replicas=room, by_sample=by_sample)
     return Capacity(_take_replicas(room, allowed), capacity.method, message, room, by_sample)
+
+
+def _explain_denial(simulation: Simulation, pod: Pod) -> str:
+    owner = controller_of(pod)
+    if owner is None or not has_policies(simulation):
+        return ""
+    return rule_on_request(simulation, build_pod_request(simulation, owner, pod)).denial
 
 
 def _count_admitted(simulation: Simulation, pod: Pod, limit: int) -> tuple[int, str]:

@@ -16,6 +16,7 @@ from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import KINDS, ObjectKey, Opaque, Pod, Workload, api_kind, copy_without_nulls, get_kind
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, get_controller, get_key, read_field
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.pods import STAND_IN_LABEL as STAND_IN_LABEL
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE, is_openyurt
 from scheduler.engine.operators.demand import find_related, get_operator, read_demand
@@ -28,7 +29,6 @@ from scheduler.engine.state.pod_security import get_standard
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
 
-STAND_IN_LABEL = "podium.dev/stand-in"
 _RESTRICTED_POD = {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}
 _RESTRICTED_CONTAINER = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 

@@ -35,6 +35,7 @@ from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 from scheduler.engine.workloads.in_place import is_in_place_patch
 
@@ -100,7 +101,9 @@ def wait_for_change(state: Simulation, failures: Failures, load_facts: LoadFacts
 
 def preview_change(state: Simulation, failures: Failures, load_facts: LoadFacts) -> list[Event]:
     """Return the events of `wait_for_change`, and leave the state as it is."""
-    return wait_for_change(fork_for_run(state), failures, load_facts)
+    trial = fork_for_run(state)
+    trial.is_shared = True
+    return wait_for_change(trial, failures, load_facts)
 
 
 def may_concern_controllers(events: Iterable[Event]) -> bool:
@@ -246,6 +249,7 @@ def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:
 
 def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:
     limits = [list(state.list_namespace(kind, summary.key[1])) for kind in ("ResourceQuota", "LimitRange")]
+    limits += [list(state.objects(kind)) for kind in (POLICY, BINDING)]
     return summary.members, limits, {pod.uid for pod in summary.pods}
 
 

@@ -9,7 +9,7 @@ from typing import Any, Literal, Self, cast
 import msgspec
 
 from scheduler.engine.admission.admission import admit
-from scheduler.engine.admission.rejections import Rejected, RejectionCode, get_rejection_code
+from scheduler.engine.admission.rejections import Denied, Rejected, RejectionCode, get_rejection_code
 from scheduler.engine.controllers.creation import (
     MAX_PODS,
     admit_claim,
@@ -40,6 +40,7 @@ from scheduler.engine.objects.base import OwnerReference, get_controller, get_ke
 from scheduler.engine.objects.pods import is_active, is_node_bound, is_static, is_stopping
 from scheduler.engine.objects.uniteddeployment import REVISION_LABEL, get_subset_name, is_reserved
 from scheduler.engine.objects.workloads import AnyWorkload
+from scheduler.engine.simulation.dispatch import find_denial
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import list_nodes, owners_of
 from scheduler.engine.state.owners import MANAGED, controller_of, guess_deployment
@@ -354,6 +355,8 @@ class Obstacle:
 
     @classmethod
     def from_error(cls, error: Invalid) -> Self:
+        if isinstance(error, Denied):
+            return cls(error.code, str(error), error.describe_for_owner())
         return cls(get_rejection_code(error), str(error), error.detail if isinstance(error, Rejected) else "")
 
     @property
@@ -380,6 +383,9 @@ def find_obstacle(state: SimulationState, summary: WorkloadSummary) -> Obstacle 
             return Obstacle("ordered", f"the StatefulSet creates pods in order, and {pod.name} is not ready")
         if summary.missing and workload.spec.template and (error := _try_admission(state, key, workload)):
             return Obstacle.from_error(error)
+    for key in summary.members:
+        if key in state.work.failures and (denial := find_denial(state, key)):
+            return Obstacle.from_error(denial)
     if summary.is_too_large:
         message = f"it needs {count(summary.missing, 'more pod')}, and Podium simulates at most {MAX_PODS:,}"
         return Obstacle("too-large", message)

@@ -47,6 +47,7 @@ class DeleteObject(_Command, tag="delete", frozen=True):
 
     `cause` and `by` are copied to the event: both "" for a plain deletion, or `evicted` and the name of the pod's node.
     The running pods among what is deleted are Terminating for `grace_seconds`, which may be `OWN_GRACE_PERIOD`.
+    A pod that `is_requeued` comes back with the next command, so its Job does not count it as lost.
     """
 
     kind: str
@@ -55,6 +56,7 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     cause: str = ""
     by: str = ""
     grace_seconds: int = 0
+    is_requeued: bool = False
 
 
 class StopPods(_Command, tag="stop-pods", frozen=True):
@@ -74,12 +76,15 @@ class DrainNodes(_Command, tag="drain-nodes", frozen=True):
     """Cordons nodes and evicts their pods, as `kubectl drain` does.
 
     With `order`, the nodes are cordoned already, and each loses the pods with these keys in this order.
+    While controllers are off, the evicted pods come back as copies. Without `requeues`, a pod whose controller can be
+    simulated is left to that instead.
     """
 
     names: tuple[str, ...]
     ignore_budgets: bool = False
     grace_seconds: int = 0
     order: tuple[str, ...] | None = None
+    requeues: bool = True
 
 
 class CompleteDeletions(_Command, tag="complete-deletions", frozen=True):
@@ -87,9 +92,10 @@ class CompleteDeletions(_Command, tag="complete-deletions", frozen=True):
 
 
 class DeleteNodes(_Command, tag="delete-nodes", frozen=True):
-    """Deletes nodes and their pods. `DeleteObject` removes only the Node object."""
+    """Deletes nodes and their pods. `DeleteObject` removes only the Node object. See `DrainNodes` for `requeues`."""
 
     names: tuple[str, ...]
+    requeues: bool = True
 
 
 class PopPod(_Command, tag="pop", frozen=True):

@@ -73,7 +73,8 @@ def format_fewest(row: WorkloadResult) -> str:
 
 def format_room(row: WorkloadResult) -> str:
     """Return how many more replicas would fit, as in "3 more", or "" if they were not counted."""
-    limit = {"search": " or more", "quota": " more (quota)"}.get(row.more_replicas_limit, " more")
+    limits = {"search": " or more", "quota": " more (quota)", "policy": " more (admission policy)"}
+    limit = limits.get(row.more_replicas_limit, " more")
     limit += " if their volumes fit" * row.more_replicas_ignore_volumes
     return "" if row.more_replicas is None else f"{row.more_replicas:,}{limit}"
 

@@ -8,6 +8,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import build_node_copy, list_taken_node_names
+from scheduler.engine.state.policies import check_creation
 from scheduler.engine.values.quantity import compare
 from scheduler.manifests.admit import Admission
 from scheduler.manifests.limits import check_copies
@@ -32,7 +33,10 @@ def node_clone(cluster_id: int, name: str, copies: int, actor: str = "") -> Comm
         admission, events = Admission(simulation), []
         for new_name in new_names(name, copies, list_taken_node_names(simulation)):
             for copy in build_node_copy(simulation, manifest, new_name):
-                for command in build_add_commands(*admission.create(copy)):
+                kind, admitted = admission.create(copy)
+                if kind == "Node":
+                    check_creation(simulation, kind, admitted)
+                for command in build_add_commands(kind, admitted):
                     events += simulation.handle(command)
         return events
 

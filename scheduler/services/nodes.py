@@ -7,6 +7,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import with_cordon
+from scheduler.engine.state.policies import check_deletion
 from scheduler.services.commit import Committed, write
 from scheduler.services.objects import objects_change
 
@@ -25,25 +26,30 @@ def nodes_drain(
     ignore_budgets: bool = True,
     seen: int | None = None,
     graceful: bool = False,
+    requeues: bool = True,
 ) -> Committed:
     """Cordon nodes and evict their pods in one commit. `plan_drain` decides which pods stay or are recreated.
 
-    With `graceful`, they take their grace periods, if the cluster uses those.
+    With `graceful`, they take their grace periods, if the cluster uses those. See `DrainNodes` for `requeues`.
     Raises `Refused`, also if `seen` is given and is no longer the latest event number.
     """
-    drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else 0)
+    drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else 0, requeues=requeues)
     return write(cluster_id, _unless_changed(drain, seen), actor=actor, is_drain=True)
 
 
-def node_delete(cluster_id: int, name: str, actor: str = "", *, seen: int | None = None) -> Committed:
+def node_delete(
+    cluster_id: int, name: str, actor: str = "", *, seen: int | None = None, requeues: bool = True
+) -> Committed:
     """Delete a node and its pods, as the pod garbage collector would. Raises `Refused`."""
-    return write(cluster_id, _unless_changed(DeleteNodes((name,)), seen), actor=actor)
+    return write(cluster_id, _unless_changed(DeleteNodes((name,), requeues), seen), actor=actor)
 
 
 def _unless_changed(command: Command, seen: int | None) -> Callable[[Simulation], list[Happened]]:
     def checked(simulation: Simulation) -> list[Happened]:
         if seen is not None and simulation.seq != seen:
             raise Refused("The cluster has been modified; nothing was done. Review the updated preview.")
+        for name in command.names if isinstance(command, DeleteNodes) else ():
+            check_deletion(simulation, ("Node", "", name))
         return simulation.handle(command)
 
     return checked

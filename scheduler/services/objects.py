@@ -24,7 +24,8 @@ from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import separate_arrival
-from scheduler.engine.state.policies import explain_refusal
+from scheduler.engine.state.policies import check_deletion, check_update, explain_refusal
+from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.manifests.admit import Admission, kind_of
 from scheduler.services.commit import Committed, write
 from scheduler.services.projection.tables import load_manifest
@@ -81,6 +82,8 @@ def _apply_one(
         kind, admitted, exists = Admission(simulation, prepared).apply(deepcopy(manifest) if prepared else manifest)
         if not exists:
             _check_policies(simulation, kind, manifest, admitted)
+        elif has_policies(simulation):
+            check_update(simulation, kind, admitted, simulation.get_manifest(key_of(kind, admitted)))
     except Invalid as error:
         if on_invalid is None:
             raise
@@ -92,7 +95,7 @@ def _apply_one(
 
 
 def _check_policies(simulation: Simulation, kind: str, manifest: dict[str, Any], admitted: dict[str, Any]) -> None:
-    """Raise Invalid if a ResourceQuota or LimitRange forbids a new pod or claim."""
+    """Raise Invalid if a quota, a LimitRange or a policy forbids a new object that no real cluster has admitted."""
     if is_unapplied(manifest) and (error := explain_refusal(simulation, kind, admitted)):
         raise Invalid(error)
 
@@ -178,12 +181,12 @@ def object_delete(
 
 
 def objects_delete(
-    cluster_id: int, keys: Iterable[ObjectKey], actor: str = "", *, grace_period_seconds: int = 0
+    cluster_id: int, keys: Iterable[ObjectKey], actor: str = "", *, grace_period_seconds: int = 0, requeues: bool = True
 ) -> Committed:
     """Delete several objects atomically. An object that this call already deleted along with its owner is skipped.
 
     Running pods are Terminating for `grace_period_seconds`, except on a deleted node. With -1, each has its own grace
-    period, if the cluster uses those.
+    period, if the cluster uses those. `requeues` is that of `DeleteNodes`.
     """
     if grace_period_seconds < OWN_GRACE_PERIOD:
         raise Invalid("must be a number of seconds, or -1 for each pod's own", "grace_period_seconds")
@@ -193,9 +196,11 @@ def objects_delete(
         events: list[Happened] = []
         missing = {key for key in wanted if simulation.cluster.get(*key) is None}
         for key in wanted:
+            check_deletion(simulation, key)
+        for key in wanted:
             if key in missing or simulation.cluster.get(*key) is not None:
                 deletion = DeleteObject(*key, by=name_deleter(simulation, key), grace_seconds=grace_period_seconds)
-                events += simulation.handle(DeleteNodes((key[2],)) if key[0] == "Node" else deletion)
+                events += simulation.handle(DeleteNodes((key[2],), requeues) if key[0] == "Node" else deletion)
         return events
 
     return write(cluster_id, decide, actor=actor)

@@ -9,6 +9,7 @@ from scheduler.engine.events import Event as Happened
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.policies import check_creation, check_deletion
 from scheduler.manifests.admit import Admission
 from scheduler.manifests.limits import check_copies
 from scheduler.services.commit import Committed, execute, write
@@ -66,12 +67,14 @@ def pods_clone(cluster_id: int, keys: Iterable[str], copies: int, actor: str = "
 
 def _recreate_pod(cluster_id: int, simulation: Simulation, key: str) -> list[Happened]:
     manifest = reset_pod(manifest_of(cluster_id, get_pod_key(key)))
-    events = simulation.handle(DeleteObject(*get_pod_key(key)))
+    check_deletion(simulation, get_pod_key(key))
+    events = simulation.handle(DeleteObject(*get_pod_key(key), is_requeued=True))
     kind, admitted = Admission(simulation).create(manifest)
     return events + _add(simulation, kind, admitted)
 
 
 def _add(simulation: Simulation, kind: str, manifest: dict[str, Any]) -> list[Happened]:
+    check_creation(simulation, kind, manifest)
     commands = AddObject(kind, manifest), InitializeObjects((key_of(kind, manifest),))
     return [event for command in commands for event in simulation.handle(command)]
 

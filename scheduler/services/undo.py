@@ -10,6 +10,7 @@ from scheduler.analysis.stepping import is_same_instant
 from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY, NODE_READY, TAINT_EVICTION
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import read_termination
+from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER
 from scheduler.engine.scenario import DRAIN
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.models import Checkpoint, Cluster, Event
@@ -210,6 +211,8 @@ def _is_side_effect(row: Event) -> bool:
             kind in (*BINDING, "ControllerRevision") and not metadata.get("creationTimestamp")
         )
     if row.kind == "ObjectPatched" and kind == "Pod":
+        if LEFT_TO_CONTROLLER in ((row.payload["patch"].get("metadata") or {}).get("annotations") or {}):
+            return True
         status = row.payload["patch"].get("status") or {}
         reasons = {condition.get("reason") for condition in status.get("conditions") or ()}
         return not CLAIM_STATUSES.isdisjoint(status) or not reasons.isdisjoint((NODE_NOT_READY, NODE_READY))

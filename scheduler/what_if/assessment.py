@@ -27,19 +27,28 @@ from scheduler.analysis.workloads import (
     find_top_owner,
     summarize_workload,
 )
+from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.formatting import capitalize, count, join_sentences, list_some, strip_markup
-from scheduler.engine.objects import Node, ObjectKey, Pod
+from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.job_failures import check_job, describe_assumed_exit
+from scheduler.engine.state.job_failures import (
+    AWAITS_LOST_POD,
+    awaits_stopped_pods,
+    describe_assumed_exit,
+    doubt_job_losses,
+    explain_job_failure,
+)
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import MANAGED, is_orphan
-from scheduler.engine.state.termination import get_grace_seconds
+from scheduler.engine.state.policies import explain_copy_refusal
+from scheduler.engine.state.policy_rulings import has_policies
+from scheduler.engine.state.termination import has_cut_off_pod
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if import unknowns
@@ -66,7 +75,7 @@ from scheduler.what_if.result import (
     record_caveat,
     sort_workloads,
 )
-from scheduler.what_if.run import Run, Step
+from scheduler.what_if.run import Run, Step, needs_copy
 
 MAX_DOUBTED = 50
 """The maximum number of workloads with a Pending pod that are checked for causes that are not simulated."""
@@ -291,16 +300,19 @@ class Assessment:
             result.status, result.cause, result.desired = "removed", "The release deletes it.", 0
             return result
         excused = sum(pod.key in self.excused for pod in moved)
-        never_terminate = any(pod.node_name in self.lost and get_grace_seconds(pod) for pod in moved)
-        failure, doubt = check_job(state, key, len(moved) - excused, never_terminate=never_terminate)
+        has_lost_pods = len(moved) > excused
+        doubt = doubt_job_losses(state, key) if has_lost_pods else ""
         caveat = Caveat.unknown("job-disruption", doubt) if doubt else None
-        has_killed_pods = len(moved) > excused and not never_terminate
+        has_killed_pods = has_lost_pods and not any(pod.node_name in self.lost for pod in moved)
         if has_killed_pods and (assumption := describe_assumed_exit(state, key)):
             self.add(Caveat.assumption("exit-code", assumption, subject=key))
+        failure = "" if excused and not has_lost_pods else self._explain_new_job_failure(key)
         if failure:
-            result.after = 0
-        failure = failure or self.failures.get(key, "")
+            result.after, result.desired = 0, before.desired or len(moved)
         change = WorkloadChange(before, after, key in self.required, excused)
+        failure = failure or self.failures.get(key, "")
+        if change.is_required and not (failure or change.fails):
+            failure = self._explain_denial(key)
         is_rejected = change.is_required and any(pod.key in self._rejected for pod in after.pods)
         if failure or is_rejected or change.fails:
             result.status, result.cause = "degraded" if result.after else "down", failure
@@ -314,7 +326,7 @@ class Assessment:
                 result.explanation = result.explanation or result.cause
             return result
         caveats = [caveat]
-        if moved and not excused and self.run.copies_pods:
+        if moved and not excused:
             caveats.append(unknowns.judge_controller(state, moved[0]))
         if placed or key in self.required:
             caveats += [self.baseline.workload_caveats.get(key), self._admission_doubts.get(key)]
@@ -336,6 +348,16 @@ class Assessment:
         if result.status == "updated" and before.ready and were_all_unready(updated, after):
             result.down_seconds = 0
         return result
+
+    def _explain_new_job_failure(self, key: ObjectKey) -> str:
+        return "" if explain_job_failure(self.run.before, key) else explain_job_failure(self.run.after, key)
+
+    def _explain_denial(self, key: ObjectKey) -> str:
+        """Return why a workload that has enough pods cannot finish its change, if a policy is the cause."""
+        obstacle = find_refusal(self.run.after, key) if has_policies(self.run.after) else None
+        if obstacle is None or obstacle.code is not RejectionCode.POLICY:
+            return ""
+        return f"{capitalize(obstacle.cause)}."
 
     def _has_gap(self, before: WorkloadSummary, placed: list[Pod]) -> bool:
         """Return whether all the workload's ready pods were deleted before any new one had a node.
@@ -366,6 +388,9 @@ class Assessment:
             preemptor = self.run.victims.get(moved[0].key)
             result.cause = f"{f'Preempted by {preemptor}' if preemptor else 'Evicted'}, and no controller recreates it."
             return None
+        if not after.pending and (refusal := self._explain_refused_copies(moved)):
+            result.cause = f"The API server refuses its pods: {refusal}."
+            return None
         if not after.pending:
             explain_shortfall(state, key, after).copy_to(result)
             obstacle = find_creation_obstacle(state, key, after)
@@ -389,6 +414,10 @@ class Assessment:
         if not is_checked:
             return self._providers.judge_made_node(pod)
         return caveat or no_node.caveat
+
+    def _explain_refused_copies(self, moved: list[Pod]) -> str:
+        state = self.run.after
+        return explain_copy_refusal(state, moved[0]) if moved and needs_copy(state, moved[0]) else ""
 
     @cached_property
     def _providers(self) -> ProviderNodes:
@@ -556,6 +585,9 @@ def explain_shortfall(
 
 
 def _describe_missing_pods(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> str:
+    job = state.cluster.get(*key)
+    if isinstance(job, Workload) and awaits_stopped_pods(job) and has_cut_off_pod(state, key):
+        return AWAITS_LOST_POD
     if obstacle := find_creation_obstacle(state, key, replicas):
         return f"{capitalize(obstacle.cause)}."
     if unready := [pod.key for pod in replicas.pods if not is_ready(state, pod)]:

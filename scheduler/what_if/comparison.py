@@ -15,6 +15,7 @@ from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.formatting import capitalize, count, join_sentences, join_words, strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import COPIED
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
@@ -41,6 +42,7 @@ from scheduler.what_if.result import (
 )
 from scheduler.what_if.shared_launches import align_launches
 from scheduler.what_if.state_changes import list_state_changes
+from scheduler.what_if.unknowns import judge_controller
 
 _MAX_CHANGES = 3
 _DELETED = "It is deleted."
@@ -71,6 +73,8 @@ def compare_states(
         row = _judge(before, after, old.get(key) or WorkloadSummary(key), new.get(key), outcomes)
         if row.status in FAILING and key in new and not is_settled:
             row.status, row.cause = "unknown", describe_shortfall(after, key, new[key])
+        elif row.status not in FAILING and key in new and (doubt := _judge_copies(before, after, new[key])):
+            result.add_caveats(row.mark_unknown(doubt))
         result.workloads.append(row)
     short = [row for row in result.workloads if row.status in FAILING and row.controller in new]
     for number, row in enumerate(short):
@@ -109,6 +113,16 @@ def compare_states(
     return result
 
 
+def _judge_copies(before: Simulation, after: Simulation, summary: WorkloadSummary) -> Caveat | None:
+    """Return a doubt if Podium has created one of the pods since, in place of a controller that it does not know."""
+    for pod in summary.pods:
+        old = before.pod(pod.key)
+        is_same = old is not None and (old.uid, old.node_name) == (pod.uid, pod.node_name)
+        if COPIED in pod.annotations and not is_same:
+            return judge_controller(after, pod)
+    return None
+
+
 def _judge_drains(before: Simulation, after: Simulation) -> Iterator[Caveat]:
     for name in list_stuck_drains(after):
         if name not in before.node_timers.drains.blocked:
@@ -116,7 +130,7 @@ def _judge_drains(before: Simulation, after: Simulation) -> Iterator[Caveat]:
 
 
 def _keep_failure(result: Result, last: EditOutcome) -> None:
-    """Keep a failure that only the last edit's run has seen, such as a blocked drain or pods that a policy refuses."""
+    """Keep a failure that only the last edit's run has seen, such as a blocked drain."""
     if last.is_hidden and last.verdict == "fails" and result.verdict != "fails":
         reason = strip_markup(last.heading[0].lower() + last.heading[1:])
         result.verdict, result.summary = "fails", f"The last edit fails: {reason}"

@@ -8,6 +8,7 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.coverage import list_input_notices
 from scheduler.analysis.workload_changes import is_updated, list_lost_nodes
 from scheduler.analysis.workloads import find_controller
+from scheduler.engine.admission.requests import Request
 from scheduler.engine.events import (
     DrainBlocked,
     Event,
@@ -17,17 +18,22 @@ from scheduler.engine.events import (
 )
 from scheduler.engine.formatting import list_names
 from scheduler.engine.notices import format_omissions
-from scheduler.engine.objects import Node, ObjectKey, Pod, ResourceList, key_of
+from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
 from scheduler.engine.state.evictions import plan_drain
-from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
+from scheduler.engine.state.owners import MANAGED, is_orphan
+from scheduler.engine.state.policies import is_updating_request
+from scheduler.engine.state.write_requests import build_creation, build_stored_manifest, build_update
+from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
+from scheduler.what_if.admission.reviews import has_reviewers, review_admitted
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.drain import is_unreachable
 from scheduler.what_if.outage import judge_control_plane
 from scheduler.what_if.question import Release
+from scheduler.what_if.releases.dips import REPLICAS_CUT, Dips, describe_cut
 from scheduler.what_if.releases.rollouts import explain_self_blocking, judge_rollouts
 from scheduler.what_if.result import (
     Result,
@@ -63,6 +69,7 @@ class EditAssessment(Assessment):
     """The assessment of a run that has just applied `edit`, of which `drains` are the events of drains.
 
     `edited` has the objects that the user wrote, and `edited_owners` the top-level owners that must run.
+    `corrections` has the workloads that the edit leaves with more or fewer replicas than their autoscalers allow.
     """
 
     def __init__(
@@ -79,6 +86,7 @@ class EditAssessment(Assessment):
         blocked = [change.node for change in changes if isinstance(change, DrainBlocked)]
         self._drained = list(dict.fromkeys(cordoned + blocked))
         self.edited_owners: set[ObjectKey] = set()
+        self.corrections: dict[ObjectKey, Correction] = {}
 
     def note_changes(self) -> None:
         """Require the edited workloads to run, and excuse the deleted ones. Call this before the run goes on."""
@@ -93,17 +101,55 @@ class EditAssessment(Assessment):
                 continue
             elif key[0] in MANAGED or (isinstance(new, Pod) and is_orphan(new) and not new.is_finished):
                 self.required[find_controller(state, key)] = "updated" if old else "created"
+            elif isinstance(new, HorizontalPodAutoscaler):
+                target = find_target(state, new)
+                if target and find_correction(state, target):
+                    self.required.setdefault(find_controller(state, target), "updated")
+        self.corrections = {key: correction for key in self.required if (correction := find_correction(state, key))}
+        if self.corrections:
+            self.run.readiness = []
         self.edited_owners = set(map(self.find_owner, self.required))
         self.collect(judge_edited(before, state, self.edited))
+        self.collect(self._judge_requests())
+
+    def _judge_requests(self) -> Iterator[Caveat]:
+        """Yield why a real API server might refuse the user's writes, which the engine has admitted."""
+        run = self.run
+        if not has_reviewers(run.after):
+            return
+        for change in self.writes:
+            if (request := self._build_request(change)) is None:
+                continue
+            key, review = get_written_key(change), review_admitted(run, request)
+            self.webhooks += review.webhooks
+            if review.refusal:
+                yield Caveat.about("admission", key, f"a real API server refuses it: {review.refusal}.")
+            elif review.doubt and key[0] == "Node":
+                yield UNCHECKED_POLICIES
+            elif review.doubt:
+                yield Caveat.about("admission", key, review.doubt)
+
+    def _build_request(self, change: _Write) -> Request | None:
+        """Return None for what the engine writes along with an edit, and for a deletion, which is judged at the end."""
+        before, key = self.run.before, get_written_key(change)
+        if isinstance(change, ObjectDeleted) or (new := self.run.after.cluster.get(*key)) is None:
+            return None
+        if before.cluster.get(*key) is None:
+            return build_creation(self.run.after, key[0], change.manifest) if is_orphan(new) else None
+        if isinstance(change, ObjectAdded):  # the copy of an evicted pod
+            return None
+        is_sent = is_updating_request(build_stored_manifest(before, key), build_stored_manifest(self.run.after, key))
+        return build_update(before, key[0], change.manifest) if is_sent else None
 
     def finish(self) -> TaskResult:
         run = self.run
         ends = (event.happening for event in run.events if isinstance(event.happening, ObjectDeleted))
         self.deleted |= {get_written_key(end) for end in ends if end.cause in ("completed", "owner deleted")}
-        self._note_lost_jobs()
+        self.lost = list_lost_nodes(run.after) - list_lost_nodes(run.before)
         written = (change for change in self.writes if isinstance(change, ObjectAdded | ObjectUpdated))
         release = Release([change.manifest for change in written if get_written_key(change) in self.required])
         self.collect(self._judge_nodes())
+        self.collect(self._judge_cuts())
         self.collect(caveat for caveat in judge_rollouts(self, release) if caveat.code != "validation")
         omissions = format_omissions(list_input_notices(run.before, release.objects))
         self.collect(Caveat.unknown("input-omission", text) for text in omissions)
@@ -114,14 +160,15 @@ class EditAssessment(Assessment):
         self._doubt_faulty(task.result)
         return task
 
-    def _note_lost_jobs(self) -> None:
-        """Count a pod against its Job although it stays Terminating on a lost node."""
-        self.lost = list_lost_nodes(self.run.after) - list_lost_nodes(self.run.before)
-        for name in sorted(self.lost):
-            for info in self.run.after.cluster.pods_on(name):
-                old, owner = self.run.before.pod(info.pod.key), controller_of(info.pod)
-                if old and is_active(old) and info.pod.is_terminating and owner and owner[0] == "Job":
-                    self.run.disrupted.setdefault(old.key, old)
+    def _judge_cuts(self) -> Iterator[Caveat]:
+        """Yield the workloads that lose too many pods before their autoscalers restore the replicas."""
+        causes = {
+            key: (REPLICAS_CUT, describe_cut(correction.old, correction.new))
+            for key, correction in self.corrections.items()
+            if correction.old < correction.new
+        }
+        if causes:
+            yield from Dips(self).judge(causes, exempt=self.required.keys() - causes.keys())
 
     def _doubt_faulty(self, result: Result) -> None:
         """Make the outcome unknown for the touched workloads whose real pods fail, although simulated ones do not."""

@@ -6,7 +6,9 @@ from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.what_if.assessment import describe_shortfall, list_all_workloads
+from scheduler.what_if.edit_assessment import EditAssessment
 from scheduler.what_if.edits import EditRun
+from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.result import FAILING, Result, WorkloadResult, merge_by_owner
 
 _HARMS, _GAINS, _CUTS = ("worse", "unknown", "not fixed"), ("better", "fixed"), ("scaled down", "removed")
@@ -14,10 +16,11 @@ _EFFECTS = (*_HARMS, *_GAINS, *_CUTS, "created", "changed", "still short", "not 
 _MAX_EXPLAINED = 3
 
 
-def weigh_edit(run: EditRun, result: Result) -> tuple[str, list[tuple[str, WorkloadResult]], str]:
+def weigh_edit(run: RunPair | EditRun, result: Result) -> tuple[str, list[tuple[str, WorkloadResult]], str]:
     """Return the verdict, each affected or short workload after its effect, and those whose fix cannot be tested."""
-    rows, namespaces = list_all_workloads(run.baseline, result.workloads), {key[1] for key in run.edited}
-    by_controller = {row.controller: _name_effect(run, row) for row in rows}
+    assessment = run.assessment
+    rows, namespaces = list_all_workloads(assessment.baseline, result.workloads), {key[1] for key in assessment.edited}
+    by_controller = {row.controller: _name_effect(assessment, row) for row in rows}
     groups: dict[str, list[WorkloadResult]] = {effect: [] for effect in _EFFECTS}
     for row in sorted(merge_by_owner(rows), key=lambda row: row.namespace not in namespaces):
         parts = {by_controller[part.key]: part.key for part in row.controllers or [row]}
@@ -25,11 +28,17 @@ def weigh_edit(run: EditRun, result: Result) -> tuple[str, list[tuple[str, Workl
             if effect == "fixed" and "still short" in parts:  # an operator has several workloads
                 effect, parts["better"] = "better", parts["still short"]
             if effect in ("better", "still short") and len(groups[effect]) < _MAX_EXPLAINED:
-                row.cause = describe_shortfall(run.after, parts[effect], _get_replicas(run, parts[effect]))
+                row.cause = describe_shortfall(
+                    assessment.run.after, parts[effect], _get_replicas(assessment, parts[effect])
+                )
             elif effect not in _HARMS:
-                row.cause = run.stuck.faults.get(row.key, "")
+                row.cause = assessment.stuck.faults.get(row.key, "")
             groups[effect].append(row)
-    untested = [format_title(key) for key in run.stuck.faults if any(_may_help(edited, key) for edited in run.edited)]
+    untested = [
+        format_title(key)
+        for key in assessment.stuck.faults
+        if any(_may_help(edited, key) for edited in assessment.edited)
+    ]
     gains = any(groups[effect] for effect in _GAINS)
     if groups["worse"] or result.blockers or any(row.after < row.before for cut in _CUTS for row in groups[cut]):
         verdict = "mixed" if gains else "worse"
@@ -40,31 +49,33 @@ def weigh_edit(run: EditRun, result: Result) -> tuple[str, list[tuple[str, Workl
     return verdict, [(effect, row) for effect in _EFFECTS for row in groups[effect]], list_some(untested)
 
 
-def _get_replicas(run: EditRun, key: ObjectKey) -> WorkloadSummary:
-    return run.assessment.counts.get(key) or run.baseline.replicas[key]
+def _get_replicas(assessment: EditAssessment, key: ObjectKey) -> WorkloadSummary:
+    return assessment.counts.get(key) or assessment.baseline.replicas[key]
 
 
-def _name_effect(run: EditRun, row: WorkloadResult) -> str:
+def _name_effect(assessment: EditAssessment, row: WorkloadResult) -> str:
     """Name what the edit does to one controller, or return "" for a healthy one that it leaves alone."""
     key = row.controller
-    before, after = run.baseline.replicas.get(key) or WorkloadSummary(key), _get_replicas(run, key)
-    was_short, stays_short = is_short(run.baseline.state, before), is_short(run.after, after)
+    before, after = assessment.baseline.replicas.get(key) or WorkloadSummary(key), _get_replicas(assessment, key)
+    was_short, stays_short = is_short(assessment.baseline.state, before), is_short(assessment.run.after, after)
     if row.status in ("removed", "unknown"):
         return row.status
     if row.status in FAILING and (not was_short or WorkloadChange(before, after).lacks_more):
         return "worse"
-    if row.key in run.stuck.faults:
+    if row.key in assessment.stuck.faults:
         return "not simulated"
     if row.before < row.after < row.desired:
         return "better"
     if row.status in FAILING:
         return "not fixed"
-    leaves_node = any(run.after.cluster.get("Node", "", name) for name in _list_nodes(before) - _list_nodes(after))
+    leaves_node = any(
+        assessment.run.after.cluster.get("Node", "", name) for name in _list_nodes(before) - _list_nodes(after)
+    )
     if after.desired < before.desired and (leaves_node or not after.is_node_bound):  # a DaemonSet follows the nodes
         return "scaled down"
     if was_short:
         return "still short" if stays_short else "fixed"
-    is_replaced = not after.is_node_bound and any(pod.key in run.deleted for pod in before.pods)
+    is_replaced = not after.is_node_bound and any(pod.key in assessment.run.deleted for pod in before.pods)
     return {"unaffected": "changed" if is_replaced else "", "created": "created"}.get(row.status, "changed")
 
 

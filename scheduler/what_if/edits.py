@@ -1,4 +1,4 @@
-"""Settles a cluster after an edit under what-if's assumptions, for `try_changes` and the routes that settle."""
+"""Settles a cluster after an edit under what-if's assumptions, only for the released routes with `?settle=1`."""
 
 from collections.abc import Sequence
 from itertools import takewhile
@@ -26,12 +26,15 @@ from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.state import ManifestLoader
 from scheduler.what_if.assessment import TaskResult
+from scheduler.what_if.assumptions import WHAT_IF
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.edit_assessment import TIES, EditAssessment, Unsimulated, get_written_key
 from scheduler.what_if.result import (
     Result,
 )
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, Run, needs_copy
+
+_SETTLING = replace(WHAT_IF, keeps_pods_running=False)  # the stored cluster's pods do end
 
 
 def simulate_edit(
@@ -76,10 +79,9 @@ class EditRun(Run):
         self, baseline: Baseline, edit: Sequence[Event], stuck: Unsimulated, is_drain: bool, seed: int = 0
     ) -> None:
         source, steps, progress = baseline.source, baseline.max_steps, baseline.progress
-        super().__init__(source, max_steps=steps, seed=seed, progress=progress, keep_events=True)
+        super().__init__(source, max_steps=steps, seed=seed, progress=progress, keep_events=True, assumptions=_SETTLING)
         self.baseline, self.stuck = baseline, stuck
         self.is_only_run = isinstance(edit[0].happening, ProfileChanged)
-        self.after.departures = source.departures.copy()  # the stored cluster's pods do end
         for event in edit:
             self.after.apply(event)
         self._record(edit)

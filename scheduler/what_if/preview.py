@@ -104,7 +104,9 @@ def _list_evictions(simulation: Simulation, command: DrainNodes | DeleteNodes, r
     def update(pod: Pod) -> PodEviction:
         remaining = None if pod.key in run.deleted or run.is_exhausted else run.after.pod(pod.key)
         rejection = api.evict(remaining) if remaining else ""
-        return PodEviction(pod, "blocked", rejection) if rejection else plan_replacement(simulation, pod)
+        if rejection:
+            return PodEviction(pod, "blocked", rejection)
+        return plan_replacement(simulation, pod, requeues=command.requeues)
 
     return [eviction if eviction.fate == "stays" else update(eviction.pod) for eviction in evictions]
 

@@ -1,7 +1,7 @@
 """A dry run that plays a change to its end, and records the steps so that a branch can repeat them."""
 
 import zlib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property
 from operator import attrgetter
 from typing import Any, Literal, TypeAlias
@@ -12,6 +12,8 @@ from scheduler.analysis.autoscaling.review import Launch
 from scheduler.analysis.caveats import Caveat, Mention, Parts, format_title
 from scheduler.analysis.coverage import find_unchecked_uses
 from scheduler.analysis.dry_run import SettlingRun
+from scheduler.analysis.settling import Failures
+from scheduler.analysis.stepping import ControllerStarter, LoadFacts
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, to_rfc3339
@@ -48,10 +50,12 @@ from scheduler.engine.state.operator_pods import SWITCHOVER
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.pod_security import keep_security_defaults
-from scheduler.engine.state.termination import is_cut_off
+from scheduler.engine.state.policies import explain_copy_refusal
+from scheduler.engine.state.termination import is_cut_off, mark_copy
 from scheduler.engine.values.draw import draw
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.volumes.claims import iter_claim_names
+from scheduler.what_if.assumptions import WHAT_IF, Assumptions
 
 Progress: TypeAlias = Callable[[str, int, int], None]
 """Called with the stage, the work done and the total (0 if unknown). It may raise to cancel."""
@@ -63,7 +67,6 @@ SMALLEST_FIRST, LARGEST_FIRST = 1, 2
 """The seeds that order pods by size. Higher ones shuffle them, and seed 0 is the plain simulation."""
 NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
 _OWNER_LEVELS = 3  # UnitedDeployment, Deployment, ReplicaSet
-_REPORT_EVERY = 200
 _RECORDED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, EventRecorded})
 _NO_KEY = ("", "", "")
 
@@ -97,8 +100,9 @@ def build_step_caveat(outcome: str, max_steps: int) -> Caveat:
 
 
 class Run(SettlingRun):
-    """A dry run for a what-if analysis, which applies changes, runs until the cluster settles, and records its steps.
+    """A dry run that applies changes, runs until the cluster settles under its `assumptions`, and records its steps.
 
+    With `load_facts`, it starts the controllers when Run would.
     `disrupted`: pods that were evicted, preempted or lost, as they were. `victims`: the preemptor of each. `bound_us`:
     when each pod got its node. `bound_seq` and `deleted_seq`: the event at which each name was first bound, or deleted.
     `removed_us`: when each node was deleted. `switchovers`: what operators did about their primaries.
@@ -110,7 +114,7 @@ class Run(SettlingRun):
     started, if `check_demand` stopped it.
     """
 
-    copies_pods = True  # in place of a controller that is not simulated
+    _report_every = 200  # steps
 
     def __init__(
         self,
@@ -121,6 +125,8 @@ class Run(SettlingRun):
         progress: Progress | None = None,
         stage: str = "",
         keep_events: bool = False,
+        assumptions: Assumptions = WHAT_IF,
+        load_facts: LoadFacts | None = None,
     ) -> None:
         super().__init__(simulation, max_steps=max_steps, autoscalers=True)
         self.seed, self.stage, self._progress = seed, stage, progress
@@ -146,11 +152,25 @@ class Run(SettlingRun):
         self._gone: list[Pod] = []
         self._pinned: list[str] = []
         self.switchovers: list[str] = []
-        keep_security_defaults(self.after)
+        self.assumptions = assumptions
+        self._failures, self._starter = Failures(), load_facts and ControllerStarter(load_facts)
+        self._assume()
         self.after.seed += seed
-        self.after.departures = _NoDepartures()
         if seed:
             self._vary_queue_order()
+
+    def _assume(self) -> None:
+        state, assumptions = self.after, self.assumptions
+        state.stops_at_once = assumptions.stops_pods_at_once
+        state.is_shared |= not assumptions.reads_sensitive_values
+        if assumptions.keeps_pods_running:
+            state.departures = _NoDepartures()
+        if assumptions.stands_in:
+            keep_security_defaults(state)
+
+    @property
+    def copies_pods(self) -> bool:
+        return self.assumptions.stands_in
 
     @cached_property
     def unchecked_uses(self) -> dict[str, Kind]:
@@ -197,9 +217,11 @@ class Run(SettlingRun):
 
     def replace_pod(self, pod: Pod, name: str) -> None:
         """Recreate a pod under the given name, as its controller would if Podium simulated that controller."""
+        if explain_copy_refusal(self.after, pod):
+            return
         manifest = reset_pod({"apiVersion": "v1", "kind": "Pod", **msgspec.to_builtins(pod)})
         manifest["metadata"] |= {"name": name, "uid": f"{pod.uid}-{self.after.seq}"}
-        self.add("Pod", manifest)
+        self.add("Pod", mark_copy(pod, manifest))
         if any(is_ephemeral for _, is_ephemeral in iter_claim_names(pod)):
             self.apply([InitializeObjects((key_of("Pod", manifest),))])
 
@@ -254,24 +276,44 @@ class Run(SettlingRun):
     def settle(self) -> None:
         """Run until nothing changes any more, or until the budget is spent."""
         self.steps.append(Step(self.after.now_us, "settle"))
-        self._let_controllers_start()
-        super().settle()
-        self.flush()
+        if self.assumptions.retries_at_end:
+            self._let_controllers_start()
+            super().settle()
+            self.flush()
+        elif not self.is_exhausted:
+            self._run_to_end()
+
+    def _run_to_end(self) -> None:
+        state = self.after
+        self._record(self._follow_step(()))
+        if not len(state.agenda):
+            self._let_controllers_start()
+        ending = self._failures.get_ending(state)
+        self._drive(ending.find_next_us)
+        if self.outcome is RunOutcome.IDLE and ending.is_out_of_time:
+            self.outcome, self.is_out_of_time = RunOutcome.EXHAUSTED, True
 
     def _drive(self, wait: Wait) -> None:
         if self.is_exhausted:
             return
         self._react()
-        self._stop_periodic_retries()
+        if self.assumptions.retries_at_end:
+            self._stop_periodic_retries()
         driver = Driver(self.after, wait=wait, decide=self.decide)
         budget = Budget(steps=self.max_steps - self._steps_taken)
         for events in driver.iterate_steps(lambda: len(self.created) > self.max_steps, budget):
-            self._record(events)
+            self._record(self._follow_step(events))
             self._react()
-            if self._progress and self._steps_taken % _REPORT_EVERY == 0:
+            if self._progress and self._steps_taken % self._report_every == 0:
                 self._progress(self.stage, len(self.bound), 0)
             self._steps_taken += 1
         self.outcome = RunOutcome.IDLE if driver.outcome is RunOutcome.IDLE else RunOutcome.EXHAUSTED
+
+    def _follow_step(self, events: Sequence[Event]) -> Sequence[Event]:
+        """Return a step's events, and those of starting the controllers if that is due."""
+        if not self.assumptions.retries_at_end:
+            self._failures.observe(events)
+        return [*events, *self._starter.follow_step(self.after, events)] if self._starter else events
 
     def _vary_queue_order(self) -> None:
         """Reorder pods of equal priority in activeQ by this run's seed, because their real order is not fixed."""
@@ -314,10 +356,9 @@ class Run(SettlingRun):
     # --- what other components would do -------------------------------------------------------------------------------
 
     def _react(self) -> None:
-        """Go on where the engine cannot know: start pods on absent nodes too, and copy those of unknown controllers.
-
-        The assessment doubts both.
-        """
+        """Go on where the engine cannot know: start pods on absent nodes too, and copy those of unknown controllers."""
+        if not self.assumptions.stands_in:
+            return
         state = self.after
         while self._pinned:
             pod = state.pod(self._pinned.pop())
@@ -420,7 +461,9 @@ def _find_ready(state: Simulation, key: str) -> Pod | None:
 
 def needs_copy(state: Simulation, pod: Pod) -> bool:
     """Return whether the pod's controller is not simulated, so that the run must recreate the pod itself."""
-    return not is_orphan(pod) and not objects.has_active_controller(state, pod)
+    if is_orphan(pod) or objects.has_active_controller(state, pod):
+        return False
+    return not objects.has_simulated_controller(state, pod)
 
 
 def _measure(pod: Pod) -> float:

@@ -8,6 +8,7 @@ from scheduler.analysis.caveats import Caveat, format_title
 from scheduler.analysis.preparation import choose_samples
 from scheduler.analysis.restarts import Stranded, find_stranded, list_overcommitted
 from scheduler.analysis.workloads import find_top_owner
+from scheduler.engine.controllers.creation import build_pod_request
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectUpdated
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import Node, ObjectKey, Opaque, PersistentVolumeClaim, Pod, StorageClass
@@ -18,12 +19,13 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.state.policies import explain_staying
+from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.webhooks import WEBHOOK_KINDS
 from scheduler.engine.values.requests import node_allocatable
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
-from scheduler.what_if.admission.pods import build_pod_request
-from scheduler.what_if.admission.reviews import BINDING, POLICY, has_reviewers, review_request
+from scheduler.what_if.admission.reviews import has_reviewers, review_request
 from scheduler.what_if.run import Run
 
 LATENT_CODES = ("breaks-at-restart", "node-shrunk", "node-controller")
@@ -37,7 +39,9 @@ def judge_later_effects(before: Simulation, after: Simulation) -> Iterator[Cavea
     yield from judge_node_changes(before, after)
     yield from _judge_provisioners(before, after)
     stranded, unchecked = find_stranded(before, after)
-    for workload in (*stranded, *_find_denied(before, after)):
+    named = {workload.owner for workload in stranded}
+    denied = (workload for workload in _find_denied(before, after) if workload.owner not in named)
+    for workload in (*stranded, *denied):
         text = f"{format_title(workload.owner)} keeps running, but breaks at its next restart: {workload.cause}."
         yield Caveat.unknown("breaks-at-restart", text, subject=workload.owner)
     if unchecked:
@@ -49,8 +53,9 @@ def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey
     """Yield the edited objects on which no simulated controller acts. A release has stand-ins for some of those."""
     for key in keys:
         old, new = before.cluster.get(*key), after.cluster.get(*key)
-        is_unsimulated = key[0] in (("HorizontalPodAutoscaler",) if new else ("NodePool", "NodeClaim"))
-        if is_unsimulated or isinstance(new or old, Opaque):
+        if new and key[0] == "HorizontalPodAutoscaler":
+            yield Caveat.about("unknown-controller", key, "its metrics are not simulated.")
+        elif (not new and key[0] in ("NodePool", "NodeClaim")) or isinstance(new or old, Opaque):
             yield Caveat.about("unknown-controller", key, "its controller is not simulated.")
         elif not new and (key[0] in _RELIED_ON or key[0].endswith("NodeClass")):
             yield Caveat.about("unknown-controller", key, "what depends on it is not simulated, and may fail later.")
@@ -114,6 +119,7 @@ def judge_node_changes(before: Simulation, after: Simulation) -> Iterator[Caveat
         if isinstance(old := before.cluster.get("Node", "", new.name), Node) and old != new:
             pods = (info.pod for info in after.cluster.pods_on(new.name))
             pods = (pod for pod in pods if not pod.is_terminating and not is_node_bound(pod))
+            pods = (pod for pod in pods if is_down(new) or not explain_staying(after, pod, is_eviction=False))
             if evicted := sum(_is_evicted(new, pod) and not _is_evicted(old, pod) for pod in pods):
                 text = f"Kubernetes would evict or lose {count(evicted, 'pod')} of {new.name}, which stay here."
                 yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.")

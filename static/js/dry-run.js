@@ -26,7 +26,7 @@ export function startDryRun(show, describe = () => '') {
     if (!banner || !words || !link) return;
     const mine = (latest = {});
     const url = new URL(location.href);
-    url.searchParams.set('settle', '1');
+    url.searchParams.set('wait', '1');
     setText(words, running);
     link.hidden = document.activeElement !== link;
     const whole = await fetched(url);

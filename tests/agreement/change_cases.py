@@ -11,6 +11,7 @@ KINDS = (
     "Deployment", "StatefulSet", "DaemonSet", "UnitedDeployment", "Job", "ReplicaSet", "CloneSet",
     "AdvancedStatefulSet", "ReplicationController", "Pod", "CronJob",
 )  # fmt: skip
+SCALED_KINDS = ("Deployment", "StatefulSet", "ReplicaSet", "CloneSet", "UnitedDeployment")
 ACTIONS = ("add", "scale", "patch", "delete", "drain")
 KRUISE = "apps.kruise.io/v1alpha1"
 
@@ -56,6 +57,62 @@ def build_workload(kind, name, replicas, cpu, is_adaptive=False, **spec):
             fields = {"template": {"deploymentTemplate": inner}, "topology": topology}
             return build_object(kind, name, KRUISE, spec=plain["spec"] | fields)
     return plain | {"kind": kind}
+
+
+def build_autoscaler(manifest, least, most):
+    target = {"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "name": manifest["metadata"]["name"]}
+    spec = {"scaleTargetRef": target, "minReplicas": least, "maxReplicas": most}
+    return build_object("HorizontalPodAutoscaler", target["name"], "autoscaling/v2", spec=spec)
+
+
+def draw_policy(draw):
+    """Return a policy and its binding. The first pods of a case pass all but the first rule."""
+    expression, resource, operations = draw.choice(
+        [
+            ("false", "pods", ["CREATE"]),
+            ("object.spec.containers.all(c, c.image == 'app:1')", "pods", ["CREATE", "UPDATE"]),
+            ("!object.metadata.name.startsWith('new')", "pods", ["CREATE"]),
+            ("params.allows", "pods", ["CREATE"]),
+            ("!has(object.spec.replicas) || object.spec.replicas <= 4", "*", ["CREATE", "UPDATE"]),
+            ("object.spec.replicas <= 4", "replicasets", ["CREATE", "UPDATE"]),
+            ("oldObject.metadata.labels.app != 'app'", "pods", ["DELETE"]),
+            ("!object.metadata.name.startsWith('app')", "pods/eviction", ["CREATE"]),
+        ]
+    )
+    return policy(expression, resource, operations=operations)
+
+
+def generate_ruled_case(seed):
+    """Return a case with a policy, a Job's limits or an autoscaler, so that the engine's own rules decide."""
+    draw, topic = random.Random(seed), ("policy", "Job", "autoscaler")[seed % 3]
+    nodes = [build.node(name, name[0]) for name in ("a1", "a2", "b1")]
+    others = build.running(build.deployment("other", 2, "500m"), "a1", "b1")
+    kind = {"policy": draw.choice(KINDS[:9]), "Job": "Job", "autoscaler": draw.choice(SCALED_KINDS)}[topic]
+    size = {"replicas": draw.randint(2, 4), "cpu": "1"}
+
+    def vary(name="app", **changes):
+        return build_workload(kind, name, **size | changes)
+
+    app, node = vary(), draw.choice(nodes)
+    changes = [("drain", node), ("delete", node)]
+    if topic == "Job":
+        rule = {
+            "action": draw.choice(["Ignore", "FailJob", "Count"]),
+            "onPodConditions": [{"type": "DisruptionTarget"}],
+        }
+        limits = draw.choice([{}, {"podFailurePolicy": {"rules": [rule]}}, {"podReplacementPolicy": "Failed"}])
+        app, rules = merge_patch(app, {"spec": {"backoffLimit": draw.choice([0, 1, 6]), **limits}}), []
+        changes.append(("add", build.deployment("new", 3, "3500m", priorityClassName="high")))
+    elif topic == "autoscaler":
+        rules = [build_autoscaler(app, draw.randint(1, 2), draw.choice([4, 6, 20]))]
+        changes = [("scale", vary(replicas=replicas)) for replicas in (0, 1, 5, 20)]
+        changes += [("patch", build_autoscaler(app, *bounds)) for bounds in ((1, 1), (5, 6), (20, 20))]
+    else:
+        rules = draw_policy(draw)
+        changes += [("add", vary("new")), ("scale", vary(replicas=1)), ("scale", vary(replicas=5))]
+        changes += [] if kind == "Job" else [("patch", vary(image="app:2"))]
+    objects = [*nodes, build.priority_class("high", 9), *others, *rules, app]
+    return Case(objects, *draw.choice(changes), is_running=draw.random() < 0.8)
 
 
 def list_subsets(prefix):

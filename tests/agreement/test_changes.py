@@ -8,6 +8,7 @@ from scheduler import services, store
 from scheduler.analysis.rollout import get_pod_subsets, simulate_rollout
 from scheduler.analysis.workload_changes import is_short
 from scheduler.analysis.workloads import count_all_replicas, summarize_workload
+from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.fixes.change import Patch, Put
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.kinds import identify_manifest
@@ -17,8 +18,15 @@ from scheduler.services import edit_runs
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING
-from tests.agreement.change_cases import Case, build_object, build_workload, generate_case, list_subsets
-from tests.dashboard.edits.forecasting import forecast_last
+from tests.agreement.change_cases import (
+    Case,
+    build_object,
+    build_workload,
+    generate_case,
+    generate_ruled_case,
+    list_subsets,
+)
+from tests.dashboard.edits.forecasting import check_forecast_counts, forecast_last
 from tests.dashboard.edits.test_edits import import_objects, settle
 from tests.sampling import IS_FULL
 from tests.scheduler.assistant_client import Assistant
@@ -43,9 +51,16 @@ class Answers:
         if case.is_running:
             edit_runs.settle_edit(cluster.pk, edit_runs.request_run(cluster.pk))
         self.before = store.state_at(cluster.pk)
+        self.tried_error = ""
         self.what_if, self.tried = self._ask_what_if(), self._try_changes()
-        committed = self._commit()
+        self.refusal = None
+        try:
+            committed = self._commit()
+        except Invalid as error:
+            self.refusal = error
+            return
         self.forecast = forecast_last(cluster).outcome
+        check_forecast_counts(cluster)
         self.edit = settle(cluster, committed)
         self.after = store.state_at(cluster.pk)
         page = client.get(f"/c/test/what-if/compare/?base_event={self.before.seq}&event={self.after.seq}")
@@ -70,24 +85,35 @@ class Answers:
             return None
         action = self.case.action if self.case.action in ("add", "delete") else "update"
         asked = ChangesArguments(changes=[{"action": action, "object": self.case.manifest}])
-        answer = try_changes(Assistant("--cluster", "test").source.load(), asked, lambda *progress: None)
+        try:
+            answer = try_changes(Assistant("--cluster", "test").source.load(), asked, lambda *progress: None)
+        except Invalid as error:
+            self.tried_error = str(error)
+            return None
         rows = list(answer.rows)
         return answer.verdict, {row.item.name: row.item.status for row in rows[1:]}, rows[0].text
 
     def _commit(self):
         if self.case.action == "drain":
-            return services.nodes_drain(self.cluster.pk, [self.key[2]], ignore_budgets=False)
+            return services.nodes_drain(self.cluster.pk, [self.key[2]], ignore_budgets=False, requeues=False)
         if self.case.action != "delete":
             return services.objects_apply(self.cluster.pk, [self.case.manifest])
         if self.key[0] == "Node":
-            return services.node_delete(self.cluster.pk, self.key[2])
+            return services.node_delete(self.cluster.pk, self.key[2], requeues=False)
         return services.object_delete(self.cluster.pk, *self.key)
 
     def check_agreement(self):
+        if self.refusal:
+            assert "denied request" in self.refusal.message
+            assert self.what_if is None or self.what_if.verdict == "fails"
+            assert self.case.action == "drain" or self.refusal.message in self.tried_error
+            assert store.state_at(self.cluster.pk).seq == self.before.seq
+            return
+        assert not self.tried_error or "HorizontalPodAutoscaler" in self.tried_error
         edit = self.edit
         failing, removed = ({key[2] for key in keys} for keys in (edit.failing, edit.removed))
         # Only what-if starts a run of a CronJob, and it is asked with one seed. The others say what they do not know.
-        is_open = "next run is not simulated" in edit.text or "tie-breaks" in edit.text
+        is_open = any(text in edit.text for text in ("next run is not", "tie-breaks", "metrics are not simulated"))
         for name, result in (("Compare", self.compare), ("what-if", None if is_open else self.what_if)):
             if result:
                 assert result.verdict == edit.verdict, (name, result.summary, result.unknowns, edit.text)
@@ -140,6 +166,12 @@ def test_a_generated_change_gets_one_verdict(seed, tmp_path, admin_client):
     Answers(generate_case(seed), tmp_path, admin_client).check_agreement()
 
 
+@pytest.mark.sweep
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_change_under_a_policy_a_limit_or_an_autoscaler_gets_one_verdict(seed, tmp_path, admin_client):
+    Answers(generate_ruled_case(seed), tmp_path, admin_client).check_agreement()
+
+
 def test_a_forecast_claims_no_copies_of_pods_that_a_controller_has_replaced(tmp_path, admin_client):
     forecast = Answers(generate_case(174), tmp_path, admin_client).forecast
     assert (forecast.verdict, forecast.heading) == ("ok", "1 pod of `default/other` is evicted and replaced.")
@@ -178,7 +210,7 @@ KNOWN = {
     "a refused scale-up": (
         Case([*NODES, *DENIAL, *build.running(build.deployment("web", 1), "a1")], "scale", build.deployment("web", 2)),
         "fails",
-        "1 of 2",
+        "API server refuses its pods",
     ),
 }
 

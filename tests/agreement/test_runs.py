@@ -87,7 +87,7 @@ CASES = {
     "a lost pod of a Job without retries": (
         running(workload("Job", "once", fields={"backoffLimit": 0}), "a"),
         set_readiness("a"),
-        ("fails", {"app:1 Terminating": 1, "app:1 b": 1}),
+        ("fails", {"app:1 Terminating": 1}),
     ),
     "a lost pod that names its node": (
         running(deployment("web", 1, nodeName="a"), "a"),

@@ -39,7 +39,7 @@ def node_drain(request: HttpRequest, cluster: str, name: str) -> HttpResponseBas
         return apply_and_redirect(
             request,
             row,
-            lambda: services.nodes_drain(row.pk, [name], actor, ignore_budgets=ignore, seen=seen),
+            lambda: services.nodes_drain(row.pk, [name], actor, ignore_budgets=ignore, seen=seen, requeues=False),
             f"Drained {name}.",
             reverse("node", args=(row.name, name)),
             reverse("node-drain", args=(row.name, name)) + ("?budgets=ignore" if ignore else ""),
@@ -60,7 +60,7 @@ def node_delete(request: HttpRequest, cluster: str, name: str) -> HttpResponseBa
         return apply_and_redirect(
             request,
             row,
-            lambda: services.node_delete(row.pk, name, actor, seen=seen),
+            lambda: services.node_delete(row.pk, name, actor, seen=seen, requeues=False),
             f"Deleted {name}.",
             reverse("nodes", args=(row.name,)),
             reverse("node-delete", args=(row.name, name)),

@@ -25,7 +25,7 @@ from dashboard.common.views import (
     show,
 )
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_node
-from dashboard.load import take_settle
+from dashboard.load import take_wait
 from dashboard.pods.presenters.constraints import list_constraints
 from dashboard.pods.presenters.export import node_table, write_bug_report
 from dashboard.pods.presenters.message import FORMS, parse_format
@@ -67,7 +67,7 @@ TABS = {
 @past_view
 def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
     try:
-        one = load_pod_page(request, cluster, namespace, name, wait=take_settle(request))
+        one = load_pod_page(request, cluster, namespace, name, wait=take_wait(request))
     except PageNotFound:
         if response := _show_deleted_pod(request, cluster, namespace, name):
             return response

@@ -13,7 +13,7 @@ from dashboard.common.formatting import format_timestamp
 from dashboard.common.search import search_rows
 from dashboard.common.tables import PodRow, pod_rows
 from dashboard.common.views import paginate_rows, past_view, scheduler_names, show
-from dashboard.load import take_settle
+from dashboard.load import take_wait
 from dashboard.pods.presenters.deleted import search_deleted_pods
 from scheduler import store
 from scheduler.analysis.reported import read_scheduled_condition
@@ -49,7 +49,7 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     everything = rows_of(Pod, cluster)
     rows, chosen, sort = filter_pods(request, everything)
     page = paginate_rows(request, rows)
-    lines = build_table_rows(page, cluster, wait=take_settle(request))
+    lines = build_table_rows(page, cluster, wait=take_wait(request))
     return show(
         request,
         "pods/list.html",

@@ -34,8 +34,8 @@ class Scaling:
             return ""
         spec = self.autoscaler.read_spec()
         return (
-            f"HorizontalPodAutoscaler {self.autoscaler.name} is not simulated. In a real cluster it sets the replicas "
-            f"again, between {spec.min_replicas:,} and {spec.max_replicas:,}, unless they are 0."
+            f"The metrics of HorizontalPodAutoscaler {self.autoscaler.name} are not simulated. In a real cluster it "
+            f"sets the replicas again, between {spec.min_replicas:,} and {spec.max_replicas:,}, unless they are 0."
         )
 
     def check_replicas(self, replicas: int) -> str:

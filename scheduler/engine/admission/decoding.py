@@ -90,6 +90,7 @@ _STRATEGIES = {
     "DaemonSet": ("updateStrategy", {"maxSurge": 0, "maxUnavailable": 1}),
     "StatefulSet": ("updateStrategy", {"partition": 0, "maxUnavailable": UNSURE}),
 }
+_TOKEN_PREFIX = "kube-api-access-"
 _TOKEN_MOUNT = {"name": UNSURE, "readOnly": True, "mountPath": "/var/run/secrets/kubernetes.io/serviceaccount"}
 
 
@@ -184,6 +185,8 @@ def _open_maps(value: Any, field: str = "") -> Any:
 def _admit_pod(spec: Manifest) -> None:
     """Add what only a pod gets: its token, default tolerations, and host ports on the host's network."""
     spec["serviceAccount"], has_token = spec["serviceAccountName"], spec.get("automountServiceAccountToken", True)
+    if any(volume.get("name", "").startswith(_TOKEN_PREFIX) for volume in spec.get("volumes", ())):
+        has_token = False  # a real API server has added it already
     for name in ("not-ready", "unreachable"):
         key, given = f"node.kubernetes.io/{name}", spec.setdefault("tolerations", [])
         if not any(found.get("key", key) == key and found.get("effect", "NoExecute") == "NoExecute" for found in given):

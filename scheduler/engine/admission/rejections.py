@@ -2,6 +2,7 @@
 
 from enum import StrEnum
 
+from scheduler.engine.admission.requests import Request
 from scheduler.engine.errors import Invalid
 
 
@@ -13,6 +14,7 @@ class RejectionCode(StrEnum):
     POD_SECURITY = "pod-security"
     WEBHOOK_DOWN = "webhook-down"
     WEBHOOK_MAY_MATCH = "webhook-may-match"
+    POLICY = "admission-policy"
     OTHER = "other"
 
 
@@ -27,6 +29,22 @@ class Rejected(Invalid):
     ) -> None:
         super().__init__(message, path)
         self.code, self.detail = code, detail or str(self)
+
+
+class Denied(Rejected):
+    """Raised when an admission policy denies a request. `denial` is the policy's part of the message."""
+
+    def __init__(self, request: Request, denial: str) -> None:
+        group, _, plural = request.resource
+        resource = f"{plural}.{group}" if group else plural
+        super().__init__(f'{resource} "{request.name}" is forbidden: {denial}', "", RejectionCode.POLICY, denial)
+        self.request = request
+
+    def describe_for_owner(self) -> str:
+        """Return a clause about the workload whose controller has sent the request."""
+        kind = self.request.manifest["kind"]
+        verb = "" if self.request.operation == "CREATE" else f"to {self.request.operation.lower()} "
+        return f"the API server refuses {verb}its {'pods' if kind == 'Pod' else kind}: {self.detail}"
 
 
 _API_SERVER_PHRASES = {

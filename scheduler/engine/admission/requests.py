@@ -4,7 +4,7 @@ Source: v1.34.1 staging/src/k8s.io/apiserver/pkg/admission/plugin/webhook/predic
 """
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from scheduler.engine.errors import Invalid
@@ -13,10 +13,15 @@ from scheduler.engine.objects import get_kind, kind_of
 from scheduler.engine.objects.admission_policies import RequestFilter, ResourceRule
 from scheduler.engine.objects.base import Manifest, read_field
 
+ANY_NAME = "<any name>"
+"""Stands for an object's name in a question whose answer is to hold for every name."""
+_UNIQUE_FIELDS = ("uid", "creationTimestamp", "resourceVersion")
+
 
 @dataclass(frozen=True)
 class Request:
-    """A request to create, update or delete an object. If `is_partial`, only its identity and labels are known.
+    """A request to create, update or delete an object. If `is_partial`, only its identity, its labels, the
+    plain values of its spec and a workload's template are known.
 
     If `lacks_values`, it was built from a template that may have lost its commands and environment values.
     """
@@ -46,6 +51,16 @@ class Request:
             return "", "v1", "pods"
         group, _, version = self.manifest["apiVersion"].rpartition("/")
         return group, version, guess_plural(self.manifest["apiVersion"], self.manifest["kind"])
+
+    def rename(self, name: str) -> "Request":
+        """Return the request under this name, without the other metadata that sets equal objects apart."""
+
+        def rename_object(manifest: Manifest) -> Manifest:
+            metadata = manifest.get("metadata") or {}
+            shared = {field: value for field, value in metadata.items() if field not in _UNIQUE_FIELDS}
+            return manifest | {"metadata": shared | {"name": name}}
+
+        return replace(self, manifest=rename_object(self.manifest), old=self.old and rename_object(self.old))
 
     def matches(self, selectors: RequestFilter, rules: Iterable[ResourceRule], labels: Mapping[str, str]) -> bool:
         """Return whether a rule and both selectors select the request. `labels` are those of its namespace."""

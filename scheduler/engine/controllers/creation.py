@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import Any, cast
 
 import msgspec
 
 from scheduler.engine.admission.admission import CONTEXT_KINDS, Context, admit
 from scheduler.engine.admission.rejections import Rejected, get_rejection_code
+from scheduler.engine.admission.requests import Request
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cluster.pod_groups import POD_GROUP
 from scheduler.engine.commands import AddObject
@@ -34,8 +36,9 @@ from scheduler.engine.objects.placeholders import has_placeholders
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.objects import add, create_resource_claims
 from scheduler.engine.state.pod_security import check_pod_security
-from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.policies import Policies, check_creation
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.write_requests import build_copy_creation, build_creation
 from scheduler.engine.validation import validate
 from scheduler.engine.values.suffixes import encode_suffix
 from scheduler.engine.volumes.claims import claim_name
@@ -140,8 +143,8 @@ def admit_pod(state: SimulationState, policies: Policies, manifest: Manifest) ->
 
 def _check_policies(state: SimulationState, policies: Policies, pod: Manifest) -> None:
     check_pod_security(state, pod["metadata"].get("namespace") or "default", pod)
-    has_policies = state.cluster.objects.get("ResourceQuota") or state.cluster.objects.get("LimitRange")
-    if has_policies:
+    policies.check_replica(pod)
+    if state.cluster.objects.get("ResourceQuota") or state.cluster.objects.get("LimitRange"):
         policies.charge(cast(Pod, decode("Pod", pod)))
 
 
@@ -160,6 +163,7 @@ def admit_claim(state: SimulationState, policies: Policies, template: Manifest, 
     if errors := validate(CLAIM, manifest):
         raise errors[0]
     admitted = admit(CLAIM, manifest, build_admission_context(state))
+    check_creation(state, CLAIM, admitted)
     policies.charge(cast(PersistentVolumeClaim, decode(CLAIM, admitted)))
     return admitted
 
@@ -208,6 +212,16 @@ def build_pod(
         "spec": spec,
         "status": {"phase": "Pending"},
     }
+
+
+def build_pod_request(state: SimulationState, owner: ObjectKey, pod: Pod) -> Request:
+    """Return the request with which the pod's controller creates another. Without a template, it has only metadata."""
+    workload = state.cluster.get(*owner)
+    if isinstance(workload, Workload) and workload.spec.template:
+        manifest = build_pod(state, owner, workload.spec.template, pod.name, {})
+        with suppress(Invalid):
+            return build_creation(state, "Pod", admit("Pod", manifest, build_admission_context(state)))
+    return build_copy_creation(pod)
 
 
 def _find_job_group(state: SimulationState, job: Workload) -> str:

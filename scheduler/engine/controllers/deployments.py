@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from typing import cast
 
 from msgspec import to_builtins
 
@@ -11,11 +12,13 @@ from scheduler.engine.controllers.creation import digest, list_hash_salts, valid
 from scheduler.engine.controllers.names import generate_uid
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import write_counts
-from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload
+from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, decode, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import owner_reference
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of, guess_deployment
+from scheduler.engine.state.policies import check_creation, check_patch
+from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.integers import parse_whole_number
@@ -60,20 +63,47 @@ def _roll_out(
         _restore_replica_sets(state, key, workload)
         sets = _replica_sets(state, key)
     name = _new_name(state, workload, sets)
-    if state.cluster.get("ReplicaSet", key[1], name) is None:
-        validate_and_add(state, "ReplicaSet", _manifest(state, key, workload, name))
+    is_new = state.cluster.get("ReplicaSet", key[1], name) is None
+    if is_new:
+        manifest = _manifest(state, key, workload, name)
+        if has_policies(state) and not spec.paused:
+            _check_new_replica_set(state, key, workload, sets, manifest)
+        validate_and_add(state, "ReplicaSet", manifest)
         sets = _replica_sets(state, key)
+    sizes = _plan_sizes(state, key, workload, sets, name)
+    for other, size in sizes.items():
+        if other != name or not is_new:  # a real ReplicaSet is created with its first size
+            check_patch(state, ("ReplicaSet", key[1], other), {"spec": {"replicas": size}})
+    _scale(state, sets, sizes, replicas, replicas + resolve_rollout_limits(strategy, replicas).surge)
+    return name, sets
+
+
+def _plan_sizes(
+    state: SimulationState, key: ObjectKey, workload: Workload, sets: dict[str, ReplicaSet], name: str
+) -> dict[str, int]:
+    """Return the next size of each ReplicaSet, of which `name` is the current one. A paused rollout has none."""
+    spec = workload.spec
+    replicas, strategy = 1 if spec.replicas is None else spec.replicas, spec.strategy or {}
     pods = {one: owned_pods(state, ("ReplicaSet", key[1], one)) for one in sets}
     seconds = {one: (spec if one == name else sets[one].spec).min_ready_seconds or 0 for one in sets}
     found = {one: _read_replica_set(sets[one], pods[one], seconds[one], state.now_us) for one in sets}
-    if not spec.paused or any(one.desired not in (None, replicas) for one in found.values()):
-        sizes = plan_replica_set_sizes(
-            replicas, strategy, found[name], [one for other, one in found.items() if other != name]
-        )
-        if _is_recreate_blocked(strategy, pods, name):
-            sizes[name] = found[name].replicas
-        _scale(state, sets, sizes, replicas, replicas + resolve_rollout_limits(strategy, replicas).surge)
-    return name, sets
+    if spec.paused and all(one.desired in (None, replicas) for one in found.values()):
+        return {}
+    sizes = plan_replica_set_sizes(
+        replicas, strategy, found[name], [one for other, one in found.items() if other != name]
+    )
+    if _is_recreate_blocked(strategy, pods, name):
+        sizes[name] = found[name].replicas
+    return sizes
+
+
+def _check_new_replica_set(
+    state: SimulationState, key: ObjectKey, workload: Workload, sets: dict[str, ReplicaSet], manifest: Manifest
+) -> None:
+    """Raise Denied if an admission policy denies the ReplicaSet with the replicas that it starts with."""
+    new = cast(ReplicaSet, decode("ReplicaSet", manifest))
+    size = _plan_sizes(state, key, workload, sets | {new.name: new}, new.name).get(new.name, 0)
+    check_creation(state, "ReplicaSet", merge_patch(manifest, {"spec": {"replicas": size}}))
 
 
 def _is_rolled_out(workload: Workload, sets: dict[str, ReplicaSet], name: str) -> bool:

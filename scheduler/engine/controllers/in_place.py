@@ -5,7 +5,10 @@ Source: kruise pkg/util/inplaceupdate.
 
 from collections.abc import Iterable
 
+from scheduler.engine.admission.admission import admit
+from scheduler.engine.admission.rejections import Denied
 from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
+from scheduler.engine.controllers.creation import build_admission_context, build_pod
 from scheduler.engine.controllers.deployments import HASH
 from scheduler.engine.controllers.kubelet import awaits_volume
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
@@ -18,6 +21,8 @@ from scheduler.engine.objects.patch import BY_NAME, build_merge_patch
 from scheduler.engine.objects.pods import ContainerState, get_ready_condition
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import patch
+from scheduler.engine.state.policies import check_update
+from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.uniteddeployment.templates import can_update_in_place, list_containers
@@ -33,10 +38,11 @@ def update_pods_in_place(
 ) -> tuple[tuple[PodDeletion, ...], Invalid | None]:
     """Bring the pods that a rollout would replace to `revision` in place, where the policy and the change allow it.
 
-    Return the remaining deletions, and an error if `InPlaceOnly` leaves a pod as it is.
+    Return the remaining deletions, and an error if `InPlaceOnly` or an admission policy leaves a pod as it is.
     """
     policy, new = read_in_place_policy(workload.spec.update_strategy), workload.pod_template
-    remaining, error = [], None
+    remaining = []
+    error: Invalid | None = None
     for deletion in deletions:
         if deletion.why != "replaced" or not policy.is_allowed:
             remaining.append(deletion)
@@ -45,13 +51,28 @@ def update_pods_in_place(
         old = template_of(state, key, pod.labels.get(REVISION_HASH, "")) or {}
         # The input may lack the old template. Under InPlaceOnly, the webhook has compared the two.
         is_possible = can_update_in_place(old, new) if old else policy.is_required
-        if is_possible:
+        if is_possible and (denial := _find_denial(state, key, pod, new)):
+            error = denial
+        elif is_possible:
             patch(state, "Pod", pod, _build_patch(state, pod, old, new, revision))
         elif policy.is_required:
             error = Invalid(f"Pod {pod.name} needs more than new images and metadata, which InPlaceOnly forbids")
         else:
             remaining.append(deletion)
     return tuple(remaining), error
+
+
+def _find_denial(state: SimulationState, key: ObjectKey, pod: Pod, template: Manifest) -> Invalid | None:
+    if not has_policies(state):
+        return None
+    try:
+        updated = admit("Pod", build_pod(state, key, template, pod.name, {}), build_admission_context(state))
+        updated["metadata"]["labels"] = pod.labels | updated["metadata"]["labels"]
+        updated["spec"]["nodeName"] = pod.node_name
+        check_update(state, "Pod", updated)
+    except Invalid as error:
+        return error if isinstance(error, Denied) else None
+    return None
 
 
 def resume_imported_updates(state: SimulationState, key: ObjectKey, workload: Workload) -> None:

@@ -25,7 +25,7 @@ from scheduler.engine.objects.storage import StorageClass, is_default
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.state.disruption import sync_budgets
 from scheduler.engine.state.objects import create_resource_claims, patch
-from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.policies import Policies, check_creation
 from scheduler.engine.state.state import SimulationState
 
 _KINDS = (VOLUME, CLAIM, "Pod", "PodDisruptionBudget", "CronJob", "StorageClass", TEMPLATE)
@@ -80,6 +80,7 @@ def _start_job(state: SimulationState, cron_job: CronJob) -> None:
     job_spec = read_field(spec.get("jobTemplate"), dict, {}).get("spec") or {}
     job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": job_spec}
     try:
+        check_creation(state, "Job", job)
         validate_and_add(state, "Job", assign_identity("Job", job, to_rfc3339(state.now_us)))
     except Invalid as error:
         record_event(state, get_key("CronJob", cron_job), "Warning", "FailedCreate", f"Error creating job: {error}")

@@ -26,6 +26,7 @@ from scheduler.engine.state.node_conditions import (
 )
 from scheduler.engine.state.nodes import retry_drains
 from scheduler.engine.state.operator_pods import switch_primaries
+from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE
 
@@ -188,6 +189,8 @@ def _leaves_late(state: SimulationState, pod: Pod) -> bool:
 
 def _evict(state: SimulationState, pod: Pod) -> None:
     """Evict a pod. On an unreachable node it stays Terminating, even where pods stop at once."""
+    if explain_staying(state, pod, is_eviction=False):
+        return
     if pod.key in state.removable_pods or not termination.is_cut_off(state, pod):
         termination.evict_pods(state, [pod], OWN_GRACE_PERIOD, _DISRUPTION)
         return

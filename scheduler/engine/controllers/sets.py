@@ -28,10 +28,16 @@ from scheduler.engine.controllers.writing import apply_actions, delete_pods, rea
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.claim_retention import sync_claim_owners
-from scheduler.engine.state.job_failures import JOB_BACKOFF, awaits_stopped_pods, measure_job_backoff
+from scheduler.engine.state.job_failures import (
+    JOB_BACKOFF,
+    awaits_stopped_pods,
+    enforce_backoff_limit,
+    measure_job_backoff,
+)
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.removal import is_held_claim
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import has_cut_off_pod
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.clone_set import DesiredCloneSet, plan_clone_set
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
@@ -68,16 +74,25 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
         if JOB_BACKOFF in workload.annotations:  # it has failed here, not before its import
             delete_pods(state, key, [PodDeletion(name, "Job failed") for name in owned_pods(state, key).active])
         return 0
+    if enforce_backoff_limit(state, workload):
+        return 0
     succeeded = read_status_count(status_of(workload), "succeeded")
-    awaits_stops = state.has_grace_periods and awaits_stopped_pods(workload) and not state.settings.behavior.is_classic
+    awaits_stops = _awaits_stops(state, key, workload)
     backoff_us = measure_job_backoff(workload, state.now_us) if state.has_grace_periods else 0
     pods = owned_pods(state, key)
     wanted = plan_job(
         spec_of(workload), pods, succeeded, state.now_us, awaits_stops=awaits_stops, backoff_us=backoff_us
     )
-    if state.settings.has_node_lifecycle and (failed := read_status_count(status_of(workload), "failed")):
+    if failed := read_status_count(status_of(workload), "failed"):
         wanted.status["failed"] = failed
     return apply_actions(state, key, wanted, _build_pod_creator(state, key, workload))
+
+
+def _awaits_stops(state: SimulationState, key: ObjectKey, job: Workload) -> bool:
+    """Return whether a Job waits for its Terminating pods. One on a lost node stays even where pods stop at once."""
+    if not awaits_stopped_pods(job) or state.settings.behavior.is_classic:
+        return False
+    return state.has_grace_periods or has_cut_off_pod(state, key)
 
 
 def reconcile_clone_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:

@@ -30,6 +30,7 @@ from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_L
 from scheduler.engine.objects.uniteddeployment_status import encode_alpha_status, to_manifest
 from scheduler.engine.state.objects import owners_of, patch, update
 from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.policies import check_creation, check_deletion, check_update
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import delete_gracefully
@@ -192,12 +193,15 @@ def _create(state: SimulationState, kind: WorkloadKind, namespace: str, manifest
     metadata["namespace"] = namespace
     metadata["creationTimestamp"] = to_rfc3339(state.now_us)
     metadata["uid"] = generate_uid(state, kind.label, namespace, name)
-    validate_and_add(state, kind.label, {**manifest, "metadata": metadata})
+    manifest = {**manifest, "metadata": metadata}
+    check_creation(state, kind.label, manifest)
+    validate_and_add(state, kind.label, manifest)
 
 
 def _delete(state: SimulationState, key: ObjectKey, deletes: Iterable[Delete]) -> None:
     for old in deletes:
         if not old.failed:
+            check_deletion(state, (old.kind.label, key[1], old.workload))
             delete_gracefully(state, (old.kind.label, key[1], old.workload), cause=old.reason, by=f"{key[0]}/{key[2]}")
 
 
@@ -213,6 +217,7 @@ def _update(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> N
     if is_changed or not has_same_settings(kind.label, spec_of(old), spec_of(new)):
         if errors := validate(kind.label, manifest):
             raise errors[0]
+        check_update(state, kind.label, manifest, is_partial=True)
         update(state, UpdateObject(kind.label, manifest))
         record_running_revision(state, key, old)
 

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
+from scheduler.engine.admission.rejections import Denied
 from scheduler.engine.controllers.creation import create_until_failure
+from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import KubernetesObject, ObjectKey
 from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.state.objects import patch
+from scheduler.engine.state.policies import check_deletion
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import delete_gracefully
 from scheduler.engine.validation.rules import MAX_INT32
@@ -23,10 +26,15 @@ def apply_actions(
 ) -> int:
     """Apply a reconcile's pod deletions, pod creations and status. Return the requeue delay in µs.
 
-    If a pod cannot be created, the status is still written, and then ReconcileFailed is raised.
+    If a pod cannot be deleted or created, the status is still written, and then the error is raised.
     """
-    delete_pods(state, key, wanted.deletes)
-    failure = create_until_failure(make, wanted.creates)
+    failure: Invalid | None
+    try:
+        delete_pods(state, key, wanted.deletes)
+    except Denied as error:
+        failure = error
+    else:
+        failure = create_until_failure(make, wanted.creates)
     write_counts(state, key, dict(wanted.status))
     if failure is not None:
         raise failure
@@ -34,8 +42,12 @@ def apply_actions(
 
 
 def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[PodDeletion]) -> None:
-    """Delete the pods, recording the controller's reason and the owning workload with each deletion."""
+    """Delete the pods, recording the controller's reason and the owning workload with each deletion.
+
+    Raises Denied at the first that an admission policy protects.
+    """
     for pod in pods:
+        check_deletion(state, ("Pod", owner[1], pod.name))
         if f"{owner[1]}/{pod.name}" in state.pods:  # another of them may have owned it
             delete_gracefully(state, ("Pod", owner[1], pod.name), cause=pod.why, by=f"{owner[0]}/{owner[2]}")
 

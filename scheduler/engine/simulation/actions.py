@@ -39,10 +39,12 @@ from scheduler.engine.scenario import DRAIN, ScenarioStep
 from scheduler.engine.simulation.changes import create_object, update_object
 from scheduler.engine.state import objects, termination
 from scheduler.engine.state.job_failures import JOB_BACKOFF
-from scheduler.engine.state.nodes import CORDON, delete_nodes, drain_nodes, evict_from_node, with_cordon
-from scheduler.engine.state.policies import explain_refusal
+from scheduler.engine.state.nodes import CORDON, check_cordon, delete_nodes, drain_nodes, evict_from_node, with_cordon
+from scheduler.engine.state.policies import check_creation, check_deletion, check_update, explain_refusal
+from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.removal import check_deletable
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.write_requests import build_stored_manifest
 from scheduler.engine.volumes.claims import BIND_COMPLETED, is_bound
 
 _Effect = Callable[[], None]
@@ -97,6 +99,8 @@ def _prepare_addition(state: SimulationState, step: ScenarioStep) -> _Effect:
         raise Refused(f"{step.object} exists already")
     if step.is_unapplied and (refusal := explain_refusal(state, step.kind, manifest)):
         raise Refused(refusal)
+    if not step.is_unapplied and step.kind != "Pod":  # such a pod comes from a real cluster, or is a copy
+        check_creation(state, step.kind, manifest)
 
     def add_object() -> None:
         create_object(state, CreateObject(step.kind, manifest))
@@ -112,6 +116,7 @@ def _prepare_replacement(state: SimulationState, step: ScenarioStep) -> _Effect:
     old, manifest = _get_target(state, step), step.manifest or {}
     if errors := find_update_errors(step.kind, old, manifest):
         raise Invalid.combine(errors)
+    check_update(state, step.kind, manifest)
     return partial(update_object, state, UpdateObject(step.kind, _complete_replacement(state, old, manifest)))
 
 
@@ -127,6 +132,9 @@ def _prepare_edit(state: SimulationState, step: ScenarioStep) -> _Effect:
     admitted = admit(step.kind, after, context)
     if errors := find_update_errors(step.kind, old, admitted):
         raise Invalid.combine(errors)
+    if has_policies(state):
+        known = change(build_stored_manifest(state, step.key), step.manifest or {})
+        check_update(state, step.kind, known, is_partial=True)
     admitted = keep_identity(old, admitted)
     if admitted == admit(step.kind, before, context):
         return lambda: None
@@ -146,6 +154,7 @@ def check_edit(kind: str, before: Manifest, after: Manifest) -> None:
 def _prepare_deletion(state: SimulationState, step: ScenarioStep) -> _Effect:
     _get_target(state, step)
     check_deletable(step.key)
+    check_deletion(state, step.key)
     if step.kind == "Node":
         return partial(delete_nodes, state, DeleteNodes((step.name,)))
     deletion = DeleteObject(*step.key, by=name_deleter(state, step.key), grace_seconds=OWN_GRACE_PERIOD)
@@ -154,6 +163,7 @@ def _prepare_deletion(state: SimulationState, step: ScenarioStep) -> _Effect:
 
 def _prepare_drain(state: SimulationState, step: ScenarioStep) -> _Effect:
     _get_target(state, step)
+    check_cordon(state, step.name)
     return partial(drain_nodes, state, DrainNodes((step.name,), grace_seconds=OWN_GRACE_PERIOD))
 
 

@@ -18,6 +18,7 @@ from scheduler.engine.simulation.driver import Decide
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.policy_rulings import has_policies
 
 
 def bind_next_arrival(state: Simulation, decide: Decide) -> list[Event]:
@@ -55,7 +56,7 @@ def _admit_plain_pod(state: Simulation, step: ScenarioStep) -> Pod | None:
     gates = state.control.gates.get(pod.spec.scheduler_name or DEFAULT_SCHEDULER_NAME)
     if gates is None or not all(gate(pod).is_success for _, gate in gates):
         return None
-    if step.is_unapplied and Policies(state).admit(pod):
+    if step.is_unapplied and (has_policies(state) or Policies(state).admit(pod)):
         return None
     return pod
 

@@ -19,7 +19,7 @@ from scheduler.engine.simulation.actions import check_edit
 from scheduler.engine.simulation.changes import OBJECT_HANDLERS, update_object
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state.objects import decode_manifest
-from scheduler.engine.state.policies import explain_refusal
+from scheduler.engine.state.policies import check_creation, check_deletion, check_update, explain_refusal
 from scheduler.engine.state.state import SimulationState
 
 CARRIED_COMMANDS = frozenset(
@@ -77,8 +77,22 @@ def _play_commands(state: SimulationState, number: int, edit: CarriedEdit, separ
                 state.emit(ScenarioCancelled(len(state.agenda) - len(state.agenda.list_edits_after(number)), number))
             case commands.CreateObject() if carried.is_unapplied:
                 OBJECT_HANDLERS[type(command)](state, _admit_again(state, command))
+            case commands.CreateObject() if command.kind != "Pod":
+                check_creation(state, command.kind, command.manifest)
+                OBJECT_HANDLERS[type(command)](state, command)
+            case commands.DeleteObject() | commands.DeleteNodes():
+                _check_deletions(state, command)
+                OBJECT_HANDLERS[type(command)](state, command)
             case _:
                 OBJECT_HANDLERS[type(command)](state, command)
+
+
+def _check_deletions(state: SimulationState, command: commands.DeleteObject | commands.DeleteNodes) -> None:
+    if isinstance(command, commands.DeleteObject):
+        check_deletion(state, (command.kind, command.namespace, command.name))
+        return
+    for name in command.names:
+        check_deletion(state, ("Node", "", name))
 
 
 def _admit_again(state: SimulationState, command: commands.CreateObject) -> commands.CreateObject:
@@ -110,6 +124,10 @@ def _repeat_update(state: SimulationState, command: commands.UpdateObject, base:
         check_edit(kind, current, merged)
         if errors := find_update_errors(kind, target, merged):
             raise Invalid.combine(errors)
+    if current == before:
+        check_update(state, kind, command.manifest, base)
+    else:
+        check_update(state, kind, merged, is_partial=True)
     if state.uses_manifests:
         merged, _ = rebase_change(base, command.manifest, state.get_manifest(key))
     update_object(state, commands.UpdateObject(kind, keep_identity(target, merged)))

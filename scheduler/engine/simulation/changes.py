@@ -17,6 +17,7 @@ from scheduler.engine.commands import (
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.controllers.injection import inherit_sidecars
 from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
+from scheduler.engine.controllers.pod_autoscalers import plan_autoscaler
 from scheduler.engine.controllers.running_revisions import record_running_revision
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claims
 from scheduler.engine.objects import Node, Pod, key_of
@@ -43,6 +44,7 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
         check_placed_pod(state, pod)
     elif state.settings.controllers:
         inherit_sidecars(state, key_of(kind, manifest))
+        plan_autoscaler(state, key_of(kind, manifest))
 
 
 def update_object(state: SimulationState, command: UpdateObject) -> None:
@@ -59,6 +61,7 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
             check_placed_pod(state, new)
     else:
         objects.update(state, command)
+        plan_autoscaler(state, key_of(kind, manifest))
         if kind in (*IN_PLACE_KINDS, "UnitedDeployment") and old is not None:
             record_running_revision(state, identify(kind, old), old)
         if kind == "PodDisruptionBudget" and old is not None:

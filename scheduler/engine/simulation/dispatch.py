@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from scheduler.engine.admission.rejections import Denied
 from scheduler.engine.autoscalers.cluster_autoscaler.controller import run_scale_up
 from scheduler.engine.autoscalers.karpenter.lifecycle import advance_claim
 from scheduler.engine.autoscalers.karpenter.provisioner import provision_nodes
@@ -15,6 +16,7 @@ from scheduler.engine.controllers.daemons import reconcile_daemon_set
 from scheduler.engine.controllers.deletions import OPERATOR, replace_deleted_pods
 from scheduler.engine.controllers.deployments import reconcile_deployment
 from scheduler.engine.controllers.kubelet import start_pod
+from scheduler.engine.controllers.pod_autoscalers import keep_within_bounds, reconcile_autoscaler
 from scheduler.engine.controllers.sets import (
     reconcile_clone_set,
     reconcile_job,
@@ -27,10 +29,13 @@ from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
+from scheduler.engine.simulation.fork import fork
+from scheduler.engine.state.autoscalers import KIND as POD_AUTOSCALER
 from scheduler.engine.state.disruption import sync_outdated_budgets
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import (
     AUTOSCALER,
@@ -119,12 +124,29 @@ def reconcile(state: SimulationState, key: ObjectKey) -> None:
         _schedule_reconcile(state, key, after_us + state.settings.controller_us)
 
 
+def find_denial(state: SimulationState, key: ObjectKey) -> Denied | None:
+    """Return the error of an admission policy that denies a write of the workload's next reconcile, or None."""
+    if not has_policies(state) or state.owners is None:
+        return None
+    try:
+        _run_controller(fork(state), key)
+    except Exception as error:  # as in `reconcile`, a malformed workload can raise anything
+        cause = error.__cause__ if isinstance(error, ReconcileFailed) else error
+        if isinstance(cause, Denied):
+            return cause
+    return None
+
+
 def _run_controller(state: SimulationState, key: ObjectKey) -> int:
     if key[0] == OPERATOR:
         replace_deleted_pods(state)
         return 0
     if key[0] == AUTOSCALER:
         return _AUTOSCALERS[key](state)
+    if key[0] == POD_AUTOSCALER:
+        return reconcile_autoscaler(state, key)
+    if state.cluster.objects.get(POD_AUTOSCALER):
+        keep_within_bounds(state, key)
     return (_CONTROLLERS.get(key[0]) or _LAUNCHERS[key[0]])(state, key, state.cluster.get(*key))
 
 

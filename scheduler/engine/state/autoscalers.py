@@ -6,13 +6,18 @@ Source: v1.34.1 pkg/controller/podautoscaler.
 from math import ceil
 from typing import Any, NamedTuple, cast
 
-from scheduler.engine.objects import HorizontalPodAutoscaler, ObjectKey, api_kind
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects import HorizontalPodAutoscaler, ObjectKey, api_kind, select_kinds
+from scheduler.engine.objects.base import Manifest, namespace_of, read_field
+from scheduler.engine.objects.workloads import AnyWorkload
+from scheduler.engine.state.input_cache import InputCache
+from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 
 KIND = "HorizontalPodAutoscaler"
 DEFAULT_CPU_PERCENT = 80
 TOLERANCE = 0.1
+_SCALED_KINDS = select_kinds(lambda kind: kind.scales and kind.is_simulated)
+_by_target = InputCache[dict[tuple[str, str], HorizontalPodAutoscaler]]()
 
 
 class UtilizationTarget(NamedTuple):
@@ -27,12 +32,48 @@ class UtilizationTarget(NamedTuple):
     current: int | None
 
 
+class Correction(NamedTuple):
+    """A workload with `old` replicas, which its autoscaler sets to `new` whatever the load."""
+
+    autoscaler: HorizontalPodAutoscaler
+    workload: AnyWorkload
+    old: int
+    new: int
+
+
 def find_autoscaler(state: SimulationState, key: ObjectKey) -> HorizontalPodAutoscaler | None:
     """Return the autoscaler that scales the workload `key`, or None."""
-    for autoscaler in cast(list[HorizontalPodAutoscaler], state.list_namespace(KIND, key[1])):
-        if get_target(autoscaler) == (api_kind(key[0]), key[2]):
-            return autoscaler
-    return None
+    if not (autoscalers := cast(list[HorizontalPodAutoscaler], state.list_namespace(KIND, key[1]))):
+        return None
+    by_target = _by_target.get(key[1], autoscalers)
+    if by_target is None:
+        by_target = {get_target(autoscaler): autoscaler for autoscaler in reversed(autoscalers)}
+        _by_target.put(key[1], list(autoscalers), by_target)
+    return by_target.get((api_kind(key[0]), key[2]))
+
+
+def find_target(state: SimulationState, autoscaler: HorizontalPodAutoscaler) -> ObjectKey | None:
+    """Return the key of the simulated workload that the autoscaler scales, or None."""
+    kind, name = get_target(autoscaler)
+    keys = ((stored, namespace_of(autoscaler), name) for stored in _SCALED_KINDS if api_kind(stored) == kind)
+    return next((key for key in keys if state.cluster.get(*key)), None)
+
+
+def find_correction(state: SimulationState, key: ObjectKey) -> Correction | None:
+    """Return how the workload is outside its autoscaler's bounds, or None.
+
+    One that has a simulated owner is left alone, because the owner would undo the change for ever.
+    """
+    workload = state.cluster.get(*key) if key[0] in _SCALED_KINDS else None
+    if not isinstance(workload, AnyWorkload) or controller_of(workload) or key in state.ignored_workloads:
+        return None
+    if (autoscaler := find_autoscaler(state, key)) is None:
+        return None
+    if workload.replicas is None and key[0] == "UnitedDeployment":  # its subsets have the replicas
+        return None
+    old = 1 if workload.replicas is None else workload.replicas
+    new = clamp_replicas(autoscaler, old)
+    return Correction(autoscaler, workload, old, new) if new != old else None
 
 
 def get_target(autoscaler: HorizontalPodAutoscaler) -> tuple[str, str]:

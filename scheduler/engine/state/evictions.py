@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
-from scheduler.engine.objects.pods import is_daemon, is_node_bound, is_static, is_stopping
+from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER, is_daemon, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import (
     KIND,
     get_current_status,
@@ -23,7 +23,7 @@ from scheduler.engine.state.disruption import (
     write_status,
 )
 from scheduler.engine.state.garbage import has_deleted_controller
-from scheduler.engine.state.objects import has_active_controller
+from scheduler.engine.state.objects import has_active_controller, has_simulated_controller
 from scheduler.engine.state.state import SimulationState
 
 Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
@@ -61,10 +61,17 @@ def list_empty_dirs(pod: Pod) -> list[str]:
 def plan_evictions(simulation: SimulationState, command: DrainNodes | DeleteNodes) -> list[PodEviction]:
     """Return the immediate outcome for each pod on the drained or deleted nodes, ignoring later retries."""
     if isinstance(command, DeleteNodes):
-        return [eviction for name in command.names for eviction in plan_node_deletion(simulation, name)]
-    api, ignore = EvictionApi(simulation), command.ignore_budgets
-    plans = (plan_drain(simulation, name, ignore_budgets=ignore, api=api) for name in command.names)
-    return [eviction for plan in plans for eviction in plan]
+        plans = [plan_node_deletion(simulation, name) for name in command.names]
+    else:
+        api, ignore = EvictionApi(simulation), command.ignore_budgets
+        plans = [plan_drain(simulation, name, ignore_budgets=ignore, api=api) for name in command.names]
+    return [
+        plan_replacement(simulation, eviction.pod, requeues=command.requeues)
+        if eviction.fate == "requeued"
+        else eviction
+        for plan in plans
+        for eviction in plan
+    ]
 
 
 def plan_drain(
@@ -99,12 +106,14 @@ def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
     return plan_replacement(simulation, pod)
 
 
-def plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
+def plan_replacement(simulation: SimulationState, pod: Pod, *, requeues: bool = True) -> PodEviction:
     if get_controller(pod) is None:
         return PodEviction(pod, "lost", BARE)
     if has_deleted_controller(simulation, pod):
         return PodEviction(pod, "lost", "its owner was deleted")
-    return PodEviction(pod, "replaced" if has_active_controller(simulation, pod) else "requeued")
+    is_left = not requeues or LEFT_TO_CONTROLLER in pod.annotations
+    is_replaced = has_active_controller(simulation, pod) or (is_left and has_simulated_controller(simulation, pod))
+    return PodEviction(pod, "replaced" if is_replaced else "requeued")
 
 
 class EvictionApi:

@@ -10,12 +10,12 @@ from celpy.adapter import json_to_cel
 from celpy.evaluation import Activation, CELEvalError
 
 from scheduler.engine.admission.decoding import UNSURE, decode_object
-from scheduler.engine.admission.requests import Request
+from scheduler.engine.admission.requests import ANY_NAME, Request
 from scheduler.engine.cel.evaluator import OPERATIONS, BoundedEvaluator, compile_expression
 from scheduler.engine.cel.functions import OptionalValue
 from scheduler.engine.errors import NotSimulated
 from scheduler.engine.objects.admission_policies import Expression
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import REDACTED_VALUE
 from scheduler.engine.objects.placeholders import is_placeholder
 
@@ -23,6 +23,7 @@ Answer = Literal["true", "false", "error", "undecided"]
 MAX_COST = 5_000
 _DROPPED = frozenset(("command", "args", "value"))
 """Fields that redaction deletes."""
+_WORKLOAD_VERSIONS = ("apps/v1", "batch/v1")
 
 
 class _Unsure(celtypes.MapType):
@@ -55,6 +56,7 @@ class _MaskedError(CELEvalError):
 class _Doubt:
     unknown_fields: frozenset[str]
     is_raised: bool = False
+    has_read_name: bool = False
 
 
 class Evaluation:
@@ -74,11 +76,9 @@ class Evaluation:
             "resource": {"group": group, "version": version, "resource": plural},
             **({"subResource": request.subresource} if request.subresource else {}),
         }
-        manifest, is_new = request.manifest, request.operation == "CREATE"
-        sent = _convert_partial(manifest) if request.is_partial else _convert(decode_object(manifest, is_new=is_new))
         self._doubt = _Doubt(_DROPPED if request.lacks_values else frozenset())
         self._names: dict[str, Any] = {
-            "object": None if request.operation == "DELETE" else sent,
+            "object": None if request.operation == "DELETE" else _convert_sent(request),
             "oldObject": None if request.operation == "CREATE" else _convert_partial(request.old or {}),
             "request": _Partial(_convert(attributes)),
             "namespaceObject": _convert_partial({"metadata": {"name": request.namespace, "labels": labels}}),
@@ -88,6 +88,11 @@ class Evaluation:
         for variable in variables:
             self._names["variables"][celtypes.StringType(variable.name)] = self._compute(variable.expression)
         self._has_doubtful_variables = self._doubt.is_raised
+
+    @property
+    def has_read_name(self) -> bool:
+        """Whether an expression has asked for a name that the request leaves open."""
+        return self._doubt.has_read_name
 
     def decide(self, expression: str) -> Answer:
         self._doubt.is_raised = self._has_doubtful_variables
@@ -106,6 +111,20 @@ class Evaluation:
         except Exception:  # the library lets Python's own errors through
             self._doubt.is_raised = True
             return CELEvalError("not simulated")
+
+
+def _convert_sent(request: Request) -> Any:
+    manifest, is_new = request.manifest, request.operation == "CREATE"
+    try:
+        if not request.is_partial:
+            return _convert(decode_object(manifest, is_new=is_new))
+        converted = _convert_partial(manifest)
+        if manifest["apiVersion"] in _WORKLOAD_VERSIONS and (manifest.get("spec") or {}).get("template"):
+            template = decode_object(manifest, is_new=is_new)["spec"]["template"]
+            converted["spec"][celtypes.StringType("template")] = _convert(template)
+    except (AttributeError, TypeError, ValueError):  # not every field of every kind is validated
+        return _Partial()
+    return converted
 
 
 def _convert(data: Any) -> Any:
@@ -128,7 +147,8 @@ def _is_masked(value: Any) -> bool:
 def _convert_partial(manifest: Manifest) -> _Partial:
     """Return an object of which only the given top-level and metadata fields, and those of its spec, are known."""
     known = {name: value for name, value in manifest.items() if name in ("apiVersion", "kind", "metadata", "spec")}
-    spec = {name: value for name, value in (known.get("spec") or {}).items() if not isinstance(value, dict | list)}
+    fields = read_field(known.get("spec"), Manifest, {})
+    spec = {name: value for name, value in fields.items() if not isinstance(value, dict | list)}
     metadata = {
         name: value for name, value in known.get("metadata", {}).items() if name in ("name", "namespace", "labels")
     }
@@ -194,7 +214,8 @@ class _Evaluator(BoundedEvaluator):
         may_lack_key = isinstance(holder, _Partial) or key in self._doubt.unknown_fields
         if isinstance(holder, dict) and (key in holder or not may_lack_key):
             value = dict.get(holder, key)
-            is_lost = isinstance(value, str) and str(value) in (REDACTED_VALUE, UNSURE)
+            is_lost = isinstance(value, str) and str(value) in (REDACTED_VALUE, UNSURE, ANY_NAME)
+            self._doubt.has_read_name |= is_lost and str(value) == ANY_NAME
             if not (is_lost or isinstance(value, _MaskedError)):
                 return value if isinstance(value, CELEvalError) else OptionalValue(value)
         self._doubt.is_raised = True

@@ -6,13 +6,16 @@ from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.nodes import get_readiness
-from scheduler.engine.state.objects import has_active_controller, patch
+from scheduler.engine.objects.pods import DELETION_CAUSE
+from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.integers import parse_whole_number
 
 JOB_BACKOFF = "podium.dev/backoff"
 """A Job's annotation with the number of its failures since the last success, and the time of the last one."""
+AWAITS_LOST_POD = "The Job replaces a pod only once it has failed, which a pod on an unreachable node never does."
+_NO_LOSSES = ("rescheduled", "forbidden", "completed")  # the causes of deletions that a real cluster does not have
 _FIRST_BACKOFF_US, _LONGEST_BACKOFF_US = 10 * SECOND_US, 600 * SECOND_US
 _EXIT_CODE = 137  # SIGKILL, because a simulated pod uses up its grace period
 _STOPPED_CONDITIONS = {"PodScheduled": "True", "Initialized": "True", "Ready": "False", "ContainersReady": "False"}
@@ -28,16 +31,36 @@ class _Ruling(NamedTuple):
 def check_job(
     state: SimulationState, key: ObjectKey, lost_pods: int, *, never_terminate: bool, is_eviction: bool = True
 ) -> tuple[str, str]:
-    """Return (why the Job fails after losing these pods, why its outcome is unknown). Both are "" if it survives.
+    """Return (why the Job would fail if it lost these pods, why that is unknown). Both are "" if it would survive.
 
     Without `is_eviction`, the pods are deleted directly and get no DisruptionTarget condition.
     """
     job = state.cluster.get(*key)
-    if key[0] != "Job" or not isinstance(job, Workload) or not lost_pods:
+    if key[0] != "Job" or not isinstance(job, Workload) or not lost_pods or state.settings.behavior.is_classic:
         return "", ""
     if never_terminate and awaits_stopped_pods(job):
-        return "The Job replaces a pod only once it has failed, which a pod on an unreachable node never does.", ""
-    return _judge_loss(job, _match_policy(job, is_eviction), lost_pods)
+        return AWAITS_LOST_POD, ""
+    ruling = _match_policy(job, is_eviction)
+    failure = _judge_loss(job, ruling, lost_pods)
+    return failure, "" if failure else doubt_job_losses(state, key)
+
+
+def explain_job_failure(state: SimulationState, key: ObjectKey) -> str:
+    """Return why the simulation has failed this Job, or "" for any other workload."""
+    job = state.cluster.get(*key)
+    if not isinstance(job, Workload) or JOB_BACKOFF not in job.annotations:
+        return ""
+    return str((job.find_condition("Failed") or {}).get("message") or "")
+
+
+def doubt_job_losses(state: SimulationState, key: ObjectKey) -> str:
+    """Return why it is unknown whether this Job survives an eviction, or ""."""
+    job = state.cluster.get(*key)
+    if not isinstance(job, Workload) or job.spec.backoff_limit_per_index is None:
+        return ""
+    if _match_policy(job, is_eviction=True).action == "Ignore":
+        return ""
+    return "An evicted pod counts against backoffLimitPerIndex, which is not simulated."
 
 
 def describe_assumed_exit(state: SimulationState, key: ObjectKey) -> str:
@@ -48,19 +71,22 @@ def describe_assumed_exit(state: SimulationState, key: ObjectKey) -> str:
     return f"For the podFailurePolicy of Job {key[1]}/{key[2]}, a killed container exits with code {_EXIT_CODE}."
 
 
-def _judge_loss(job: Workload, ruling: _Ruling, lost_pods: int) -> tuple[str, str]:
+def _judge_loss(job: Workload, ruling: _Ruling, lost_pods: int) -> str:
+    """Return why the Job fails, or ""."""
     if ruling.action == "Ignore":
-        return "", ""
+        return ""
     if ruling.action == "FailJob":
         assumption = f", assuming exit code {_EXIT_CODE}" if ruling.reads_exit_code else ""
-        return f"Its podFailurePolicy fails the Job when a pod is disrupted{assumption}.", ""
+        return f"Its podFailurePolicy fails the Job when a pod is disrupted{assumption}."
     is_per_index = job.spec.backoff_limit_per_index is not None
     limit = read_field(job.spec.backoff_limit, int, 2**31 - 1 if is_per_index else 6)
-    if read_field((job.status or {}).get("failed"), int, 0) + lost_pods > limit:
-        return f"Evicted pods count as failures, so the Job exceeds its backoffLimit of {limit} and fails.", ""
-    if is_per_index:
-        return "", "An evicted pod counts against backoffLimitPerIndex, which is not simulated."
-    return "", ""
+    if _count_failures(job) + lost_pods > limit:
+        return f"Lost pods count as failures, so the Job exceeds its backoffLimit of {limit} and fails."
+    return ""
+
+
+def _count_failures(job: Workload) -> int:
+    return read_field((job.status or {}).get("failed"), int, 0)
 
 
 def _match_policy(job: Workload, is_eviction: bool, has_kubelet: bool = True) -> _Ruling:
@@ -108,31 +134,47 @@ def awaits_stopped_pods(job: Workload) -> bool:
 def count_job_failure(state: SimulationState, pod: Pod, cause: str, by: str, *, begins: bool, ends: bool) -> None:
     """Count a deleted pod as a failure of its Job, either when its grace period `begins` or when it `ends`.
 
-    A pod that the Job itself has deleted does not count, nor does any in 1.16 and 1.17.
+    A pod that the Job itself has deleted does not count, nor does any in 1.16 and 1.17. The loss is counted even while
+    controllers are off, because nothing shows it later.
     """
     key = controller_of(pod)
-    if key is None or key[0] != "Job" or by == f"Job/{key[2]}" or not has_active_controller(state, pod):
+    if key is None or key[0] != "Job" or by == f"Job/{key[2]}" or cause in _NO_LOSSES:
         return
     job = state.cluster.get(*key)
-    if not isinstance(job, Workload) or job.is_finished or not state.has_grace_periods:
+    if not isinstance(job, Workload) or job.is_finished or state.settings.behavior.is_classic:
         return
     is_due = ends if awaits_stopped_pods(job) else begins
-    if not is_due or state.settings.behavior.is_classic:
+    if not is_due:
         return
-    now, is_eviction = to_rfc3339(state.now_us), cause in ("evicted", "preempted")
+    cause = pod.annotations.get(DELETION_CAUSE, cause)
     node = state.cluster.get("Node", "", pod.node_name)
     has_kubelet = isinstance(node, Node) and get_readiness(node) != "Unknown"
-    ruling = _match_policy(job, is_eviction, has_kubelet)
+    ruling = _match_policy(job, cause in ("evicted", "preempted"), has_kubelet)
     status: dict[str, Any] = {}
     if ruling.action != "Ignore":
-        status["failed"] = read_field((job.status or {}).get("failed"), int, 0) + 1
-    message, _ = _judge_loss(job, ruling, 1)
-    if message:
-        reason = "PodFailurePolicy" if ruling.action == "FailJob" else "BackoffLimitExceeded"
-        failed = {"type": "Failed", "status": "True", "reason": reason, "message": message, "lastTransitionTime": now}
-        status |= {"conditions": [failed], "active": 0, "ready": 0}
-    annotations = {JOB_BACKOFF: f"{_read_backoff(job)[0] + 1} {now}"}
+        status["failed"] = _count_failures(job) + 1
+    if message := _judge_loss(job, ruling, 1):
+        status |= _build_failed_status(state, ruling, message)
+    annotations = {JOB_BACKOFF: f"{_read_backoff(job)[0] + 1} {to_rfc3339(state.now_us)}"}
     patch(state, "Job", job, {"metadata": {"annotations": annotations}, "status": status})
+
+
+def enforce_backoff_limit(state: SimulationState, job: Workload) -> bool:
+    """Fail a Job that has more failures than it allows, as after an edit of its limit. Return whether it has."""
+    ruling = _Ruling("Count", reads_exit_code=False)
+    if not _count_failures(job) or not (message := _judge_loss(job, ruling, 0)):
+        return False
+    annotations = {JOB_BACKOFF: f"{_count_failures(job)} {to_rfc3339(state.now_us)}"}
+    status = _build_failed_status(state, ruling, message)
+    patch(state, "Job", job, {"metadata": {"annotations": annotations}, "status": status})
+    return True
+
+
+def _build_failed_status(state: SimulationState, ruling: _Ruling, message: str) -> Manifest:
+    reason = "PodFailurePolicy" if ruling.action == "FailJob" else "BackoffLimitExceeded"
+    now = to_rfc3339(state.now_us)
+    failed = {"type": "Failed", "status": "True", "reason": reason, "message": message, "lastTransitionTime": now}
+    return {"conditions": [failed], "active": 0, "ready": 0}
 
 
 def measure_job_backoff(job: Workload, now_us: int) -> int:

@@ -7,11 +7,12 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import DrainBlocked, DrainRetried
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.karpenter import NodeClaim
-from scheduler.engine.objects.pods import is_node_bound, uid_of
+from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER, is_node_bound, uid_of
 from scheduler.engine.state import objects
 from scheduler.engine.state.drains import Drain
 from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_node_deletion
 from scheduler.engine.state.operator_pods import find_successor, switch_primaries
+from scheduler.engine.state.policies import check_patch
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import evict_pods
@@ -21,15 +22,33 @@ CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 
 
 def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
-    """Cordon all the nodes, then evict their pods. Raises Refused."""
+    """Cordon all the nodes, then evict their pods. Raises Refused and Denied."""
     names = _check_names(state, command.names)
     if command.order is None:
+        for name in names:
+            check_cordon(state, name)
         for name in names:
             objects.update(state, UpdateObject("Node", with_cordon(state.get_manifest(("Node", "", name)), True)))
         pods = [pod for name in names for pod in list_drained_pods(state, name)]
     else:
         pods = [pod for key in command.order if (pod := state.pod(key)) and pod.node_name in names]
+    if not command.requeues:
+        _leave_to_controllers(state, pods)
     _try_evictions(state, pods, command.grace_seconds, ignore_budgets=command.ignore_budgets)
+
+
+def check_cordon(state: SimulationState, name: str) -> None:
+    """Raise Denied if an admission policy denies the cordon of the node."""
+    check_patch(state, ("Node", "", name), {"spec": {"unschedulable": True}})
+
+
+def _leave_to_controllers(state: SimulationState, pods: list[Pod]) -> None:
+    """Mark the pods, because a budget or a grace period may keep them until long after the command."""
+    if state.settings.controllers:
+        return
+    for pod in pods:
+        if LEFT_TO_CONTROLLER not in pod.annotations and objects.has_simulated_controller(state, pod):
+            objects.patch(state, "Pod", pod, {"metadata": {"annotations": {LEFT_TO_CONTROLLER: "true"}}})
 
 
 def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool = False, grace_seconds: int = 0) -> None:
@@ -89,6 +108,8 @@ def _try_evictions(
 def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
     """Delete the nodes and, as Karpenter and the garbage collector do, their NodeClaims and pods. Raises Refused."""
     for name in _check_names(state, command.names):
+        if not command.requeues:
+            _leave_to_controllers(state, list_drained_pods(state, name))
         evictions = plan_node_deletion(state, name)
         claims = (claim for claim in state.objects("NodeClaim") if isinstance(claim, NodeClaim))
         owners = [claim.name for claim in claims if claim.parsed_status.node_name == name and not claim.namespace]

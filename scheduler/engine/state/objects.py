@@ -32,6 +32,7 @@ from scheduler.engine.objects import (
     UnitedDeployment,
     Workload,
     decode,
+    get_kind,
     key_of,
     select_kinds,
 )
@@ -339,3 +340,12 @@ def has_active_controller(simulation: SimulationState, pod: Pod) -> bool:
     if not simulation.settings.controllers or owner is None or owner in simulation.ignored_workloads:
         return False
     return simulation.cluster.get(*owner) is not None
+
+
+def has_simulated_controller(state: SimulationState, pod: Pod) -> bool:
+    """Return whether a simulated controller would replace this pod once the controllers run."""
+    key = controller_of(pod)
+    if key is None or key in state.ignored_workloads or not get_kind(key[0]).owns_pods:
+        return False
+    owner = state.cluster.get(*key)
+    return isinstance(owner, Workload) and bool(owner.spec.template)

@@ -1,26 +1,42 @@
-"""Checks new pods and claims against the Pod Security labels, LimitRanges and ResourceQuotas of a cluster."""
+"""Checks writes against the Pod Security labels, LimitRanges, ResourceQuotas and admission policies of a cluster.
+
+A policy that cannot be evaluated admits the write.
+"""
 
 from collections.abc import Collection, Iterable
 from typing import cast
 
 import msgspec
 
+from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.limit_ranges import check_limit_range, get_resources
 from scheduler.engine.admission.quota import Consumer, Quota
-from scheduler.engine.admission.rejections import Rejected, RejectionCode
+from scheduler.engine.admission.rejections import Denied, Rejected, RejectionCode
+from scheduler.engine.admission.requests import Request
 from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.errors import aggregate
-from scheduler.engine.objects import LimitRange, ObjectKey, Pod, ResourceList, decode
+from scheduler.engine.objects import LimitRange, ObjectKey, Pod, ResourceList, decode, key_of, merge_patch
 from scheduler.engine.objects.admission_policies import ResourceQuota
 from scheduler.engine.objects.base import Manifest, get_key, namespace_of
+from scheduler.engine.state.listing import is_missing
 from scheduler.engine.state.pod_security import check_pod_security
+from scheduler.engine.state.policy_rulings import Ruling, has_policies, rule_on_request
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.write_requests import (
+    build_copy_creation,
+    build_creation,
+    build_deletion,
+    build_eviction,
+    build_stored_manifest,
+    build_update,
+)
 from scheduler.engine.values.quantity import canonical, parse, read_quantities
 from scheduler.engine.values.requests import add_requests
 
 CONSUMERS = ("Pod", "PersistentVolumeClaim")
 UNSEEN_USAGE = "podium.dev/unseen-usage"
 """A quota's annotation with the usage of the objects that the input lacks, as JSON."""
+_IDENTITY_AND_STATUS = ("apiVersion", "kind", "metadata", "status")
 GRACE_US = 30 * SECOND_US  # the default terminationGracePeriodSeconds
 QUOTA_RELEASE_US = GRACE_US + 300 * SECOND_US  # a quota notices the end of a grace period only at its next resync
 
@@ -35,6 +51,13 @@ class Policies:
         """Set up the checks. Objects in `ignored` are in the state but not yet admitted, so they use no quota."""
         self._state, self._ignored = state, ignored
         self._quotas: dict[str, list[Quota]] = {}
+        self._admitted_spec: Manifest | None = None
+
+    def check_replica(self, pod: Manifest) -> None:
+        """Raise Denied if an admission policy denies a controller's pod. Replicas that share a spec are alike."""
+        if has_policies(self._state) and pod["spec"] is not self._admitted_spec:
+            ruling = _check_request(self._state, build_creation(self._state, "Pod", pod))
+            self._admitted_spec = None if ruling.reads_name else pod["spec"]
 
     def admit(self, new: Consumer) -> str:
         """Return the API server's error, or "" after charging the object to its quotas."""
@@ -120,8 +143,93 @@ def _read_unseen_usage(state: SimulationState, namespace: str, name: str) -> Res
 
 
 def explain_refusal(state: SimulationState, kind: str, admitted: Manifest) -> str:
-    """Return the API server's error if `Policies` forbid this new object, or else ""."""
+    """Return the API server's error if `Policies` or an admission policy forbid this new object, or else ""."""
+    try:
+        check_creation(state, kind, admitted)
+    except Rejected as error:
+        return str(error)
     return Policies(state).admit(cast(Consumer, decode(kind, admitted))) if kind in CONSUMERS else ""
+
+
+def check_creation(state: SimulationState, kind: str, manifest: Manifest) -> None:
+    """Raise Denied if an admission policy denies the new object."""
+    if has_policies(state):
+        _check_request(state, build_creation(state, kind, manifest))
+
+
+def check_update(
+    state: SimulationState, kind: str, new: Manifest, old: Manifest | None = None, *, is_partial: bool = False
+) -> None:
+    """Raise Denied if an admission policy denies the update of an existing object.
+
+    Without the whole `old` manifest, only the fields that the engine reads show whether anything changes.
+    """
+    if not has_policies(state):
+        return
+    if old is None:
+        typed = state.cluster.get(*key_of(kind, new)), decode(kind, new)
+        is_sent = is_updating_request(*map(msgspec.to_builtins, typed))
+    else:
+        is_sent = is_updating_request(old, new)
+    if is_sent:
+        _check_request(state, build_update(state, kind, new, is_partial=is_partial))
+
+
+def check_patch(state: SimulationState, key: ObjectKey, patch: Manifest) -> None:
+    """Do `check_update` for a JSON merge patch."""
+    if has_policies(state):
+        check_update(state, key[0], merge_patch(build_stored_manifest(state, key), patch), is_partial=True)
+
+
+def check_deletion(state: SimulationState, key: ObjectKey) -> None:
+    """Raise Denied if an admission policy denies the deletion of the object, if that exists."""
+    if has_policies(state) and state.cluster.get(*key) is not None:
+        _check_request(state, build_deletion(state, key))
+
+
+def explain_staying(state: SimulationState, pod: Pod, *, is_eviction: bool) -> str:
+    """Return the error of an admission policy that denies the pod's eviction or deletion, or else ""."""
+    if not has_policies(state):
+        return ""
+    request = build_eviction(pod) if is_eviction else build_deletion(state, get_key("Pod", pod))
+    return rule_on_request(state, request, hides_values=state.is_shared).denial
+
+
+def explain_copy_refusal(state: SimulationState, pod: Pod) -> str:
+    """Return the API server's error for the copy of a pod whose controller is not simulated, or else ""."""
+    name = pod.spec.priority_class_name
+    if name and name not in SYSTEM_PRIORITIES and is_missing(state, "PriorityClass", "", name):
+        return f"no PriorityClass with name {name} was found"
+    try:
+        check_pod_security(state, namespace_of(pod), pod)
+        if has_policies(state):
+            _check_request(state, build_copy_creation(pod))
+    except Rejected as error:
+        return error.detail
+    return ""
+
+
+def is_updating_request(old: Manifest, new: Manifest) -> bool:
+    """Return whether a client would send the new version to the object itself, and not only to its status."""
+    return _select_own_fields(old) != _select_own_fields(new)
+
+
+def _select_own_fields(manifest: Manifest) -> tuple[object, ...]:
+    metadata = manifest["metadata"]
+    annotations = metadata.get("annotations") or {}
+    return (
+        metadata.get("labels") or {},
+        {name: text for name, text in annotations.items() if not name.startswith("podium.dev/")},
+        {name: part for name, part in manifest.items() if part and name not in _IDENTITY_AND_STATUS},
+    )
+
+
+def _check_request(state: SimulationState, request: Request) -> Ruling:
+    """What every reader will see must not reveal a sensitive value, so a shared state evaluates none."""
+    ruling = rule_on_request(state, request, hides_values=state.is_shared)
+    if ruling.denial:
+        raise Denied(request, ruling.denial)
+    return ruling
 
 
 def find_forbidden(state: SimulationState, unapplied: Iterable[ObjectKey]) -> dict[ObjectKey, str]:

@@ -10,13 +10,14 @@ from msgspec import to_builtins
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
-from scheduler.engine.events import CoverageChanged
+from scheduler.engine.events import CoverageChanged, EventRecorded
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import Node, ObjectKey, Pod, kind_of, merge_patch
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
 from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.pods import (
+    COPIED,
     DELETED_BY,
     DELETION_CAUSE,
     PodCondition,
@@ -33,7 +34,7 @@ from scheduler.engine.state.listing import NEEDED_KINDS, is_missing
 from scheduler.engine.state.node_conditions import is_out_of_service
 from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
-from scheduler.engine.state.policies import GRACE_US
+from scheduler.engine.state.policies import GRACE_US, explain_copy_refusal
 from scheduler.engine.state.removal import Hold, collect_garbage, remove, remove_ephemeral_claims
 from scheduler.engine.state.state import SimulationState
 
@@ -43,7 +44,10 @@ _DISRUPTIONS = {"preempted": "PreemptionByScheduler", "evicted": "EvictionByEvic
 
 def delete(state: SimulationState, command: DeleteObject) -> None:
     key = command.kind, command.namespace, command.name
-    delete_gracefully(state, key, command.cause, command.by, command.grace_seconds)
+    if command.is_requeued:
+        remove(state, *key, command.cause, command.by)
+    else:
+        delete_gracefully(state, key, command.cause, command.by, command.grace_seconds)
     if command.kind in NEEDED_KINDS and not command.cause and not is_missing(state, *key):
         # Otherwise it would be taken for an object that the input lacks, and that the cluster may well have.
         state.emit(CoverageChanged(to_builtins(state.settings.get_coverage().merge(Coverage(deleted=(key,))))))
@@ -64,8 +68,11 @@ def delete_gracefully(
     hold = _build_hold(state, seconds, reason)
     target = state.cluster.get(*key)
     remove(state, *key, cause, by, hold=hold)
-    if hold and isinstance(target, Pod) and is_active(target):
-        count_job_failure(state, target, cause, by, begins=True, ends=target.key not in state.pods)
+    if not isinstance(target, Pod):
+        return
+    if is_active(target) or is_stopping(target):
+        count_job_failure(state, target, cause, by, begins=is_active(target), ends=target.key not in state.pods)
+    if hold and is_active(target):
         sync_simulated_budgets(state, key[1])
 
 
@@ -145,6 +152,12 @@ def is_cut_off(state: SimulationState, pod: Pod) -> bool:
     return node is not None and get_readiness(node) == "Unknown"
 
 
+def has_cut_off_pod(state: SimulationState, owner: ObjectKey) -> bool:
+    """Return whether one of the controller's pods is Terminating on an unreachable node."""
+    pods = (state.pods[f"{key[1]}/{key[2]}"] for key in objects.owners_of(state, owner[1]).of(owner, "Pod"))
+    return any(pod.is_terminating and is_cut_off(state, pod) for pod in pods)
+
+
 def stop_pods(state: SimulationState, command: StopPods) -> None:
     while (key := state.node_timers.stops.first(LATEST_US)) is not None:
         remove_stopped_pod(state, state.pods[key])
@@ -174,12 +187,22 @@ def _copy_pod(state: SimulationState, pod: Pod) -> Manifest:
 
 
 def recreate_pod(state: SimulationState, pod: Pod, copy: Manifest) -> None:
-    """Add the copy of a pod, in place of its controller."""
+    """Add the copy of a pod, in place of its controller, unless the API server would refuse it."""
+    if refusal := explain_copy_refusal(state, pod):
+        state.emit(EventRecorded(*get_key("Pod", pod), "Warning", "FailedCreate", f"Error creating: {refusal}"))
+        return
     if pod.key not in state.pods:
         remove_ephemeral_claims(state, pod)
     timestamp = to_rfc3339(state.now_us // SECOND_US * SECOND_US)
-    objects.add(state, AddObject("Pod", assign_identity("Pod", copy, timestamp)))
+    objects.add(state, AddObject("Pod", assign_identity("Pod", mark_copy(pod, copy), timestamp)))
     state.create_claims(state.pods[f"{namespace_of(pod)}/{copy['metadata']['name']}"])
+
+
+def mark_copy(pod: Pod, copy: Manifest) -> Manifest:
+    """Return the copy of a pod, marked if Podium knows nothing of its kind of controller."""
+    if controller_of(pod) or find_pod_operator(pod):
+        return copy
+    return merge_patch(copy, {"metadata": {"annotations": {COPIED: "true"}}})
 
 
 def replace_lost_pod(state: SimulationState, pod: Pod) -> None:

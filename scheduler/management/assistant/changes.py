@@ -1,4 +1,4 @@
-"""The tool that makes changes on a copy, runs them as the dashboard runs an edit, and prints their effects."""
+"""The tool that makes changes on a copy, forecasts them as the dashboard would, and prints their effects."""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -8,7 +8,9 @@ import msgspec
 from pydantic import BaseModel, ConfigDict, Field
 
 from scheduler.analysis.caveats import format_title
+from scheduler.analysis.stepping import examine_snapshot
 from scheduler.diagnosis.unsimulated import find_unsimulated
+from scheduler.engine.commands import OWN_GRACE_PERIOD, DrainNodes
 from scheduler.engine.errors import Invalid, PodiumError, aggregate
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
@@ -17,7 +19,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.actions import FILE_ACTIONS, prepare_step
-from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.evictions import plan_drain
@@ -36,8 +38,8 @@ from scheduler.services.settling import MAX_STEPS
 from scheduler.services.what_if import MAX_TEXT_BYTES
 from scheduler.services.workloads import explain_replica_override
 from scheduler.what_if.edit_effects import weigh_edit
-from scheduler.what_if.edit_outcome import describe_edit
-from scheduler.what_if.edits import simulate_edit
+from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
+from scheduler.what_if.forecast.wording import describe_forecast
 
 _STRICT_KINDS = ("Pod", "PersistentVolumeClaim", "PersistentVolume", "ResourceClaim")
 _DEFAULTED_FIELDS = {"imagePullPolicy", "terminationMessagePath", "terminationMessagePolicy"}
@@ -62,11 +64,12 @@ class _Copy:
     """A copy of the cluster, with the `events` of the changes made so far, and `notes` on doubtful ones."""
 
     def __init__(self, cluster: LoadedCluster, before: Simulation) -> None:
-        self._cluster, self._state = cluster, fork(before, autoscalers=True)
+        self._cluster, self._state = cluster, fork_for_run(before)
         self._written: dict[ObjectKey, Manifest] = {}
         self.events: list[Event] = []
         self.notes: list[str] = []
         self.drained: list[str] = []
+        self.drains: list[Event] = []
 
     def load_manifest(self, key: ObjectKey) -> Manifest | None:
         return self._written.get(key) or self._cluster.load_manifest(key)
@@ -78,7 +81,9 @@ class _Copy:
             raise Invalid(f"{format_title(key)} {hint}")
         action = FILE_ACTIONS[step.action]
         with state.use_manifests(self.load_manifest):
-            if action.takes == "name":
+            if step.action == "drain":
+                self._drain_node(key[2])
+            elif action.takes == "name":
                 play_step = prepare_step(state, ScenarioStep(state.now_us, action.stored_name, *key))
                 play_step()
                 self.events += state.take_emitted()
@@ -86,8 +91,12 @@ class _Copy:
                 self._write_object(key, step)
             changed = state.changes.manifests.keys() | state.changes.patches.keys()
             self._written |= {other: state.get_manifest(other) for other in changed if state.cluster.get(*other)}
-        if step.action == "drain":
-            self.drained.append(key[2])
+
+    def _drain_node(self, name: str) -> None:
+        events = self._state.handle(DrainNodes((name,), grace_seconds=OWN_GRACE_PERIOD, requeues=False))
+        self.events += events
+        self.drains += events
+        self.drained.append(name)
 
     def _write_object(self, key: ObjectKey, step: Step) -> None:
         state = self._state
@@ -102,11 +111,6 @@ class _Copy:
         events = apply_manifests(state, [new])
         _check_change(state, key, old, getattr(events[0].happening, "manifest", new))
         self.events += events
-
-    @property
-    def is_drain(self) -> bool:
-        """Whether every changed node is drained, as an edit's run takes for granted in a drain."""
-        return bool(self.drained) and all(name in self.drained for kind, _, name in self._written if kind == "Node")
 
 
 def _check_change(state: Simulation, key: ObjectKey, old: Manifest | None, new: Manifest) -> None:
@@ -187,13 +191,13 @@ def try_changes(cluster: LoadedCluster, asked: ChangesArguments, progress: Progr
     if not copy.events:
         return Answer([Row("no improvement: The changes leave every object as it is.")], "no improvement")
     stuck = find_unsimulated(before, MAX_STEPS, progress)
-    run, result = simulate_edit(
-        before, copy.events, copy.load_manifest, MAX_STEPS, progress, stuck, is_drain=copy.is_drain
-    )
-    outcome = describe_edit(run, result)
-    if run.is_exhausted:
+    facts = examine_snapshot(before)
+    edit = PlannedEdit(before, copy.events, lambda state: facts, stuck, copy.events, copy.drains)
+    pair = forecast_edit(edit, MAX_STEPS, progress)
+    outcome = describe_forecast(pair)
+    if pair.is_exhausted:
         return Answer([Row(f"unknown: {outcome.heading}")], "unknown")
-    verdict, effects, untested = weigh_edit(run, result)
+    verdict, effects, untested = weigh_edit(pair, pair.result)
     rows = [Workload.from_result(row, effect, strip_markup(row.cause)) for effect, row in effects]
     doubt = untested and f"Podium cannot test whether this helps {untested}."
     counts = ", ".join(f"{number:,} {effect}" for effect, number in Counter(row.status for row in rows).items())
@@ -201,7 +205,7 @@ def try_changes(cluster: LoadedCluster, asked: ChangesArguments, progress: Progr
     lines = [
         f"{verdict}: {join_sentences(doubt, strip_markup(outcome.text))}",
         *dict.fromkeys(copy.notes),
-        *_describe_blocked_drains(run.after, copy.drained),
+        *_describe_blocked_drains(pair.edited.after, copy.drained),
         f"Not checked: {unchecked}.",
         "",
     ]

@@ -8,12 +8,12 @@ from collections.abc import Collection, Iterator
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.objects import ObjectKey, Pod, merge_patch
-from scheduler.engine.objects.base import Manifest, get_key, namespace_of
+from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.write_requests import build_eviction, build_stored_manifest
 from scheduler.what_if.admission.reviews import (
     Review,
-    build_stored_manifest,
     has_reviewers,
     review_deletion,
     review_request,
@@ -39,8 +39,7 @@ def judge_drain(assessment: Assessment, name: str) -> Iterator[Caveat]:
         if review.doubt:
             yield UNCHECKED_POLICIES
     for pod in (found.pod for found in run.before.cluster.pods_on(name) if not is_node_bound(found.pod)):
-        metadata = {"name": pod.name, "namespace": namespace_of(pod)}
-        review = review_request(run, Request({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata}))
+        review = review_request(run, build_eviction(pod))
         assessment.webhooks += review.webhooks
         if review.refusal:
             cause = f"Its eviction is refused: {review.refusal}."

@@ -106,7 +106,7 @@ class Differences:
             effect = self._find_effect(old, new, follows_nodes)
             if effect:
                 self.effects.append(effect)
-            if key in required or (effect and effect.fate < Fate.ELSEWHERE):
+            if own_lives and (key in required or (effect and effect.fate < Fate.ELSEWHERE)):
                 self.own_lives += own_lives
             elif key in reviewed:
                 self.own_lives += [life for life in new.lives if not life.deletion]

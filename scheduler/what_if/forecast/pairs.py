@@ -12,6 +12,7 @@ from scheduler.engine.events import Event, ObjectDeleted
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.state.policies import explain_copy_refusal
 from scheduler.what_if.admission.reviews import has_reviewers
 from scheduler.what_if.edit_assessment import TIES, EditAssessment, Unsimulated, get_written_key
 from scheduler.what_if.forecast.differences import Differences, Fate
@@ -120,9 +121,11 @@ class RunPair:
             shorter.wait_until(longer.after.now_us)
 
     def _list_reviewed(self) -> set[ObjectKey]:
-        """Return the controllers whose new pods must be judged even if they fare alike: Run enforces no policies."""
+        """Return the controllers whose new pods must be judged even if they fare alike: a rule may be undecided."""
+        if not has_reviewers(self.edited.after):
+            return set()
         changes_admission = any(key[0] in ADMISSION_INPUTS for key in self.assessment.edited)
-        return set(self.baseline.replicas) if changes_admission and has_reviewers(self.edited.after) else set()
+        return set(self.baseline.replicas if changes_admission else self.assessment.required)
 
     def _prepare_assessment(self) -> None:
         run, state, assessment = self.edited, self.edited.after, self.assessment
@@ -144,8 +147,9 @@ class RunPair:
             if is_lost and effect.owner[0] == "Pod" and effect.owner not in judged:
                 result.workloads = [row for row in result.workloads if row.key != effect.owner]
                 result.workloads.append(WorkloadResult(*effect.owner, 1, 0, 1, "down", "It never gets a node."))
-        lives = (life for life in self.differences.own_lives if life.cause != "owner deleted")
-        uncontrolled = {life.controller for life in lives if life.deletion and needs_copy(state, life.pod)}
+        lives = (life for life in self.differences.own_lives if life.deletion and life.cause != "owner deleted")
+        lost = (life for life in lives if needs_copy(state, life.pod))
+        uncontrolled = {life.controller for life in lost if not explain_copy_refusal(state, life.pod)}
         for row in result.workloads:
             has_lost_pods = row.status in FAILING or (row.status != "removed" and row.after < row.before)
             is_unreplaced = has_lost_pods and row.controller in uncontrolled

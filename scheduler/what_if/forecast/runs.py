@@ -6,37 +6,40 @@ from collections.abc import Iterable, Sequence
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.autoscaling.review import Launch, list_launches
 from scheduler.analysis.preparation import choose_samples
-from scheduler.analysis.settling import Failures
-from scheduler.analysis.stepping import ControllerStarter, LoadFacts, force_controllers
+from scheduler.analysis.stepping import LoadFacts, force_controllers
 from scheduler.analysis.workloads import count_all_replicas, summarize_workloads
 from scheduler.engine.events import Event, ObjectDeleted, Reconciled
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome, Wait
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.work import AUTOSCALER
+from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.forecast.lives import PodLife, PodLives
 from scheduler.what_if.run import Progress, Run
 
 
 class ForecastRun(Run):
-    """A run without what-if's assumptions: the scenario plays, pods finish, and grace periods take their time.
+    """One of a forecast's two runs, which follows its pods' lives so that it can be compared with the other.
 
     `progress` is called at every step. After `play`, `last_seq` and `end_us` are where Run would stop.
     """
 
-    copies_pods = False
+    _report_every = 1
 
     def __init__(
         self, source: Simulation, load_facts: LoadFacts, max_steps: int, progress: Progress | None, seed: int = 0
     ) -> None:
-        super().__init__(source, max_steps=max_steps, seed=seed, progress=progress, keep_events=True)
-        state = self.after
-        state.stops_at_once, state.departures = False, source.departures.copy()
-        state.defaulting_namespaces = source.defaulting_namespaces
-        self.source, self.load_facts, self.lives = source, load_facts, PodLives(source, state)
+        super().__init__(
+            source,
+            max_steps=max_steps,
+            seed=seed,
+            progress=progress,
+            keep_events=True,
+            assumptions=AS_RUN,
+            load_facts=load_facts,
+        )
+        self.source, self.load_facts, self.lives = source, load_facts, PodLives(source, self.after)
         self.last_seq, self.end_us = source.seq, source.now_us
-        self._failures, self._starter = Failures(), ControllerStarter(load_facts)
 
     def replay(self, events: Sequence[Event]) -> None:
         for event in events:
@@ -48,17 +51,6 @@ class ForecastRun(Run):
         self.check_demand(summarize_workloads(self.after).values())
         self.settle()
         self.last_seq, self.end_us = self.after.seq, self.after.now_us
-
-    def settle(self) -> None:
-        state = self.after
-        if self.is_exhausted:
-            return
-        self._record(self._starter.follow_step(state, ()))
-        if self.seed and not len(state.agenda):
-            self._let_controllers_start()
-        self._drive(lambda state: self._failures.get_ending(state).find_next_us(state))
-        if self.outcome is RunOutcome.IDLE and self._failures.get_ending(state).is_out_of_time:
-            self.outcome, self.is_out_of_time = RunOutcome.EXHAUSTED, True
 
     @property
     def is_idle(self) -> bool:
@@ -74,21 +66,6 @@ class ForecastRun(Run):
         has_scaled = any(reconcile.object_kind == AUTOSCALER for reconcile in reconciles)
         self._record(force_controllers(self.after, self.load_facts, wakes_autoscalers=has_scaled))
         return True
-
-    def _drive(self, wait: Wait) -> None:
-        if self.is_exhausted:
-            return
-        driver, budget = Driver(self.after, wait=wait), Budget(steps=self.max_steps - self._steps_taken)
-        for events in driver.iterate_steps(lambda: len(self.created) > self.max_steps, budget):
-            self._failures.observe(events)
-            self._record([*events, *self._starter.follow_step(self.after, events)])
-            self._steps_taken += 1
-            if self._progress:
-                self._progress(self.stage, len(self.bound), 0)
-        self.outcome = RunOutcome.IDLE if driver.outcome is RunOutcome.IDLE else RunOutcome.EXHAUSTED
-
-    def _react(self) -> None:
-        """Add nothing to what the engine does."""
 
     def _record(self, events: Iterable[Event]) -> None:
         events = list(events)

@@ -216,10 +216,19 @@ def _describe_context(pair: RunPair) -> Iterator[str]:
     if removed := pair.result.nodes_removed:
         yield f"autoscalers remove {count(len(removed), 'node')}"
     for key in sorted(pair.assessment.edited_owners):
-        old, new = (getattr(run.after.cluster.get(*key), "replicas", None) for run in (pair.without, pair.edited))
-        if new and old != new and (autoscaler := find_autoscaler(pair.edited.after, key)):
-            yield f"HorizontalPodAutoscaler `{autoscaler.name}` is not simulated, and would set the replicas again"
+        yield from _describe_autoscaler(pair, key)
     if placed := pair.assessment.stuck.describe_placed(pair.edited.after):
         yield placed
     if pair.pending and pair.result.verdict != "fails":
         yield f"{count(pair.pending, 'pod stays', 'pods stay')} Pending"
+
+
+def _describe_autoscaler(pair: RunPair, key: ObjectKey) -> Iterator[str]:
+    if (autoscaler := find_autoscaler(pair.edited.after, key)) is None:
+        return
+    old, new = (getattr(run.after.cluster.get(*key), "replicas", None) for run in (pair.without, pair.edited))
+    name = f"HorizontalPodAutoscaler `{autoscaler.name}`"
+    if key in pair.assessment.corrections:
+        yield f"{name} sets {count(new or 0, 'replica')}, and its metrics are not simulated"
+    elif new and old != new:
+        yield f"the metrics of {name} are not simulated, and would set the replicas again"

@@ -5,15 +5,17 @@ from scheduler.analysis.workloads import count_desired, find_controller, get_wor
 from scheduler.engine.controllers.writing import read_status_count
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import KINDS, ObjectKey, api_kind, kind_of
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import Manifest, get_key, read_field
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.operators.demand import read_scaling
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import autoscalers
 from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.validation.rules import MAX_INT32
 from scheduler.fixes.patches import get_path
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Release
+from scheduler.what_if.run import Run
 
 
 def autoscale(assessment: Assessment, key: ObjectKey, manifest: Manifest, release: Release) -> Manifest:
@@ -30,9 +32,26 @@ def predict_replicas(
     """Return `count_autoscaled`, and add it to the assumptions."""
     predicted = count_autoscaled(assessment.run.after, key, replicas, release, is_changed=is_changed)
     if predicted is not None:
+        _pass_on_bounds(assessment.run, key, release)
         text = f"{format_title(key)} is tried with {count(predicted, 'replica')}. Its autoscaler may add more."
         assessment.add(Caveat.assumption("autoscaled-replicas", text, subject=key))
     return predicted
+
+
+def _pass_on_bounds(run: Run, key: ObjectKey, release: Release) -> None:
+    """Give the workload's HorizontalPodAutoscaler the bounds of the release's ScaledObject, as KEDA would."""
+    autoscaler, bounds = autoscalers.find_autoscaler(run.after, key), _find_bounds(key, release)
+    if autoscaler and bounds:
+        least, most = bounds
+        spec = {"minReplicas": max(least, 1), "maxReplicas": MAX_INT32 if most is None else most}
+        run.change("patch", get_key(autoscalers.KIND, autoscaler), {"spec": spec})
+
+
+def _find_bounds(key: ObjectKey, release: Release) -> tuple[int, int | None] | None:
+    """Return the fewest and most replicas that a custom autoscaler in the release allows the workload."""
+    target = api_kind(key[0]), *key[1:]
+    scalings = filter(None, map(read_scaling, release.others))
+    return next(((least, most) for scaled, least, most in scalings if scaled == target), None)
 
 
 def count_autoscaled(
@@ -42,11 +61,10 @@ def count_autoscaled(
 
     If the autoscaler can scale from zero and the template `is_changed`, at least one pod is tried.
     """
-    target = api_kind(key[0]), *key[1:]
     autoscaler = autoscalers.find_autoscaler(state, key)
     needed = _count_needed(read_field(autoscaler.status, Manifest, {})) if autoscaler else 0
-    if scaling := next((found for found in map(read_scaling, release.others) if found and found[0] == target), None):
-        _, least, most = scaling
+    if bounds := _find_bounds(key, release):
+        least, most = bounds
         replicas = max(replicas, needed, least, int(is_changed))
         return replicas if most is None else min(replicas, most)
     return autoscalers.clamp_replicas(autoscaler, max(replicas, needed) if replicas else 0) if autoscaler else None

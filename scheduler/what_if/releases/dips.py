@@ -92,6 +92,10 @@ class Dips:
         return [*counts, ready]
 
 
+def describe_cut(applied: int, restored: int) -> str:
+    return f"Its replicas are set to {applied:,} until the autoscaler raises them to {restored:,}."
+
+
 def _count_allowed(state: SimulationState, key: ObjectKey, is_replaced: bool) -> int:
     """Return how many pods the workload's strategy may take down at once."""
     kind, workload = key[0], state.cluster.get(*key)

@@ -24,7 +24,7 @@ from scheduler.what_if.question import Question
 from scheduler.what_if.releases.autoscaling import apply_autoscalers, autoscale, count_autoscaled, list_scaled
 from scheduler.what_if.releases.checks import check_creation, check_namespace, check_update, refuse
 from scheduler.what_if.releases.custom import apply_custom_resources
-from scheduler.what_if.releases.dips import RECREATED, REPLICAS_CUT
+from scheduler.what_if.releases.dips import RECREATED, REPLICAS_CUT, describe_cut
 from scheduler.what_if.releases.rollouts import get_partition, is_paused, judge_rollouts
 from scheduler.what_if.releases.server_answers import add_injected, get_injected, record_server_answers
 from scheduler.what_if.releases.tool_checks import (
@@ -254,7 +254,7 @@ class Installation:
             manifest["spec"].get("replicas", 1) for manifest in (update.old, update.stored, stored)
         )
         if applied < min(old, restored):
-            cause = f"Its replicas are set to {applied:,} until the autoscaler raises them to {restored:,}."
+            cause = describe_cut(applied, restored)
             stored, self._cuts[key], self.dip_causes[key] = update.stored, restored, (REPLICAS_CUT, cause)
             if count_autoscaled(state, key, applied, self._release) == 0:
                 self.scaled_to_zero.add(key)

@@ -11,16 +11,12 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.webhooks import explain_failing_call, find_webhooks, get_namespace_labels, list_webhooks
+from scheduler.engine.state.write_requests import build_creation, build_stored_manifest
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
-from scheduler.what_if.admission.reviews import (
-    build_stored_manifest,
-    has_reviewers,
-    lacks_values,
-    review_deletion,
-    review_request,
-)
+from scheduler.what_if.admission.reviews import has_reviewers, review_admitted, review_deletion, review_request
 from scheduler.what_if.assessment import Assessment
+from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.contents import Contents
 
@@ -57,8 +53,7 @@ def judge_replica_sets(assessment: Assessment) -> Iterator[Caveat]:
             continue
         owner = find_controller(run.after, key)
         if owner != key and assessment.required.get(owner) and owner not in assessment.failures:
-            request = Request(build_stored_manifest(run.after, key), lacks_values=lacks_values(run.after, key))
-            review = review_request(run, request)
+            review = review_admitted(run, build_creation(run.after, key[0], build_stored_manifest(run.after, key)))
             assessment.webhooks += review.webhooks
             if review.refusal:
                 assessment.failures[owner] = f"The API server refuses its ReplicaSet: {review.refusal}."
@@ -68,22 +63,22 @@ def judge_replica_sets(assessment: Assessment) -> Iterator[Caveat]:
 
 def judge_deletions(assessment: Assessment, release: Release) -> Iterator[Caveat]:
     """Review the deletion of the objects that the release removes, and of one pod that each rollout replaces."""
-    before, after = assessment.run.before, assessment.run.after
+    run, before = assessment.run, assessment.run.before
     if not has_reviewers(before):
         return
     keys = [key for key in sorted(assessment.deleted) if before.cluster.get(*key)]
-    for key in (found for found in assessment.required if before.cluster.get(*found)):
-        gone = (
-            pod for pod in summarize_workload(before, key).pods if getattr(after.pod(pod.key), "uid", "") != pod.uid
-        )
+    for key in (required for required in assessment.required if before.cluster.get(*required)):
+        gone = (pod for pod in summarize_workload(before, key).pods if pod.key in run.deleted)
         keys += [get_key("Pod", pod) for pod in islice(gone, 1)]
     recorded = {answer.key: answer.removed for answer in release.server_answers.values() if answer.removed}
     for key, old in (recorded | {key: build_stored_manifest(before, key) for key in keys}).items():
-        review = review_deletion(assessment.run, old)
+        review = review_deletion(run, old)
         assessment.webhooks += review.webhooks
         if review.doubt:
             yield UNCHECKED_POLICIES
-        if review.refusal:
+        if review.refusal and run.assumptions == AS_RUN:  # Run has carried it out, as for the garbage collector
+            yield Caveat.about("admission", key, f"a real API server refuses its deletion: {review.refusal}.")
+        elif review.refusal:
             yield Caveat.blocker("deletion-refused", key, f"Its deletion is refused: {review.refusal}.")
 
 

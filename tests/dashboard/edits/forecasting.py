@@ -1,14 +1,18 @@
 """Forecasts a stored cluster's last edit, and runs it as the runner does."""
 
 import html
+from collections import Counter
 from pathlib import Path
 
 from django.utils.html import strip_tags
 
+from scheduler import store
+from scheduler.analysis.workload_changes import list_lost_nodes
+from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, find_pod_controller
 from scheduler.manifests.sources import Source
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
-from scheduler.services import forecasts
+from scheduler.services import cluster_branch, forecasts
 from scheduler.services.imports import cluster_import
 from scheduler.services.runs import run_to_end
 
@@ -30,6 +34,26 @@ def finish_run(cluster):
     while run.advance():
         pass
     cluster.refresh_from_db()
+
+
+def check_forecast_counts(cluster):
+    """Run a branch of the cluster, assert that every count of the last edit's forecast holds, and return the state."""
+    pair = forecasts.get_pair(cluster, [get_last_edit(cluster)])
+    branch = cluster_branch(cluster.pk)
+    finish_run(branch)
+    state = store.state_at(branch.pk)
+    ends = count_all_replicas(state, list_lost_nodes(state))
+    for row in pair.result.workloads:
+        end = ends.get(row.controller) or WorkloadSummary(row.controller)
+        assert row.after == end.ready, (row, end)
+        assert row.desired == end.desired or not end.desired, (row, end)
+    assert pair.pending == len(state.queue)
+    assert _count_places(pair.edited.after) == _count_places(state)
+    return state
+
+
+def _count_places(state):
+    return Counter((find_pod_controller(state, pod), pod.node_name) for pod in state.pods.values())
 
 
 def import_production():

@@ -115,15 +115,18 @@ def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
 
 @pytest.mark.database
 def test_a_doubt_outlasts_run_and_an_edit_in_the_past(tmp_path, admin_client):
-    cluster = import_objects(tmp_path, [*WEB_ON_A, *policy("false", "pods", operations=("CREATE",))])
+    cluster = import_objects(tmp_path, [*WEB_ON_A, *policy("params.allows", "pods", operations=("CREATE",))])
     start = cluster.seq
     workloads_scale(cluster.pk, [WEB], 3)
-    assert read_answer(cluster) == ("fails", "`default/web` would still have **2 of 3** replicas ready.")
+    assert read_answer(cluster) == (
+        "unknown",
+        "`default/web` would fit at **3 replicas**, but a real cluster may differ.",
+    )
     finish_run(cluster)
     edit_at(cluster.pk, start, cluster.seq, lambda: services.object_create(cluster.pk, a_node("c")))
     finish_run(cluster)
     for page in ("problems/", "workloads/Deployment/default/web/"):
-        assert ["refuses its pods" in text for text in admin_client.get(f"/c/test/{page}").context["warned"]] == [True]
+        assert ["may deny it" in text for text in admin_client.get(f"/c/test/{page}").context["warned"]] == [True]
 
 
 def test_run_does_not_seem_to_fix_what_it_lacks_the_cause_of(tmp_path):

@@ -42,8 +42,8 @@ def test_all_pods_share_one_dry_run_for_each_state(admin_client, cluster, runs):
     for path in ("default/web-50/?settle=1", "default/web-51/", "default/web-52.json", "default/web-53/issue.md"):
         page = admin_client.get(PODS + path).text
         assert (LOSES in page, WAITING in page) == (True, False)
-    listed = admin_client.get(f"{PODS}?settle=1").text
-    assert (WAITING in listed, "&amp;settle" in listed, "?settle=1&" in listed) == (False, False, False)
+    listed = admin_client.get(f"{PODS}?wait=1").text
+    assert (WAITING in listed, "&amp;wait" in listed, "?wait=1&" in listed) == (False, False, False)
     assert len(runs) == 1
     services.cycle_step(cluster.pk)
     assert WAITING in admin_client.get(f"{PODS}default/web-50/").text
@@ -68,7 +68,7 @@ def test_the_shared_dry_run_gives_each_pod_the_result_of_its_own(admin_client, c
         ("pods/a/b/", "", False),
         ("pods/a/b/nodes.json", "", False),
         ("pods/a/b/", "tab=nodes&settle=1", True),
-        ("pods/", "settle=1", True),
+        ("pods/", "wait=1", True),
         *((path, "", True) for path in ("pods/a/b.json", "pods/a/b/issue.md", "pods.csv", "pods.json")),
     ],
 )

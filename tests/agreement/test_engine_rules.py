@@ -1,0 +1,329 @@
+"""Admission policies, a Job's limits and an autoscaler's bounds give what-if, the forecast and Run one answer."""
+
+import json
+from unittest.mock import patch
+
+import pytest
+
+from scheduler import services, store
+from scheduler.analysis.workloads import summarize_workload
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import strip_markup
+from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.pods import COPIED
+from scheduler.engine.state import policy_rulings
+from scheduler.engine.state.expressions import Evaluation
+from scheduler.management.assistant.changes import ChangesArguments, try_changes
+from scheduler.models import Node
+from scheduler.services.pods import pods_clone, pods_requeue
+from scheduler.services.workloads import workloads_scale
+from scheduler.store.visibility import limit_values
+from scheduler.what_if.comparison import compare_states
+from tests.agreement.change_cases import build_autoscaler, build_object
+from tests.dashboard.edits.forecasting import check_forecast_counts, finish_run, forecast_last
+from tests.dashboard.edits.test_edits import import_objects
+from tests.scheduler.admin_page import run_action
+from tests.scheduler.assistant_client import Assistant
+from tests.what_if.asking import ask, ask_command, judged
+from tests.what_if.manifests import budget, deployment, node, pod, running, workload
+from tests.what_if.test_admission import from_server, policy, with_container
+
+pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.sqlite_only]
+NODES = [node("a"), node("b")]
+WEB, ONCE = ("Deployment", "default", "web"), ("Job", "default", "once")
+ONE_REPLICA = [*NODES, *running(deployment("web", 1), "a")]
+JOB = running(workload("Job", "once", fields={"backoffLimit": 0}), "a")
+NO_PODS = policy("false", "pods", operations=("CREATE",))
+
+
+def play(cluster):
+    """Return the last edit's forecast, and the state after Run, whose counts must be the forecast's."""
+    return forecast_last(cluster).outcome, check_forecast_counts(cluster)
+
+
+def count_ready(state, key=WEB):
+    return summarize_workload(state, key).ready
+
+
+def ask_assistant(action, manifest):
+    asked = ChangesArguments(changes=[{"action": action, "object": manifest}])
+    return try_changes(Assistant("--cluster", "test").source.load(), asked, lambda *progress: None)
+
+
+# --- admission policies -----------------------------------------------------------------------------------------------
+
+
+def test_denied_pods_are_not_created_until_the_binding_is_deleted(tmp_path):
+    assert judged(ask([*ONE_REPLICA, *NO_PODS], "apply", [deployment("web", 3)]), "web") == ("fails", "degraded", 1, 1)
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *NO_PODS])
+    workloads_scale(cluster.pk, [WEB], 3)
+    forecast, state = play(cluster)
+    assert (forecast.verdict, count_ready(state)) == ("fails", 1)
+    assert "**1 of 3**" in forecast.heading
+    assert "ValidatingAdmissionPolicy 'rule' with binding 'rule' denied request" in forecast.details
+    finish_run(cluster)
+    services.object_delete(cluster.pk, *identify_manifest(NO_PODS[1]))
+    forecast, state = play(cluster)
+    assert (forecast.verdict, count_ready(state)) == ("ok", 3)
+
+
+EDITS = {
+    "scale": ("deployments", lambda pk: workloads_scale(pk, [WEB], 3)),
+    "update": ("deployments", lambda pk: services.objects_apply(pk, [deployment("web", 1, image="app:2")])),
+    "create": ("deployments", lambda pk: services.object_create(pk, deployment("new", 1))),
+    "delete": ("deployments", lambda pk: services.object_delete(pk, *WEB)),
+    "add a pod": ("pods", lambda pk: services.objects_apply(pk, [pod("new")])),
+    "clone a pod": ("pods", lambda pk: pods_clone(pk, ["default/web-0"], 1)),
+    "requeue": ("pods", lambda pk: pods_requeue(pk, ["default/web-0"])),
+    "cordon": ("nodes", lambda pk: services.nodes_cordon(pk, ["a"])),
+    "drain": ("nodes", lambda pk: services.nodes_drain(pk, ["a"])),
+    "delete a node": ("nodes", lambda pk: services.node_delete(pk, "a")),
+}
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", EDITS)
+def test_a_denied_edit_is_refused_and_writes_nothing(name, tmp_path):
+    resource, edit = EDITS[name]
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("false", resource, operations=("*",))])
+    with pytest.raises(Invalid, match="is forbidden: ValidatingAdmissionPolicy 'rule'"):
+        edit(cluster.pk)
+    assert store.state_at(cluster.pk).seq == cluster.seq
+
+
+def test_a_policy_spares_itself_real_objects_statuses_and_what_does_not_change(tmp_path):
+    rule, binding = policy("false", "*", operations=("*",))
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, rule, binding])
+    services.objects_apply(cluster.pk, [deployment("web", 1), from_server(pod("real", "b")), node("a", cpu=8)])
+    services.objects_apply(cluster.pk, policy("1 > 2", "*", operations=("*",)))
+    services.objects_delete(cluster.pk, map(identify_manifest, (binding, rule)))
+    state = store.state_at(cluster.pk)
+    assert ("default/real" in state.pods, policy_rulings.has_policies(state)) == (True, False)
+
+
+@pytest.mark.parametrize("resource", ["pods", "replicasets", "deployments"])
+def test_an_undecided_policy_admits_with_a_caveat(resource, tmp_path):
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("params.allows", resource)])
+    services.objects_apply(cluster.pk, [deployment("web", 3, image="app:2")])
+    forecast, state = play(cluster)
+    assert (forecast.verdict, count_ready(state)) == ("unknown", 3)
+    assert "rule may deny it" in forecast.text
+
+
+@pytest.mark.parametrize(
+    ("rules", "manifest", "ready", "words"),
+    [
+        (policy("object.spec.replicas <= 2", "replicasets"), deployment("web", 3), 1, "to update its ReplicaSet"),
+        (policy("false", "replicasets"), deployment("web", 1, image="app:2"), 1, "refuses its ReplicaSet"),
+        (policy("false", "pods", operations=("DELETE",)), deployment("web", 0), 1, "to delete its pods"),
+    ],
+)
+def test_every_write_of_a_controller_meets_the_policies(rules, manifest, ready, words, tmp_path):
+    assert ask([*ONE_REPLICA, *rules], "apply", [manifest]).verdict == "fails"
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *rules])
+    services.objects_apply(cluster.pk, [manifest])
+    forecast, state = play(cluster)
+    assert (forecast.verdict, count_ready(state)) == ("fails", ready)
+    assert words in forecast.text
+
+
+def test_a_denied_eviction_leaves_the_pod_on_its_node(tmp_path):
+    objects = [*ONE_REPLICA, *policy("false", "pods/eviction")]
+    assert ask(objects, "drain", nodes=("a",)).verdict == "fails"
+    cluster = import_objects(tmp_path, objects)
+    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False, requeues=False)
+    forecast, state = play(cluster)
+    assert (forecast.verdict, state.pod("default/web-0").node_name) == ("fails", "a")
+    assert "denied request" in forecast.text
+
+
+def test_a_scenario_skips_the_steps_that_a_policy_denies(tmp_path):
+    rule = "object.spec.template.spec.containers.all(c, c.image == 'app:1')"
+    steps = [
+        {"at": "1s", "action": "patch", "object": deployment("web", 1, image="app:2")},
+        {"at": "2s", "action": "update", "object": deployment("web", 1, image="app:3")},
+        {"at": "3s", "action": "add", "object": deployment("new", 1, image="app:4")},
+        {"at": "4s", "action": "patch", "object": deployment("web", 2)},
+    ]
+    (tmp_path / "steps.json").write_text(json.dumps(steps))
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy(rule)])
+    ask_command("scenario", "test", "-f", tmp_path / "steps.json")
+    finish_run(cluster)
+    assert [pod.spec.containers[0].image for pod in store.state_at(cluster.pk).pods.values()] == ["app:1"] * 2
+
+
+def build_secret_web(replicas, secret):
+    return with_container(deployment("web", replicas), env=[{"name": "TOKEN", "value": secret}])
+
+
+@pytest.mark.parametrize("resource", ["pods", "deployments"])
+def test_run_does_not_reveal_a_masked_value_to_a_policy(resource, tmp_path):
+    spec = "object.spec" if resource == "pods" else "object.spec.template.spec"
+    guess = policy(f"{spec}.containers[0].env[0].value != 'hunter2'", resource)
+    for secret, verdict in (("hunter2", "fails"), ("other", "ok")):
+        objects = [*NODES, *running(build_secret_web(1, secret), "a"), *guess]
+        assert ask(objects, "apply", [build_secret_web(3, secret)]).verdict == verdict
+        cluster = services.cluster_create(secret, objects)
+        workloads_scale(cluster.pk, [WEB], 3)
+        with limit_values(lambda: False):
+            masked = forecast_last(cluster).outcome
+        assert (masked.verdict, "may deny it" in masked.text) == ("unknown", True)
+        forecast, state = play(cluster)
+        assert (forecast.verdict, count_ready(state)) == ("ok" if verdict == "ok" else "unknown", 3)
+
+
+@pytest.mark.parametrize(
+    ("expression", "evaluations", "pods"),
+    [("object.spec.containers.size() == 1", 1, 7), ("object.metadata.name != 'db-3'", 5, 3)],
+)
+def test_equal_pods_share_one_evaluation_unless_it_reads_their_names(expression, evaluations, pods):
+    kind = "StatefulSet" if "db-3" in expression else "ReplicaSet"
+    cluster = services.cluster_create("test", [*NODES, *policy(expression, "pods"), workload(kind, "db", 7)])
+    policy_rulings._decide.cache_clear()
+    with patch.object(Evaluation, "__init__", autospec=True, side_effect=Evaluation.__init__) as evaluate:
+        finish_run(cluster)
+    assert len(store.state_at(cluster.pk).pods) == pods
+    assert evaluate.call_count == evaluations if kind == "ReplicaSet" else evaluate.call_count >= evaluations
+
+
+# --- Jobs, and the pods of drained nodes ------------------------------------------------------------------------------
+
+
+def drain_on_page(client, cluster):
+    assert client.post("/c/test/nodes/a/drain/").status_code == 302
+
+
+WAYS_TO_LOSE = {
+    "the node's page": drain_on_page,
+    "the page that deletes it": lambda client, cluster: client.post("/c/test/nodes/a/delete/"),
+    "the admin": lambda client, cluster: run_action(
+        client, Node, "drain", Node.objects.filter(name="a"), _confirmed="1", graceful="on"
+    ),
+    "a graceful drain": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"], graceful=True),
+    "a drain that requeues": lambda client, cluster: services.nodes_drain(cluster.pk, ["a"]),
+    "a deletion": lambda client, cluster: services.object_delete(cluster.pk, "Pod", "default", "once-0"),
+}
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("controllers", [False, True])
+@pytest.mark.parametrize("way", WAYS_TO_LOSE)
+def test_a_job_without_retries_fails_with_its_pod(way, controllers, tmp_path, admin_client):
+    cluster = import_objects(tmp_path, [*NODES, *JOB])
+    services.controllers_switch(cluster.pk, on=controllers)
+    WAYS_TO_LOSE[way](admin_client, cluster)
+    forecast, state = play(cluster)
+    assert (forecast.verdict, dict(state.pods)) == ("fails", {})
+    assert "**0 of 1**" in forecast.heading
+    assert state.cluster.get(*ONCE).find_condition("Failed")["reason"] == "BackoffLimitExceeded"
+
+
+def test_a_requeued_pod_is_no_loss_to_its_job(tmp_path):
+    cluster = import_objects(tmp_path, [*NODES, *JOB])
+    pods_requeue(cluster.pk, ["default/once-0"])
+    _, state = play(cluster)
+    assert (count_ready(state, ONCE), state.cluster.get(*ONCE).is_finished) == (1, False)
+
+
+def test_a_job_fails_once_its_limit_is_below_its_failures(tmp_path):
+    job = workload("Job", "once", fields={"backoffLimit": 3})
+    cluster = import_objects(tmp_path, [*NODES, *running(job | {"status": {"failed": 2, "active": 1}}, "a")])
+    services.objects_change(cluster.pk, [ONCE], lambda old: merge_patch(old, {"spec": {"backoffLimit": 1}}))
+    forecast, state = play(cluster)
+    assert (forecast.verdict, dict(state.pods)) == ("fails", {})
+
+
+def test_only_a_page_leaves_a_drained_pod_to_its_controller(tmp_path, admin_client):
+    cluster = import_objects(tmp_path, ONE_REPLICA)
+    branch = services.cluster_branch(cluster.pk)
+    services.nodes_drain(branch.pk, ["a"])
+    assert [(pod.name, pod.node_name) for pod in store.state_at(branch.pk).pods.values()] == [("web-0", "")]
+    drain_on_page(admin_client, cluster)
+    assert not store.state_at(cluster.pk).pods
+    forecast, state = play(cluster)
+    assert (forecast.verdict, "is evicted and replaced" in forecast.heading) == ("ok", True)
+    assert [(pod.name == "web-0", pod.node_name) for pod in state.pods.values()] == [(False, "b")]
+
+
+def test_a_blocked_drain_from_a_page_also_leaves_its_pods_to_their_controller(tmp_path, admin_client):
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, budget("web", minAvailable=1)])
+    drain_on_page(admin_client, cluster)
+    services.object_delete(cluster.pk, "PodDisruptionBudget", "default", "web")
+    _, state = play(cluster)
+    assert [(pod.name == "web-0", pod.node_name) for pod in state.pods.values()] == [(False, "b")]
+
+
+def test_every_judge_doubts_the_copy_for_an_unknown_controller(tmp_path, admin_client):
+    objects = [*NODES, pod("db-0", "a", owner=("db.example.com/v1", "Database", "db"))]
+    assert ask(objects, "drain", nodes=("a",)).verdict == "unknown"
+    cluster = import_objects(tmp_path, objects)
+    before = store.state_at(cluster.pk)
+    assert ask_assistant("drain", build_object("Node", "a")).verdict == "unknown"
+    drain_on_page(admin_client, cluster)
+    forecast, state = play(cluster)
+    assert (forecast.verdict, COPIED in state.pod("default/db-0").annotations) == ("unknown", True)
+    assert "The Database controller is not simulated" in forecast.text
+    assert compare_states(before, state).verdict == "unknown"
+    assert compare_states(state, state).verdict == "ok"
+
+
+def test_a_policy_denies_a_copy_too(tmp_path):
+    objects = [*NODES, pod("db-0", "a", owner=("db.example.com/v1", "Database", "db")), *NO_PODS]
+    assert ask(objects, "drain", nodes=("a",)).verdict == "fails"
+    cluster = import_objects(tmp_path, objects)
+    services.nodes_drain(cluster.pk, ["a"], requeues=False)
+    forecast, state = play(cluster)
+    assert (forecast.verdict, dict(state.pods)) == ("fails", {})
+
+
+# --- autoscalers ------------------------------------------------------------------------------------------------------
+
+THREE_REPLICAS = [*NODES, *running(deployment("web", 3), *"aab"), build_autoscaler(deployment("web", 3), 3, 4)]
+
+
+@pytest.mark.parametrize(("replicas", "verdict", "ready"), [(20, "ok", 4), (4, "ok", 4), (1, "fails", 3), (0, "ok", 0)])
+def test_an_autoscaler_keeps_the_replicas_within_its_bounds(replicas, verdict, ready, tmp_path):
+    result = ask(THREE_REPLICAS, "apply", [deployment("web", replicas)])
+    assert (result.verdict, result.workloads[0].after) == (verdict, ready)
+    cluster = import_objects(tmp_path, THREE_REPLICAS)
+    services.objects_apply(cluster.pk, [deployment("web", replicas)])
+    forecast, state = play(cluster)
+    assert (forecast.verdict, count_ready(state), len(state.pods)) == (verdict, ready, ready)
+
+
+@pytest.mark.parametrize("controllers", [False, True])
+def test_new_bounds_scale_the_workload(controllers, tmp_path):
+    cluster = import_objects(tmp_path, THREE_REPLICAS)
+    services.controllers_switch(cluster.pk, on=controllers)
+    finish_run(cluster)
+    services.objects_apply(cluster.pk, [build_autoscaler(deployment("web", 3), 9, 9)])
+    forecast, state = play(cluster)
+    assert (forecast.verdict, count_ready(state), len(state.pods)) == ("fails", 8, 9)
+
+
+def test_an_autoscaler_leaves_a_workload_within_its_bounds_alone(tmp_path):
+    cluster = import_objects(tmp_path, THREE_REPLICAS)
+    finish_run(cluster)
+    state = store.state_at(cluster.pk)
+    assert (state.settings.controllers, count_ready(state)) == (False, 3)
+
+
+def test_what_if_keeps_the_replicas_that_a_scaled_object_allows():
+    spec = {"scaleTargetRef": {"name": "web"}, "minReplicaCount": 6, "maxReplicaCount": 9, "triggers": []}
+    scaled = build_object("ScaledObject", "web", "keda.sh/v1alpha1", spec=spec)
+    assert judged(ask(THREE_REPLICAS, "apply", [scaled]), "web") == ("ok", "updated", 3, 6)
+
+
+# --- assumptions ------------------------------------------------------------------------------------------------------
+
+
+def test_the_assistant_waits_for_a_pod_to_finish_as_the_forecast_does(tmp_path):
+    brief = pod("brief", "a", cpu=3, annotations={"podium.dev/duration": "10m"})
+    cluster = import_objects(tmp_path, [node("a"), brief])
+    answer = ask_assistant("add", pod("new", cpu=3))
+    services.object_create(cluster.pk, pod("new", cpu=3))
+    forecast, state = play(cluster)
+    assert (forecast.verdict, state.pod("default/new").node_name) == ("ok", "a")
+    assert answer.verdict == "no improvement"
+    assert strip_markup(forecast.text) in next(iter(answer.rows)).text
