@@ -3,8 +3,8 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.schemas import RowsView
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.nodes import Group, RowQuery, Selection, assemble_view, present_node, select_rows, sort_by_zone
 from dashboard.rows.schemas import NodeRow

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable
 
-from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.schemas import CycleView, RowsView
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.rows import node_rows
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.changes import Objects, Subject, describe_changes

@@ -5,11 +5,11 @@ from dataclasses import replace
 from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.board.steps import read_phase
-from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
 from dashboard.cycles.presenters.loading import open_styled_attempt
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.schemas import RowsView
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.rows.cycle import build_cycle_rows
 from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
 from dashboard.rows.step import load_step_rows

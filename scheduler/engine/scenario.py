@@ -102,6 +102,9 @@ class Agenda:
     def __len__(self) -> int:
         return len(self._steps) + len(self.edits)
 
+    def __contains__(self, number: int) -> bool:
+        return number in self._steps or any(number == planned for planned, _ in self.edits)
+
     def add(self, step: ScenarioStep, number: int | None = None) -> None:
         """Add a step under the next unused step number, or under `number` when restoring one."""
         number = self.planned if number is None else number

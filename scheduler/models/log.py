@@ -4,10 +4,13 @@ from django.db import models
 
 from scheduler.models.cluster import Cluster
 from scheduler.models.fields import OrderedJSONField
+from scheduler.models.writes import GuardedModel
 
 
-class Event(models.Model):
+class Event(GuardedModel):
     """An entry in a cluster's event log. `payload` is the event as JSON; the other columns exist for lookups."""
+
+    write_advice = "Call undo() or cluster_reset() of scheduler.services to go back, or delete the Cluster."
 
     cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE, related_name="events")
     seq = models.BigIntegerField()

@@ -1,4 +1,4 @@
-"""Sends the ORM's writes on derived tables to the services, or refuses them. The projection uses `_base_manager`."""
+"""Sends the ORM's writes on the log and its tables to the services, or refuses them. Those use `_base_manager`."""
 
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager
@@ -37,7 +37,7 @@ def get_writer() -> Writer:
 
 
 def _refuse_write(model: Any, call: str) -> NoReturn:
-    raise Refused(f"{call} cannot write a {model.__name__}, which is derived from the log. {model.write_advice}")
+    raise Refused(f"{call} cannot write {model._describe_row()}. {model.write_advice}")
 
 
 class _BaseQuerySet(models.QuerySet[_Row]):
@@ -89,8 +89,8 @@ class ObjectQuerySet(_DerivedQuerySet[_Row]):
         return self.all()
 
 
-class DerivedModel(models.Model):
-    """A row that the projection writes from a cluster's log. `write_advice` names the calls that change it."""
+class GuardedModel(models.Model):
+    """A row that only the services write. `write_advice` names the calls that change it."""
 
     write_advice: ClassVar[str]
 
@@ -110,8 +110,23 @@ class DerivedModel(models.Model):
     def delete(self, *args: Any, **kwargs: Any) -> tuple[int, dict[str, int]]:
         _refuse_write(type(self), "delete()")
 
+    @classmethod
+    def _describe_row(cls) -> str:
+        return "the log"
+
+
+class DerivedModel(GuardedModel):
+    """A row that the projection writes from a cluster's log."""
+
+    class Meta(GuardedModel.Meta):
+        abstract = True
+
+    @classmethod
+    def _describe_row(cls) -> str:
+        return f"a {cls.__name__}, which is derived from the log"
+
 
 def refuse_raw_save(instance: models.Model, raw: bool, **_: object) -> None:
     """Receive `pre_save`. Deserialized rows skip `save()`, and only `loaddata` compares them with the log."""
-    if raw and isinstance(instance, DerivedModel) and not is_loading_fixtures.get():
+    if raw and isinstance(instance, GuardedModel) and not is_loading_fixtures.get():
         _refuse_write(type(instance), "Outside loaddata, a deserializer")

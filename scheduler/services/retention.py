@@ -58,7 +58,7 @@ def prune_history(cluster_id: int, before_us: int) -> int:
         store.check_retained(cluster_id, summary.seq)
         size = _load_size(cluster_id)
         dropped = measure_events(cluster_id, size.first_seq, min(size.seq, summary.seq)) if size else 0
-        Event.objects.filter(cluster_id=cluster_id, seq__lte=summary.seq).delete()
+        Event._base_manager.filter(cluster_id=cluster_id, seq__lte=summary.seq).delete()
         Checkpoint.objects.filter(cluster_id=cluster_id, seq__lte=summary.seq).delete()
         summary.save(cluster_id)
         _renumber_rows(cluster_id, Changes.of(summary.entries), summary.seq)

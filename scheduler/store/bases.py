@@ -66,7 +66,7 @@ class Bases:
         left = _count_events(remaining)
         gaps = [gap for gap in _GAPS if left > 2 * gap]
         for number, event in enumerate(events_in(cluster_id, remaining), 1):
-            state.apply(event)
+            replay.replay_event(state, event)
             if gaps and left - number <= gaps[-1] and state.open_cycle is None:
                 gaps.pop()
                 state = self._keep(origin, state, replayed + number)

@@ -30,6 +30,14 @@ class Pruned(Refused, LookupError):  # noqa: N818 - named like its base
     """Raised when the requested event is older than the retained history."""
 
 
+class UnreadableEvent(LookupError, ValueError):  # noqa: N818 - reads as a sentence
+    """Raised when event `seq` is missing from the log, or is damaged."""
+
+    def __init__(self, seq: int, message: str) -> None:
+        super().__init__(message)
+        self.seq = seq
+
+
 class EventRange(NamedTuple):
     """A range of event numbers: after < seq ≤ last."""
 
@@ -57,7 +65,7 @@ def identity_of(cluster_id: int) -> tuple[Identity, int]:
 
 
 def events_between(cluster_id: int, after: int, last: int) -> Iterator[Happened]:
-    """Yield the events with after < seq ≤ last, in order. Raises `LookupError` if one is missing."""
+    """Yield the events with after < seq ≤ last, in order. Raises `UnreadableEvent`."""
     return events_in(cluster_id, [EventRange(after, last)])
 
 
@@ -71,9 +79,13 @@ def events_in(cluster_id: int, stretches: Sequence[EventRange]) -> Iterator[Happ
                 end = min(seq - 1 + CHUNK, stretches[-1].last)
                 rows = {row[0]: row for row in _rows(statement, cluster_id, seq - 1, end)}
             if seq not in rows:
-                raise LookupError(f"The log of cluster {cluster_id} has no event {seq}.")
+                raise UnreadableEvent(seq, f"The log of cluster {cluster_id} has no event {seq}.")
             _, at_us, version, kind, payload = rows[seq]
-            yield codec.event_from_row(seq, at_us, version, kind, msgspec.json.decode(payload))
+            try:
+                event = codec.event_from_row(seq, at_us, version, kind, msgspec.json.decode(payload))
+            except ValueError as error:
+                raise UnreadableEvent(seq, f"Event {seq} ({kind}) cannot be read: {error}.") from error
+            yield event
 
 
 def newest_of_kind(cluster_id: int, kind: str, after: int, last: int, limit: int = 1) -> list[EventRow]:

@@ -3,8 +3,9 @@
 import logging
 from collections.abc import Iterator
 
-from scheduler.engine.events import HistoryPruned
+from scheduler.engine.events import Event, HistoryPruned
 from scheduler.engine.simulation.codec import codec
+from scheduler.engine.simulation.contradictions import find_contradiction
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint
 from scheduler.store.log import (
@@ -32,8 +33,19 @@ def load(cluster_id: int, seq: int) -> Simulation:
     path = find_replay_path(cluster_id, seq)
     simulation = load_checkpoint(cluster_id, path)
     for event in events_in(cluster_id, clip_ranges(path, simulation.seq)):
-        simulation.apply(event)
+        replay_event(simulation, event)
     return simulation
+
+
+def replay_event(simulation: Simulation, event: Event) -> None:
+    """Apply a logged event. Pass over one that is about something absent, so that the cluster can still be undone."""
+    try:
+        simulation.apply(event)
+    except (LookupError, ValueError):
+        text = find_contradiction(simulation, event.happening)
+        if not text or simulation.seq != event.seq:
+            raise
+        logger.warning("Cluster %s: event %s %s. Run `rebuild --check`.", simulation.name, event.seq, text)
 
 
 def load_checkpoint(cluster_id: int, path: list[EventRange]) -> Simulation:
@@ -97,7 +109,7 @@ def advance_state(simulation: Simulation, cluster_id: int, seq: int) -> bool:
     for event in events_between(cluster_id, simulation.seq, seq):
         if isinstance(event.happening, HistoryPruned):  # pruned meanwhile: the events just applied were its summary
             return False
-        simulation.apply(event)
+        replay_event(simulation, event)
     return True
 
 

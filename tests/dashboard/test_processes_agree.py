@@ -8,6 +8,7 @@ from contextlib import suppress
 from difflib import unified_diff
 
 import pytest
+from django.urls import reverse
 
 from scheduler import execution, services, store
 from scheduler.engine.commands import DrainNodes
@@ -46,8 +47,8 @@ def no_timings(monkeypatch):
 
 
 @pytest.fixture
-def restart(client):
-    client.get("/livez")  # imports the views, and so creates their caches
+def restart():
+    reverse("home")  # imports the views, and so creates their caches
     gc.unfreeze()
     caches = [value for value in gc.get_objects() if type(value) is LRUCache]
     gc.freeze()
@@ -161,16 +162,16 @@ def test_a_reason_names_the_taint_of_the_event_that_is_shown(admin_client, order
 
 
 def test_an_owner_keeps_its_colour_whichever_event_is_seen_first(admin_client, restart):
-    cluster = create_cluster("tour")
-    moments = [
-        services.objects_apply(cluster.pk, [a_pod(f"{name}-{n}", nodeName="node-b1") for n in range(4)]).last_seq
-        for name in ("z-early", "a-late")
-    ]
+    cluster = a_cluster(nodes=1, pods=0, bound=0, name="test")
+    moments = []
+    for name in ("z-early", "a-late"):
+        pods = [a_pod("", nodeName="node-0") | {"metadata": {"name": f"{name}-{number}"}} for number in range(4)]
+        moments.append(services.objects_apply(cluster.pk, pods).last_seq)
     colours = set()
     for order in (1, -1):
         restart()
         for seq in moments[::order]:
-            text = admin_client.get(f"/c/tour/node-rows.json?at={seq}").text
+            text = admin_client.get(f"/c/test/node-rows.json?at={seq}").text
             colours.update(re.findall(r'"owner":"(.*?)","colour":(\d)', text))
     assert len(colours) == len(dict(colours)) > 5
 

@@ -27,7 +27,7 @@ def cluster():
     row = Cluster.objects.get(pk=template.pk)
     row.pk, row.name, row.seq = None, "old", STORED["events"][-1]["seq"]
     row.insert_row()
-    Event.objects.bulk_create(Event(cluster=row, **event) for event in STORED["events"])
+    Event._base_manager.bulk_create(Event(cluster=row, **event) for event in STORED["events"])
     rebuild(row.pk)
     return row
 

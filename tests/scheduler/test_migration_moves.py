@@ -3,7 +3,7 @@
 from importlib import import_module
 
 import pytest
-from django.apps import apps
+from django.db.migrations.loader import MigrationLoader
 
 from scheduler import services
 from scheduler.models import Event
@@ -21,9 +21,10 @@ def test_what_the_migration_writes_is_what_the_log_says_of_itself():
     for _ in range(2):
         services.cycle_step(cluster.pk)
     services.object_delete(cluster.pk, "Pod", "default", "held")
-    rows = Event.objects.order_by("pk")
+    rows = Event._base_manager.order_by("pk")
     told = list(rows.values_list("kind", *COLUMNS))
     assert {"PodMoved", "PodUnqueued", "CycleStarted", "CycleFinished"} <= {kind for kind, *_ in told}
     rows.update(**dict.fromkeys(COLUMNS, ""))
+    apps = MigrationLoader(None).project_state(("scheduler", "0002_moves_and_tally")).apps
     import_module("scheduler.migrations.0002_moves_and_tally").fill(apps, None)
     assert list(rows.values_list("kind", *COLUMNS)) == told

@@ -25,6 +25,7 @@ from scheduler.models import Cluster, Event, KubeObject, Node, Pod, Profile, Que
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.inventory import get_workloads
 from scheduler.services import commit, nodes_cordon, take_step, undo
+from scheduler.services.log_faults import find_first_contradiction
 from scheduler.services.projection import differences
 from scheduler.services.projection.rebuild import snapshot
 from scheduler.store import replay
@@ -272,6 +273,17 @@ def test_a_refused_write_names_the_right_call_and_changes_nothing(cluster, node)
         (lambda: entries.get().save(), "pods_activate"),
         (lambda: entries.get().delete(), "pods_activate"),
         (lambda: entries.update(priority=1), "pods_activate"),
+        (lambda: cluster.events.filter(seq__gt=2).delete(), "undo"),
+        (lambda: cluster.events.filter(seq=2).update(payload={}), "undo"),
+        (lambda: cluster.events.last().delete(), "undo"),
+        (lambda: save(cluster.events.last(), payload={}), "undo"),
+        (lambda: cluster.events.create(seq=99, at_us=0, kind="ClockAdvanced", payload={}), "undo"),
+        (lambda: other.events.add(cluster.events.last()), "undo"),
+        (lambda: Event.objects.bulk_update(cluster.events.all(), ["actor"]), "undo"),
+        (
+            lambda: next(serializers.deserialize("json", serializers.serialize("json", Event.objects.all()))).save(),
+            "undo",
+        ),
         (lambda: Profile.objects.all().delete(), "profile_change"),
         (lambda: save(Cluster.objects.first(), seq=99), "undo"),
         (lambda: save(Cluster.objects.first(), id=None, name="copy"), "cluster_branch"),
@@ -535,3 +547,4 @@ def test_the_tables_equal_the_log_after_any_mix_of_writes(admin_client, seed):
     for _ in range(40):
         developer.act()
     assert Event.objects.filter(actor="Python").count() > 10
+    assert find_first_contradiction(developer.cluster.pk) is None

@@ -22,7 +22,7 @@ MANIFEST = {
 
 def test_json_keeps_the_order_of_keys_and_every_character():
     cluster = Cluster.objects.create(name="order")
-    Event.objects.create(cluster=cluster, seq=2, at_us=0, kind="Test", payload=MANIFEST)
+    Event._base_manager.bulk_create([Event(cluster=cluster, seq=2, at_us=0, kind="Test", payload=MANIFEST)])
     stored = Event.objects.get(cluster=cluster, seq=2).payload
     assert stored == MANIFEST
     assert list(stored) == list(MANIFEST)
@@ -39,9 +39,9 @@ def test_a_manifest_is_stored_in_the_order_in_which_it_was_written():
 
 def test_one_seq_is_written_once():
     cluster = Cluster.objects.create(name="once")
-    Event.objects.create(cluster=cluster, seq=2, at_us=0, kind="Test", payload={})
+    Event._base_manager.bulk_create([Event(cluster=cluster, seq=2, at_us=0, kind="Test", payload={})])
     with pytest.raises(IntegrityError), transaction.atomic():
-        Event.objects.create(cluster=cluster, seq=2, at_us=0, kind="Other", payload={})
+        Event._base_manager.bulk_create([Event(cluster=cluster, seq=2, at_us=0, kind="Other", payload={})])
 
 
 def test_labels_are_found_whole():

@@ -149,7 +149,7 @@ def test_a_cold_process_starts_from_the_nearest_checkpoint(cluster, monkeypatch)
     with store.reading(cluster.pk) as simulation:
         assert store.save_checkpoint_if_due(cluster.pk, simulation, every=1)
     store.forget()
-    Event.objects.filter(cluster=cluster, seq__lte=cluster.seq + 7).delete()
+    Event._base_manager.filter(cluster=cluster, seq__lte=cluster.seq + 7).delete()
     with store.reading(cluster.pk) as simulation:
         assert len(bound(simulation)) == 4
 
@@ -163,7 +163,7 @@ def test_a_checkpoint_of_an_older_format_is_passed_over(cluster):
 
 def test_a_hole_in_the_log_is_told_not_folded_over(cluster):
     store.forget()
-    Event.objects.filter(cluster=cluster, seq=cluster.seq + 3).delete()
+    Event._base_manager.filter(cluster=cluster, seq=cluster.seq + 3).delete()
     with pytest.raises(LookupError, match=f"no event {cluster.seq + 3}"):
         store.state_at(cluster.pk)
 
@@ -273,7 +273,7 @@ def test_earlier_undos_add_no_queries(cluster, redo):
 def test_the_board_opens_after_more_undos_than_the_recursion_limit(cluster, plain_static, admin_client):
     head = cluster_reset(cluster.pk, cluster.seq + 2).last_seq
     reset = Event.objects.values("cluster_id", "kind", "version", "at_us", "payload").get(seq=head)
-    Event.objects.bulk_create(
+    Event._base_manager.bulk_create(
         Event(**reset | {"seq": seq + 1, "payload": reset["payload"] | {"to_seq": seq}})
         for seq in range(head, head + 1200)
     )

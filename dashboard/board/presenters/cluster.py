@@ -6,7 +6,7 @@ import numpy as np
 
 from dashboard.board.schemas import IncomingNode, IncomingNodes
 from dashboard.common.formatting import format_cores
-from dashboard.common.owner_styles import load_owner_styles
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.rows import NodeRows, node_rows
 from dashboard.nodes.presenters.tiles import Marks, build_tiles
 from dashboard.nodes.schemas import ClusterView, Tile, TileGroup

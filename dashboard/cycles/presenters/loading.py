@@ -5,11 +5,14 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from django.http import Http404
+
+from config.installation import PROGRAM
 from dashboard.common.colours import OwnerStyles
-from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.cycle import build_cycle_view
 from dashboard.cycles.presenters.filters import build_tile_marks
 from dashboard.cycles.schemas import CycleView
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.tiles import Marks
 from dashboard.rows.cycle import build_cycle_rows
 from scheduler import execution, store
@@ -20,6 +23,10 @@ from scheduler.selectors.cycles import CycleRecord, cycle_record, last_cycle, li
 from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 16
+
+
+class FaultyCycle(Http404):
+    """Raised for a cycle whose pod was in no queue. Only a faulty log has one."""
 
 
 class PresentedCycle(NamedTuple):
@@ -67,9 +74,14 @@ def load_latest_cycle(cluster: Cluster, seq: int, phase: str = "") -> PresentedC
     record = cycle_record(cluster.pk, number, seq) if number is not None else None
     if record and record.decision is None and phase:
         record = replace(record, phase=phase)
-    return load_cycle_view(cluster, record) if record else None
+    try:
+        return load_cycle_view(cluster, record) if record else None
+    except FaultyCycle:
+        return None
 
 
 def _build_attempt(simulation: Simulation, cluster_id: int, record: CycleRecord) -> Attempt:
+    if simulation.open_cycle is None:
+        raise FaultyCycle(f"Cycle {record.number} is of a pod that was in no queue. Run `{PROGRAM} rebuild --check`.")
     report = execution.load_report(cluster_id, record.number)
     return recompute_attempt(simulation.cycle_for_open(), record, dict(report) if report else None)

@@ -6,7 +6,7 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from dashboard.common.owner_styles import load_owner_styles
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.rows import NodeRows, node_rows
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import PODS, node_allocatable

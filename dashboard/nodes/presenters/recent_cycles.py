@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from threading import Lock
 from typing import Any, Literal
@@ -10,7 +11,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from dashboard.common.score_scale import find_dominant
-from dashboard.cycles.presenters.loading import open_attempt
+from dashboard.cycles.presenters.loading import FaultyCycle, open_attempt
 from scheduler.engine.framework import Int64Array
 from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt
@@ -69,7 +70,7 @@ def load_recent_cycles(cluster: Cluster) -> list[CycleColumns]:
 def _recompute_cycles(cluster: Cluster, records: list[CycleRecord], numbers: set[int | None]) -> Iterator[CycleColumns]:
     for record in records:
         if record.decision is not None and record.number in numbers:
-            with open_attempt(cluster, record) as made:
+            with suppress(FaultyCycle), open_attempt(cluster, record) as made:
                 if not made.lost:
                     yield _build_columns(made, record)
 

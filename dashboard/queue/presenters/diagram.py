@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from dashboard.common.colours import OwnerStyles, get_owner_key
 from dashboard.common.formatting import age
-from dashboard.common.owner_styles import load_owner_styles
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.queue.presenters.arrows import list_arrows
 from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.presenters.batches import MAX_CAUSES, LoggedMove, build_batches

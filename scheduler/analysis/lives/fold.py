@@ -85,6 +85,10 @@ class Lives:
         self.seq, self.now_us = event.seq, max(self.now_us, event.at_us)
         self.clock.set(self.seq, self.now_us)
         match change := event.happening:
+            case events.PodMoved() | events.PodNominated() | events.CycleStarted() | events.CycleFinished() if (
+                change.pod not in self.by_pod
+            ):
+                pass  # only a faulty log has such an event
             case events.PodMoved():
                 self._follow_move(change)
             case events.CycleStarted():

@@ -11,6 +11,7 @@ from scheduler.engine.formatting import count
 from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.models import Cluster
+from scheduler.services.log_faults import check_readable, find_first_contradiction
 from scheduler.services.projection import differences, rebuild
 
 SHOWN = 20
@@ -23,18 +24,28 @@ class Command(PodiumCommand):
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("cluster", help="cluster name")
         parser.add_argument(
-            "--check", action="store_true", help="change nothing; exit 1 if the tables differ from the log"
+            "--check",
+            action="store_true",
+            help="change nothing; exit 1 if the log is faulty or the tables differ from it",
         )
 
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["cluster"])
         if options["check"]:
+            _check_log(cluster)
             self._check(cluster)
-        else:
-            for seq in store.find_damaged_checkpoints(cluster.pk):
-                store.repair_checkpoint(cluster.pk, seq)
-                self.stdout.write(f"Repaired the checkpoint at event {seq}.")
-            self.stdout.write(f"Rebuilt the tables of {cluster} at event {rebuild(cluster.pk)}.")
+            return
+        try:
+            self._rebuild(cluster)
+        except (AttributeError, LookupError, TypeError, ValueError):
+            _check_log(cluster)
+            raise
+
+    def _rebuild(self, cluster: Cluster) -> None:
+        for seq in store.find_damaged_checkpoints(cluster.pk):
+            store.repair_checkpoint(cluster.pk, seq)
+            self.stdout.write(f"Repaired the checkpoint at event {seq}.")
+        self.stdout.write(f"Rebuilt the tables of {cluster} at event {rebuild(cluster.pk)}.")
 
     def _check(self, cluster: Cluster) -> None:
         found = [f"Checkpoint {seq}: is damaged" for seq in store.find_damaged_checkpoints(cluster.pk)]
@@ -45,3 +56,24 @@ class Command(PodiumCommand):
             rows = count(len(found), "row differs", "rows differ")
             raise CommandError(f"{rows} from the log. Run: {PROGRAM} rebuild {cluster}")
         self.stdout.write(f"The tables of {cluster} match its event log up to event {cluster.seq}.")
+
+
+def _check_log(cluster: Cluster) -> None:
+    """Raise `CommandError` for the first faulty event, with a way around it."""
+    try:
+        check_readable(cluster.pk)
+        contradiction = find_first_contradiction(cluster.pk)
+    except store.UnreadableEvent as error:
+        raise CommandError(f"{error} {_suggest_copy(cluster, error.seq)}") from None
+    if contradiction is None:
+        return
+    seq, text, to_seq = contradiction
+    if to_seq is None or hasattr(cluster, "mirror"):
+        raise CommandError(f"Event {seq} {text}. {_suggest_copy(cluster, seq)}")
+    raise CommandError(f"Event {seq} {text}. To go back to before it, run: {PROGRAM} undo {cluster} --to {to_seq}")
+
+
+def _suggest_copy(cluster: Cluster, seq: int) -> str:
+    if seq <= store.find_creation_seq(cluster.pk):
+        return "Restore a backup, or import the cluster again."
+    return f"Restore a backup, or copy what precedes it: {PROGRAM} branch {cluster} --at {seq - 1}"

@@ -15,6 +15,7 @@ from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import count_pending_pods, get_agreement, list_bindings, list_gaps
 from scheduler.services import mirrors
 from scheduler.services.commit import ReadOnly
+from scheduler.services.log_faults import find_first_contradiction
 from scheduler.services.past import objects_at
 from scheduler.services.retention import prune_history
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -267,6 +268,7 @@ def test_pruning_keeps_every_later_state_and_touches_no_other_cluster(feed, seed
         services.objects_apply(pk, [a_pod("new")])
         services.undo(pk)
         assert services.projection.differences(pk) == []
+        assert find_first_contradiction(pk) is None
 
 
 def test_a_long_history_is_neither_copied_nor_read_whole(feed, monkeypatch):
