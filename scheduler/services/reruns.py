@@ -23,6 +23,7 @@ from scheduler.services.edit_wording import KEEP_SETTINGS, describe_carried_edit
 from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
 from scheduler.store.log import find_run_end
+from scheduler.store.step_references import PLAN_NAME
 
 _STEP_STARTS = ("CycleStarted", "PhaseReached", "CycleFinished", "ProfileChanged", "Reset")
 
@@ -152,7 +153,7 @@ def _keeps_state(cluster_id: int, event: Event) -> bool:
 
 def _plan_steps(steps: list[ScenarioStep], state: Simulation) -> list[Event]:
     if steps:
-        state.emit(ScenarioLoaded("later edits", steps))
+        state.emit(ScenarioLoaded(PLAN_NAME, steps))
         play_due_edits(state)
     return state.take_emitted()
 

@@ -16,6 +16,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
+from scheduler.store import step_references
 from scheduler.store.pool import Identity
 
 CHUNK = 2_000
@@ -82,10 +83,18 @@ def events_in(cluster_id: int, stretches: Sequence[EventRange]) -> Iterator[Happ
                 raise UnreadableEvent(seq, f"The log of cluster {cluster_id} has no event {seq}.")
             _, at_us, version, kind, payload = rows[seq]
             try:
-                event = codec.event_from_row(seq, at_us, version, kind, msgspec.json.decode(payload))
-            except ValueError as error:
+                fields = msgspec.json.decode(payload)
+                if version == step_references.VERSION:
+                    version, fields = 1, expand_payload(cluster_id, fields)
+                event = codec.event_from_row(seq, at_us, version, kind, fields)
+            except (LookupError, TypeError, ValueError) as error:
                 raise UnreadableEvent(seq, f"Event {seq} ({kind}) cannot be read: {error}.") from error
             yield event
+
+
+def expand_payload(cluster_id: int, payload: dict[str, Any]) -> dict[str, Any]:
+    """Return a payload of version 2 as it is in version 1, without references."""
+    return step_references.StepReferences(Event.objects.filter(cluster_id=cluster_id)).expand_payload(payload)
 
 
 def newest_of_kind(cluster_id: int, kind: str, after: int, last: int, limit: int = 1) -> list[EventRow]:

@@ -25,6 +25,8 @@ from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
 from scheduler.engine.state.work import AUTOSCALER
 from scheduler.models import Cluster, Event
 from scheduler.services.edit_wording import describe_carried_edit
+from scheduler.store.cache import LRUCache
+from scheduler.store.step_references import count_steps
 
 UNITED = "UnitedDeployment/"
 WORKLOADS = select_kinds(lambda kind: kind.is_simulated)
@@ -41,6 +43,7 @@ OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", "EventRec
 SCALING_REASONS = ("Launched", "Nominated", "TriggeredScaleUp", "NodeReady", "DisruptionTerminating")
 """The Normal Events that get a mark, as they tell of nodes that come and go."""
 KINDS = {*OBJECT_KINDS, *OTHER_KINDS, "Reconciled"}
+_scenario_marks: LRUCache[tuple[store.Identity, int], Mark] = LRUCache(4 * MARK_LIMIT)
 
 
 def list_marks(cluster_id: int, up_to: int, after: int = 0, limit: int = MARK_LIMIT) -> list[Mark]:
@@ -56,15 +59,30 @@ def list_marks(cluster_id: int, up_to: int, after: int = 0, limit: int = MARK_LI
     kinds = store.kinds_between(cluster_id, *stretch) if up_to - stretch.after <= limit else KINDS
     made = [
         build_mark(row, row.payload)
-        for kind in kinds.intersection(OTHER_KINDS)
+        for kind in kinds.intersection(OTHER_KINDS) - {"ScenarioLoaded"}
         for row in store.newest_of_kind(cluster_id, kind, *stretch, limit)
         if kind != "EventRecorded" or row.payload["type"] == "Warning" or row.payload["reason"] in SCALING_REASONS
     ]
+    if len(made) >= limit:  # nothing older will be among the latest
+        stretch = stretch._replace(after=sorted(mark["seq"] for mark in made)[-limit])
+    if "ScenarioLoaded" in kinds:
+        made += _list_scenario_marks(cluster_id, stretch, limit)
     if not kinds.isdisjoint((*OBJECT_KINDS, "Reconciled")):
         made += _list_object_marks(cluster_id, stretch, limit)
     if after == 0:
         made += _build_creation_mark(cluster_id, born)
     return sorted(made, key=lambda one: one["seq"])[-limit:]
+
+
+def _list_scenario_marks(cluster_id: int, stretch: store.EventRange, limit: int) -> Iterator[Mark]:
+    """Yield the marks of loaded scenarios. Their payloads can have megabytes, so each is read once."""
+    identity = store.identity_of(cluster_id)[0]
+    rows = Event.objects.filter(cluster_id=cluster_id, kind="ScenarioLoaded").order_by("-seq")
+    for seq in rows.filter(seq__gt=stretch.after, seq__lte=stretch.last).values_list("seq", flat=True)[:limit]:
+        if (mark := _scenario_marks.get((identity, seq))) is None:
+            row = rows.get(seq=seq)
+            mark = _scenario_marks.put((identity, seq), build_mark(row, row.payload))
+        yield mark
 
 
 def _list_object_marks(cluster_id: int, stretch: store.EventRange, limit: int) -> list[Mark]:
@@ -139,10 +157,10 @@ def _describe_event(payload: dict[str, Any]) -> tuple[Literal["error", "node"], 
 def _describe_scenario_event(kind: str, payload: dict[str, Any]) -> str:
     if payload.get("edit_seq"):
         return describe_carried_edit(payload["name"], payload.get("refused", ""))[:200]
-    if kind == "ScenarioLoaded" and payload["steps"][0].get("edit"):
-        return f"{count(len(payload['steps']), 'later edit')} planned"
+    if kind == "ScenarioLoaded" and payload["steps"][0]["action"] == "edit":
+        return f"{count(count_steps(payload['steps']), 'later edit')} planned"
     if kind == "ScenarioLoaded":
-        return f"Scenario {payload['name']} planned: {count(len(payload['steps']), 'step')}"
+        return f"Scenario {payload['name']} planned: {count(count_steps(payload['steps']), 'step')}"
     if kind == "ScenarioCancelled":
         return f"Scenario cancelled: {count(payload['steps'], 'step')} skipped"
     refused = f", rejected: {payload['refused']}" if payload.get("refused") else ""

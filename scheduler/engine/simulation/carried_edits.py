@@ -128,9 +128,13 @@ def _repeat_update(state: SimulationState, command: commands.UpdateObject, base:
         check_update(state, kind, command.manifest, base)
     else:
         check_update(state, kind, merged, is_partial=True)
+    is_made_already = before != after and merged == current
     if state.uses_manifests:
-        merged, _ = rebase_change(base, command.manifest, state.get_manifest(key))
-    update_object(state, commands.UpdateObject(kind, keep_identity(target, merged)))
+        stored = state.get_manifest(key)
+        merged, _ = rebase_change(base, command.manifest, stored)
+        is_made_already = is_made_already and merged == stored
+    if not is_made_already:
+        update_object(state, commands.UpdateObject(kind, keep_identity(target, merged)))
 
 
 def _build_manifest(kind: str, typed: KubernetesObject) -> Manifest:

@@ -31,17 +31,14 @@ class Command(PodiumCommand):
 
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["cluster"])
+        contradiction = _describe_contradiction(cluster)
+        if options["check"] and contradiction:
+            raise CommandError(contradiction)
         if options["check"]:
-            _check_log(cluster)
             self._check(cluster)
             return
-        try:
-            self._rebuild(cluster)
-        except (AttributeError, LookupError, TypeError, ValueError):
-            _check_log(cluster)
-            raise
-
-    def _rebuild(self, cluster: Cluster) -> None:
+        if contradiction:
+            self.stderr.write(f"warning: {contradiction}")
         for seq in store.find_damaged_checkpoints(cluster.pk):
             store.repair_checkpoint(cluster.pk, seq)
             self.stdout.write(f"Repaired the checkpoint at event {seq}.")
@@ -58,19 +55,19 @@ class Command(PodiumCommand):
         self.stdout.write(f"The tables of {cluster} match its event log up to event {cluster.seq}.")
 
 
-def _check_log(cluster: Cluster) -> None:
-    """Raise `CommandError` for the first faulty event, with a way around it."""
+def _describe_contradiction(cluster: Cluster) -> str:
+    """Return the log's first contradiction and a way around it, or "". Raise `CommandError` for an unreadable event."""
     try:
         check_readable(cluster.pk)
         contradiction = find_first_contradiction(cluster.pk)
     except store.UnreadableEvent as error:
         raise CommandError(f"{error} {_suggest_copy(cluster, error.seq)}") from None
     if contradiction is None:
-        return
+        return ""
     seq, text, to_seq = contradiction
     if to_seq is None or hasattr(cluster, "mirror"):
-        raise CommandError(f"Event {seq} {text}. {_suggest_copy(cluster, seq)}")
-    raise CommandError(f"Event {seq} {text}. To go back to before it, run: {PROGRAM} undo {cluster} --to {to_seq}")
+        return f"Event {seq} {text}. {_suggest_copy(cluster, seq)}"
+    return f"Event {seq} {text}. To go back to before it, run: {PROGRAM} undo {cluster} --to {to_seq}"
 
 
 def _suggest_copy(cluster: Cluster, seq: int) -> str:
