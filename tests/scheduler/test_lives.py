@@ -5,8 +5,10 @@ from collections import Counter
 import pytest
 from django.db import transaction
 
+from dashboard.pods.presenters.story import load_pod_life
 from scheduler import services, store
 from scheduler.engine.objects.nodes import is_down
+from scheduler.models import Cluster
 from scheduler.selectors import lives as selector
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
@@ -117,6 +119,19 @@ def test_a_long_run_is_folded_around_the_event(monkeypatch):
         with store.reading(cluster.pk, seq) as state, reading_lives(cluster, seq) as lives:
             assert lives.first_seq <= seq <= lives.seq <= lives.first_seq + 40
             check_event(lives, state, seq)
+
+
+def test_a_pod_that_was_deleted_before_the_folded_part_keeps_its_page(monkeypatch, admin_client, plain_static):
+    monkeypatch.setattr(selector, "_PAGE_EVENTS", 20)
+    cluster = DEMOS["tour"]()
+    services.take_step(cluster.pk)
+    pod = cluster.pod_set.exclude(node_name="").filter(owner="").first()
+    services.objects_delete(cluster.pk, [pod.object_key], grace_period_seconds=0)
+    story = load_pod_life(Cluster.objects.get(), pod.key)
+    finish_run(cluster)
+    assert load_pod_life(Cluster.objects.get(), pod.key).ending == story.ending != ""
+    assert admin_client.get(f"/c/tour/pods/{pod.key}/").status_code == 200
+    assert admin_client.get("/c/tour/pods/shop/never/").status_code == 404
 
 
 def test_a_write_that_is_rolled_back_leaves_no_life():

@@ -3,9 +3,16 @@
 from dashboard.common.search import SHORT_NAMES
 from scheduler import store
 from scheduler.engine.state.moves import GONE
-from scheduler.models import Cluster
+from scheduler.models import Cluster, Event
+from scheduler.selectors.cycles import build_lineage_filter
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
+
+
+def find_deletion_seq(cluster: Cluster, key: str) -> int | None:
+    """Return the last event that deleted a pod with this `namespace/name`, and was not undone."""
+    rows = Event.objects.filter(build_lineage_filter(cluster.pk, cluster.seq), cluster=cluster, object_key=f"Pod/{key}")
+    return rows.filter(kind="ObjectDeleted").order_by("-seq").values_list("seq", flat=True).first()
 
 
 def search_deleted_pods(cluster: Cluster, text: str) -> list[str]:

@@ -8,6 +8,7 @@ from dashboard.common.formatting import format_clock
 from dashboard.lanes.presenters.axis import format_duration
 from dashboard.lanes.presenters.picture import present_pod_lane
 from dashboard.lanes.schemas import Picture
+from dashboard.pods.presenters.deleted import find_deletion_seq
 from dashboard.pods.presenters.history import load_notes
 from scheduler.analysis.lives.records import PLACE_NAMES, STRANDED, UNQUEUED, Stretch
 from scheduler.engine.cycle.decision import Decision
@@ -50,10 +51,9 @@ class _PodLife(NamedTuple):
 
 def load_pod_life(cluster: Cluster, key: str) -> _PodLife:
     """Tell the story of every pod that has had this `namespace/name` in the run."""
-    run = find_run(cluster, cluster.seq)
-    with reading_lives(cluster, cluster.seq, run) as lives:
-        namesakes = [life.list_stretches(run.seq) for life in lives.list_lives(key, run.seq)]
-        picture = present_pod_lane(lives, key, run.seq)
+    namesakes, picture = _read_lives(cluster, key, cluster.seq)
+    if not namesakes and (deleted_seq := find_deletion_seq(cluster, key)):  # of a long run, only a part is folded
+        namesakes, picture = _read_lives(cluster, key, deleted_seq)
     if not namesakes:
         return _PodLife(None, [], 0, "", False)
     stays = [stay for stretches in namesakes for stay in _pair_stretches(stretches)]
@@ -67,6 +67,13 @@ def load_pod_life(cluster: Cluster, key: str) -> _PodLife:
     entries.sort(key=lambda entry: entry.seq)
     was_held = any(stretch.place in (BACKOFF, UNSCHEDULABLE, GATED) for stretch, _ in stays)
     return _PodLife(picture, entries, max(0, len(stays) - _MAX_MOVES), _describe_ending(key, namesakes[-1]), was_held)
+
+
+def _read_lives(cluster: Cluster, key: str, seq: int) -> tuple[list[list[Stretch]], Picture | None]:
+    run = find_run(cluster, seq)
+    with reading_lives(cluster, seq, run) as lives:
+        namesakes = [life.list_stretches(run.seq) for life in lives.list_lives(key, run.seq)]
+        return namesakes, present_pod_lane(lives, key, run.seq)
 
 
 def _pair_stretches(stretches: list[Stretch]) -> Iterator[tuple[Stretch, Stretch | None]]:

@@ -27,6 +27,7 @@ from dashboard.common.views import (
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_node
 from dashboard.load import take_wait
 from dashboard.pods.presenters.constraints import list_constraints
+from dashboard.pods.presenters.deleted import find_deletion_seq
 from dashboard.pods.presenters.export import node_table, write_bug_report
 from dashboard.pods.presenters.message import FORMS, parse_format
 from dashboard.pods.presenters.page import PodPage, build_pod_page, compare_with_node, export_pod_page
@@ -276,8 +277,7 @@ def pod_or_404(cluster: Cluster, namespace: str, name: str) -> Pod:
 
 def _link_before_deletion(cluster: Cluster, namespace: str, name: str) -> Iterator[tuple[str, str]]:
     """Yield a (URL, text) link to the pod's page just before its deletion, if it was deleted."""
-    gone = Event.objects.filter(build_lineage_filter(cluster.pk, cluster.seq), cluster=cluster, kind="ObjectDeleted")
-    seq = gone.filter(object_key=f"Pod/{namespace}/{name}").order_by("-seq").values_list("seq", flat=True).first()
+    seq = find_deletion_seq(cluster, f"{namespace}/{name}")
     if seq is not None:
         yield f"{reverse('pod', args=(cluster.name, namespace, name))}?at={seq - 1}", f"View at event {seq - 1}"
 
