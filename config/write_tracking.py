@@ -105,7 +105,7 @@ def watch_write(connection: Any, commits: bool = False) -> Iterator[None]:
 def _execute(execute: Callable[..., Any], sql: Any, params: Any, many: bool, context: dict[str, Any]) -> Any:
     connection, cursor, text = context["connection"], context["cursor"], str(sql)
     write = _WRITE.match(text)
-    if not (write or text.startswith("BEGIN") or text.endswith("FOR UPDATE")):
+    if not (write or text.startswith("BEGIN") or text.endswith(("FOR UPDATE", "FOR NO KEY UPDATE"))):
         return execute(sql, params, many, context)
     commits = bool(write) and connection.get_autocommit()
     with watch_write(connection, commits):

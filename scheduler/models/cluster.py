@@ -1,11 +1,12 @@
 """The Cluster model, which holds the head of a cluster's event log and its run settings."""
 
 from collections.abc import Iterable
-from typing import Any, NoReturn
+from typing import Any, NoReturn, Self
 
+from django.apps import apps
 from django.core.exceptions import ValidationError
 from django.core.validators import RegexValidator
-from django.db import models
+from django.db import models, transaction
 from django.urls import reverse
 
 from scheduler.engine.errors import Invalid, Refused
@@ -37,7 +38,33 @@ def _check_name(name: str) -> None:
         raise Invalid(error.messages[0], "name") from None
 
 
+def _lock_for_deletion(cluster_ids: list[int]) -> None:
+    """Django deletes a cluster's own row last, which would deadlock with every writer, as those lock it first."""
+    deleted = Cluster.objects.filter(pk__in=cluster_ids)
+    jobs = apps.get_model("scheduler", "WhatIfJob").objects.filter(cluster__in=cluster_ids)
+    for rows in (
+        (deleted | Cluster.objects.filter(parent__in=cluster_ids)).lock(),
+        jobs.order_by("pk").select_for_update(),  # whose workers lock them before their tasks
+        deleted.order_by("pk").select_for_update(),  # from now on, no row that refers to them can be added
+    ):
+        list(rows.values_list("pk"))
+
+
 class _ClusterQuerySet(models.QuerySet["Cluster"]):
+    def lock(self) -> Self:
+        """Keep other writers out. A transaction does this before it writes or locks any other row of a cluster.
+
+        Rows that refer to the cluster, such as its branches, can still be committed.
+        """
+        return self.order_by("pk").select_for_update(no_key=True)
+
+    def delete(self) -> tuple[int, dict[str, int]]:
+        with transaction.atomic():
+            _lock_for_deletion(list(self.values_list("pk", flat=True)))
+            return super().delete()
+
+    delete.queryset_only = True  # type: ignore[attr-defined]
+
     def update(self, **values: Any) -> int:
         _refuse_head_columns(values)
         if isinstance(values.get("name"), str):
@@ -140,6 +167,11 @@ class Cluster(TrackedModel):
         super().save(using=using, update_fields=names)
         record_pending_write()
         self._mark_saved(self._list_columns(names))
+
+    def delete(self, *args: Any, **kwargs: Any) -> tuple[int, dict[str, int]]:
+        with transaction.atomic():
+            _lock_for_deletion([self.pk])
+            return super().delete(*args, **kwargs)
 
     def get_absolute_url(self) -> str:
         return reverse("board", args=(self.name,))

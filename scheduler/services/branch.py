@@ -83,7 +83,7 @@ def cluster_branch(
         branch.description, branch.applied_fix = f"{branch.description}: {edit.title}", edit.label
         events = _decide_edit(load_settled_state(cluster_id, seq), changes, coverage, edit)
     with transaction.atomic():
-        Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # not deleted or pruned meanwhile
+        Cluster.objects.lock().only("pk").get(pk=cluster_id)  # not deleted or pruned meanwhile
         store.check_retained(cluster_id, summary.seq if summary else seq)
         _insert(branch)
         record_new_cluster(branch)

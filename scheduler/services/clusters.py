@@ -110,7 +110,7 @@ def _create_simulation(
 def cluster_delete(cluster_id: int) -> None:
     """Delete the cluster with its whole log. Raises `Cluster.DoesNotExist`."""
     with transaction.atomic():
-        cluster = Cluster.objects.select_for_update().get(pk=cluster_id)
+        cluster = Cluster.objects.lock().get(pk=cluster_id)
         seq = cluster.seq
         cluster.delete()
     store.forget(cluster_id)

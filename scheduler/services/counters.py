@@ -22,6 +22,7 @@ def preserve_counters(cluster_id: int, tally: TallyData) -> None:
 
     Call this in the transaction of an undo or redo, before it stores `tally`.
     """
+    Cluster.objects.lock().only("pk").get(pk=cluster_id)
     totals = read_counters(Cluster.objects.select_related("counter_offset").get(pk=cluster_id))
     offset = msgspec.to_builtins(_add(totals, tally, sign=-1))
     CounterOffset.objects.update_or_create(cluster_id=cluster_id, defaults={"tally": offset})

@@ -88,6 +88,7 @@ def begin_history(cluster_id: int) -> None:
     with store.reading(cluster_id) as simulation:
         seq, blob = simulation.seq, codec.encode_checkpoint(simulation)
     with transaction.atomic():
+        Cluster.objects.lock().only("pk").get(pk=cluster_id)
         store.checkpoint_save(cluster_id, seq, blob)
         Checkpoint.objects.filter(cluster_id=cluster_id, seq__lt=seq).delete()
 

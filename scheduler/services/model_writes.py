@@ -118,7 +118,7 @@ def _load_by_cluster(rows: models.QuerySet[Any], cluster_ids: list[int]) -> dict
 def _lock_clusters(cluster_ids: Iterable[int]) -> Iterator[list[int]]:
     """Open a transaction in which no other writer changes the clusters. Raises `ReadOnly` for a mirror."""
     with transaction.atomic():
-        clusters = Cluster.objects.filter(pk__in=cluster_ids).order_by("pk").select_for_update()
+        clusters = Cluster.objects.filter(pk__in=cluster_ids).lock()
         locked_ids = list(clusters.values_list("pk", flat=True))
         if mirror := Cluster.objects.filter(pk__in=locked_ids, mirror__isnull=False).first():
             raise ReadOnly(f"{mirror} mirrors a live cluster. Call scheduler.services.cluster_branch(), and edit that.")

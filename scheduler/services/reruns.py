@@ -42,7 +42,7 @@ def edit_at(
     Raises `NotNow` if `head` is no longer the latest event or the cluster is running, and `Refused`.
     """
     with transaction.atomic():
-        _check_unchanged(Cluster.objects.select_for_update().get(pk=cluster_id), head, actor)
+        _check_unchanged(Cluster.objects.lock().get(pk=cluster_id), head, actor)
         start, later = _rewind(cluster_id, seq, head, actor)
         change()
         events = tuple(store.events_between(cluster_id, start, store.identity_of(cluster_id)[1]))
@@ -64,7 +64,7 @@ def visit_past(cluster_id: int, seq: int) -> Iterator[None]:
     """Within the block, this thread finds the cluster and its tables as `edit_at` would. Nothing is stored."""
     check_writable(cluster_id)
     with transaction.atomic():
-        _rewind(cluster_id, seq, Cluster.objects.select_for_update().get(pk=cluster_id).seq, "")
+        _rewind(cluster_id, seq, Cluster.objects.lock().get(pk=cluster_id).seq, "")
         yield
         transaction.set_rollback(True)
 

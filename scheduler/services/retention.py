@@ -54,7 +54,7 @@ def prune_history(cluster_id: int, before_us: int) -> int:
     if summary is None:
         return 0
     with transaction.atomic():
-        Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # no branch copies the log meanwhile
+        Cluster.objects.lock().only("pk").get(pk=cluster_id)  # no branch copies the log meanwhile
         store.check_retained(cluster_id, summary.seq)
         size = _load_size(cluster_id)
         dropped = measure_events(cluster_id, size.first_seq, min(size.seq, summary.seq)) if size else 0

@@ -240,7 +240,7 @@ def start_job(
     with transaction.atomic():
         if user is not None:  # concurrent requests are counted one after the other
             get_user_model().objects.select_for_update(no_key=True).get(pk=user.pk)
-        Cluster.objects.select_for_update(no_key=True).only("pk").get(pk=cluster.pk)
+        Cluster.objects.lock().only("pk").get(pk=cluster.pk)
         _check_unfinished_jobs(cluster, user)
         job = WhatIfJob.objects.create(
             cluster_id=cluster.pk,

@@ -68,7 +68,7 @@ def build_all_rows(cluster_id: int, simulation: Simulation, seq: int, later: Seq
 def rebuild(cluster_id: int) -> int:
     """Rebuild the cluster's head and tables from its log, blocking other writers. Return the latest event number."""
     with transaction.atomic():
-        cluster = Cluster.objects.select_for_update().get(pk=cluster_id)
+        cluster = Cluster.objects.lock().get(pk=cluster_id)
         seq = store.find_last_seq(cluster_id) or _start_log(cluster)
         row = Cluster._base_manager.filter(pk=cluster_id)
         row.update(seq=seq)
@@ -103,7 +103,7 @@ def build_head_columns(simulation: Simulation) -> dict[str, Any]:
 
 def _read_head(cluster_id: int) -> dict[str, dict[str, Any]]:
     """Leave out the tally, to which releases add counters."""
-    cluster = Cluster.objects.select_for_update().get(pk=cluster_id)
+    cluster = Cluster.objects.lock().get(pk=cluster_id)
     return {f"Cluster {cluster}": {name: getattr(cluster, name) for name in ("seq", "now_us", "start_us", "cycle")}}
 
 
