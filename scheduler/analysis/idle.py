@@ -7,6 +7,8 @@ from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import list_unblocked_drains
 
+DRAIN_FAILURE = "gave up on a pod that had more than one disruption budget."
+
 
 def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
     """Return whether the simulation can make no more progress without outside input.
@@ -68,8 +70,13 @@ def describe_end(simulation: Simulation, failures: Failures) -> str:
 
 
 def describe_blocked_drains(simulation: Simulation) -> str:
-    names = sorted(simulation.node_timers.drains.blocked)
-    return f"The drain of {list_some(names)} waits for a disruption budget." if names else ""
+    drains = simulation.node_timers.drains.blocked
+    waiting = sorted(name for name, drain in drains.items() if not drain.failed_uids)
+    failed = sorted(drains.keys() - waiting)
+    return join_sentences(
+        f"The drain of {list_some(waiting)} waits for a disruption budget." if waiting else "",
+        f"The drain of {list_some(failed)} {DRAIN_FAILURE}" if failed else "",
+    )
 
 
 def _describe_next_work(simulation: Simulation) -> str:

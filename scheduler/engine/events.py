@@ -300,11 +300,15 @@ class NodesChecked(_Payload, tag="NodesChecked", frozen=True):
 
 
 class DrainBlocked(_Payload, tag="DrainBlocked", frozen=True):
-    """Budgets keep the pods with these UIDs on a node. Its drain goes on until they are gone or it is uncordoned."""
+    """Budgets keep the pods with these UIDs on a node. Its drain goes on until they are gone or it is uncordoned.
+
+    It does not retry `failed_uids`, those of the pods whose eviction has failed for good.
+    """
 
     node: str
     uids: list[str]
     grace_seconds: int = 0
+    failed_uids: list[str] | None = None
 
 
 class DrainRetried(_Payload, tag="DrainRetried", frozen=True):

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.review import UNCHECKED_CLOUD
 from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.analysis.idle import DRAIN_FAILURE
 from scheduler.analysis.settling import End, Ending, list_stuck_drains, play_to_end
 from scheduler.analysis.workload_changes import WorkloadChange, find_failing, is_updated, list_lost_nodes, list_waiting
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, describe_job_end
@@ -126,7 +127,9 @@ def _judge_copies(before: Simulation, after: Simulation, summary: WorkloadSummar
 def _judge_drains(before: Simulation, after: Simulation) -> Iterator[Caveat]:
     for name in list_stuck_drains(after):
         if name not in before.node_timers.drains.blocked:
-            yield Caveat.blocker("eviction", ("Node", "", name), "Its drain waits for a disruption budget.", node=name)
+            has_failed = after.node_timers.drains.blocked[name].failed_uids
+            text = f"Its drain {DRAIN_FAILURE}" if has_failed else "Its drain waits for a disruption budget."
+            yield Caveat.blocker("eviction", ("Node", "", name), text, node=name)
 
 
 def _keep_failure(result: Result, last: EditOutcome) -> None:

@@ -4,6 +4,7 @@ import random
 
 import pytest
 
+from scheduler.analysis.idle import describe_blocked_drains
 from scheduler.engine.commands import (
     OWN_GRACE_PERIOD,
     CreateObject,
@@ -17,6 +18,7 @@ from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_ch
 from scheduler.engine.state.termination import list_awaited_pods
 from tests.engine.builders import a_node, a_pod
 from tests.engine.workload_world import World, a_template, a_united_deployment, a_workload
+from tests.what_if import manifests
 
 REPAIR = {"key": "repair", "effect": "NoExecute"}
 CLASSIC = {"simulated_version": "1.16", "async_preemption": False, "pop_from_backoff": False, "queueing_hints": False}
@@ -320,3 +322,23 @@ def test_a_random_run_replays_from_its_log_and_goes_on_alike_from_a_checkpoint(s
     for copy in (world, restored):
         copy.run(60)
     assert restored.log == world.log
+
+
+def test_a_drain_gives_up_on_a_pod_with_two_budgets_and_retries_the_others():
+    world = World(2)
+    for name in ("twice", "once"):
+        world.add("Pod", manifests.pod(name, "n0", labels={"app": name}))
+        world.add("PodDisruptionBudget", manifests.budget(name, minAvailable=1))
+    world.add("PodDisruptionBudget", manifests.budget("twice", "second", minAvailable=0))
+    world.do(DrainNodes(("n0",)))
+    for name in ("twice", "second", "once"):
+        world.delete("PodDisruptionBudget", name)
+        world.simulation = decode_checkpoint(world.checkpoint())
+        world.run(10)
+    assert world.names() == ["twice"]
+    assert describe_blocked_drains(world.simulation).startswith("The drain of n0 gave up")
+    world.add("Pod", a_pod("later"))
+    assert not len(world.simulation.node_timers.drains.retries)
+    world.do(DrainNodes(("n0",)))
+    assert (world.names(), describe_blocked_drains(world.simulation)) == (["later"], "")
+    assert encode_checkpoint(world.folded()) == world.checkpoint()

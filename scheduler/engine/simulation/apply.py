@@ -143,6 +143,8 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
         state.queue.nominator.remove(old)
         state.messages.pop(old.key, None)
         state.node_timers.forget(old.key)
+        if state.node_timers.drains.blocked:
+            state.node_timers.drains.forget_pod(old.node_name, uid_of(old))
         _untrack_bound_pod(state, old)
     elif isinstance(old, Node):
         _track_stops(state, old)
@@ -340,7 +342,8 @@ def _scenario_cancelled(state: SimulationState, happening: events.ScenarioCancel
 
 
 def _block_drain(state: SimulationState, happening: events.DrainBlocked) -> None:
-    state.node_timers.drains.add(Drain(happening.node, tuple(happening.uids), happening.grace_seconds, state.now_us))
+    uids, failed_uids = tuple(happening.uids), tuple(happening.failed_uids or ())
+    state.node_timers.drains.add(Drain(happening.node, uids, happening.grace_seconds, state.now_us, failed_uids))
 
 
 def _retry_drain(state: SimulationState, happening: events.DrainRetried) -> None:

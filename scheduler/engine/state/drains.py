@@ -10,12 +10,21 @@ RETRY_US = 5 * SECOND_US
 
 
 class Drain(NamedTuple):
-    """The pods that the drain of a node has yet to evict. Like kubectl, it ignores those that arrived later."""
+    """The pods that the drain of a node has yet to evict. Like kubectl, it ignores those that arrived later.
+
+    kubectl retries only the status 429, so it has given up on `failed_uids`, which are among `uids`.
+    """
 
     node: str
     uids: tuple[str, ...]
     grace_seconds: int
     tried_us: int
+    failed_uids: tuple[str, ...] = ()
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether nothing is left to retry. The drain is remembered for as long as one of its pods exists."""
+        return bool(self.failed_uids) and len(self.failed_uids) == len(self.uids)
 
 
 class Drains:
@@ -34,7 +43,19 @@ class Drains:
         self.blocked.pop(node, None)
         self.retries.remove(node)
 
+    def forget_pod(self, node: str, uid: str) -> None:
+        """Follow the deletion of a pod whose eviction may have failed."""
+        drain = self.blocked.get(node)
+        if drain is None or uid not in drain.failed_uids:
+            return
+        uids = tuple(other for other in drain.uids if other != uid)
+        failed_uids = tuple(other for other in drain.failed_uids if other != uid)
+        self.blocked[node] = drain._replace(uids=uids, failed_uids=failed_uids)
+        if not uids:
+            self.remove(node)
+
     def plan_retries(self, now_us: int) -> None:
         if len(self.retries) < len(self.blocked):
             for drain in self.blocked.values():
-                self.retries.mark(drain.node, first_tick_from(now_us + 1, RETRY_US, drain.tried_us))
+                if not drain.has_failed:
+                    self.retries.mark(drain.node, first_tick_from(now_us + 1, RETRY_US, drain.tried_us))

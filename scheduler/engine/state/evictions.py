@@ -133,6 +133,10 @@ class EvictionApi:
         keys = self._state.cluster.get_budget_index(namespace_of(pod)).find(pod) if self._budgets else ()
         return {index: self._budgets[index] for key in keys if (index := self._numbers.get(key)) is not None}
 
+    def has_several_budgets(self, pod: Pod) -> bool:
+        """Return whether a refusal would have the status 500, instead of 429."""
+        return len(self.find_budgets(pod)) > 1
+
     def get_status(self, index: int) -> PodDisruptionBudgetStatus:
         if index not in self.statuses:
             self.statuses[index] = get_current_status(self._state, self._budgets[index])

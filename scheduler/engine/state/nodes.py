@@ -1,5 +1,6 @@
 """Cordoning, draining and deleting nodes, with the same effect wherever the request comes from."""
 
+from collections.abc import Collection
 from typing import Any
 
 from scheduler.engine.commands import DeleteNodes, DrainNodes, UpdateObject
@@ -67,12 +68,14 @@ def list_blocked_pods(state: SimulationState, drain: Drain) -> list[Pod]:
 
 def retry_drains(state: SimulationState) -> None:
     drains, waiting = state.node_timers.drains, dict[int, list[Pod]]()
+    failed_uids: set[str] = set()
     while (name := drains.retries.first(state.now_us)) is not None:
         drain = drains.blocked[name]
         state.emit(DrainRetried(name))
         waiting.setdefault(drain.grace_seconds, []).extend(list_blocked_pods(state, drain))
+        failed_uids.update(drain.failed_uids)
     for grace_seconds, pods in waiting.items():
-        _try_evictions(state, pods, grace_seconds)
+        _try_evictions(state, pods, grace_seconds, failed_uids=failed_uids)
 
 
 def list_unblocked_drains(state: SimulationState) -> list[str]:
@@ -82,27 +85,44 @@ def list_unblocked_drains(state: SimulationState) -> list[str]:
         return []
     api, names = EvictionApi(state), []
     for name in drains.retries:
-        pods = list_blocked_pods(state, drains.blocked[name])
-        if not pods or any(not api.check(pod) or find_successor(state, pod) for pod in pods):
+        drain = drains.blocked[name]
+        pods = [pod for pod in list_blocked_pods(state, drain) if uid_of(pod) not in drain.failed_uids]
+        if not pods or any(_would_change(state, api, pod) for pod in pods):
             names.append(name)
     return names
 
 
+def _would_change(state: SimulationState, api: EvictionApi, pod: Pod) -> bool:
+    return not api.check(pod) or api.has_several_budgets(pod) or find_successor(state, pod) is not None
+
+
 def _try_evictions(
-    state: SimulationState, pods: list[Pod], grace_seconds: int, *, ignore_budgets: bool = False
+    state: SimulationState,
+    pods: list[Pod],
+    grace_seconds: int,
+    *,
+    ignore_budgets: bool = False,
+    failed_uids: Collection[str] = (),
 ) -> None:
-    """Evict the pods as far as the disruption budgets allow, and leave the others to later retries."""
+    """Evict the pods as far as the disruption budgets allow, and leave the others to later retries.
+
+    Like kubectl, this gives up on a pod with several budgets, and has given up on `failed_uids` before.
+    """
     switch_primaries(state, pods)
-    api, leaving, blocked = EvictionApi(state), [], dict[str, list[str]]()
+    api, leaving, blocked, failed = EvictionApi(state), [], dict[str, list[str]](), set(failed_uids)
     for pod in (state.pods[pod.key] for pod in pods):  # with their new roles
-        if ignore_budgets or not api.evict(pod):
+        if uid_of(pod) not in failed and (ignore_budgets or not api.evict(pod)):
             leaving.append(pod)
-        else:
-            blocked.setdefault(pod.node_name, []).append(uid_of(pod))
+            continue
+        blocked.setdefault(pod.node_name, []).append(uid_of(pod))
+        if api.has_several_budgets(pod):
+            failed.add(uid_of(pod))
     evict_pods(state, leaving, grace_seconds)
     api.save()
     for name, uids in blocked.items():
-        state.emit(DrainBlocked(name, uids, grace_seconds))
+        present = {uid_of(info.pod) for info in state.cluster.pods_on(name)}  # one may have gone with its owner
+        if staying := [uid for uid in uids if uid in present]:
+            state.emit(DrainBlocked(name, staying, grace_seconds, [uid for uid in staying if uid in failed] or None))
 
 
 def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
