@@ -67,7 +67,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `queueing_hints`: if off, any cluster event requeues every unschedulable pod, as in older versions.
     `single_backoff_queue`: pods that failed with an error share backoffQ with the others, as before v1.33.
     `fulfilled_nominations_wake`: binding a nominated pod also requeues pods of equal or lower priority, as in a live
-    scheduler. The reference vectors were recorded without this.
+    scheduler from v1.33. The reference vectors were recorded without this.
     `draw_nominations`: preemption breaks ties between nodes randomly, instead of by name.
     `draw_at_each_tie`: ties between the best nodes are broken by reservoir sampling, instead of by one random number.
     Both give each node the same chance.

@@ -101,6 +101,7 @@ class Behavior(msgspec.Struct, frozen=True):
     # The API server and controllers again. New fields go last, because callers may pass them by position.
     replaces_unready_stateful_pods: bool = False
     has_mutating_policies: bool = False
+    ended_nominations_wake: bool = False  # #129058
 
     @property
     def minor_version(self) -> str:
@@ -129,6 +130,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
     (33, 0): {
         "pop_from_backoff": True,
         "async_preemption": True,
+        "ended_nominations_wake": True,
         "legacy_volume_affinity_message": False,
         "balance_skips_best_effort": True,
         "evicts_old_system_pods": True,

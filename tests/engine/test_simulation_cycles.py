@@ -326,6 +326,27 @@ def test_a_live_scheduler_sees_a_bound_nominee_leave_and_wakes_lower_pods(live, 
     assert scenario.place("high") == "unschedulable"
 
 
+@pytest.mark.parametrize("end", ["cleared", "deleted", "bound"])
+@pytest.mark.parametrize(
+    ("version", "wakes"), [("1.31.4", False), ("1.32.3", False), ("1.33.4", True), ("1.34.3", True)]
+)
+def test_the_end_of_a_nomination_wakes_lower_pods_from_1_33(version, wakes, end):
+    """As the real schedulers of these versions did."""
+    scenario = preempting(Settings(simulated_version=version))
+    scenario.finish(unschedulable_plugins=("NodeResourcesFit",), **VICTIMS)
+    scenario.add(a_pod("low"))
+    assert scenario.pop() == "low"
+    scenario.finish(unschedulable_plugins=("NodeResourcesFit",))
+    if end == "deleted":
+        scenario.delete("Pod", "vip")
+    elif end == "bound":
+        assert scenario.schedule() == "n1"
+    else:
+        assert scenario.pop() == "vip"
+        scenario.finish(unschedulable_plugins=("NodeResourcesFit",), nominated_node="")
+    assert (scenario.place("low") != "unschedulable") == wakes
+
+
 def test_a_deleted_nominee_gives_its_node_back():
     scenario = preempting()
     scenario.finish(unschedulable_plugins=("NodeResourcesFit",), **VICTIMS)

@@ -30,7 +30,7 @@ from scheduler.engine.objects import KubernetesObject, Node, Pod, decode, key_of
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.plugins import registry
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
-from scheduler.engine.state.objects import has_matching_profile
+from scheduler.engine.state.objects import wakes_after_nomination
 
 if TYPE_CHECKING:
     from scheduler.engine.simulation.simulation import Simulation
@@ -155,7 +155,7 @@ def _list_add_events(before: Simulation, new: KubernetesObject, kind: str) -> li
 
 def _list_delete_events(before: Simulation, old: KubernetesObject, kind: str) -> list[Change]:
     if isinstance(old, Pod):
-        had_room = bool(old.nominated_node_name) and not old.is_finished and has_matching_profile(before, old)
+        had_room = not old.is_finished and wakes_after_nomination(before, old)
         return [(ASSIGNED_POD_DELETE, old, None)] if _is_assigned(old) or had_room else []
     return [(event, old, None) for event in _list_kind_events(before, kind, Action.DELETE)]
 

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.events import BindingAwaited
 from scheduler.engine.objects import Pod
-from scheduler.engine.state.objects import requeue_after_nomination
+from scheduler.engine.state.objects import requeue_after_nomination, wakes_after_nomination
 from scheduler.engine.state.state import SimulationState
 
 _BINDING_CYCLES = 10
@@ -12,9 +12,9 @@ _BINDING_CYCLES = 10
 
 def end_nomination(state: SimulationState, before: Pod) -> None:
     """Retry the pods that a bound pod's nomination has held back, now or after the cycles that are due."""
-    if not before.nominated_node_name:
+    if not wakes_after_nomination(state, before):
         return
-    if not state.has_grace_periods or not state.can_schedule or state.settings.behavior.is_classic:
+    if not state.has_grace_periods or not state.can_schedule:
         requeue_after_nomination(state, before)
         return
     cycles = min(len(state.queue), _BINDING_CYCLES)

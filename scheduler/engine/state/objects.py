@@ -276,8 +276,15 @@ def _handle_pod_delete(state: SimulationState, pod: Pod) -> None:
 
 def requeue_after_nomination(state: SimulationState, pod: Pod) -> None:
     """Requeue pods of equal or lower priority after this pod has given up its nominated node."""
-    if pod.nominated_node_name and has_matching_profile(state, pod):
+    if wakes_after_nomination(state, pod):
         state.control.move_all(ASSIGNED_POD_DELETE, pod, None, _build_priority_filter(pod.priority))
+
+
+def wakes_after_nomination(state: SimulationState, pod: Pod) -> bool:
+    """Return whether the scheduler retries other pods when this pod's nomination ends."""
+    if not pod.nominated_node_name or not state.settings.behavior.ended_nominations_wake:
+        return False
+    return has_matching_profile(state, pod)
 
 
 def has_matching_profile(state: SimulationState, pod: Pod) -> bool:
