@@ -9,6 +9,7 @@ from scheduler.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, summar
 from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.events import ReconcilePlanned
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of, kind_of
 from scheduler.engine.objects.base import get_key
@@ -94,6 +95,17 @@ def expand_workloads(simulation: Simulation, workloads: list[WorkloadSummary]) -
     if workloads:
         start_controllers(simulation, workloads)
         simulation.handle(AdvanceClock(simulation.now_us + _OWNER_LEVELS * simulation.settings.controller_us))
+
+
+def expand_next_workload(simulation: Simulation, workload: WorkloadSummary) -> None:
+    """Do as `expand_workloads` does for one more workload, while the controllers of earlier ones go on."""
+    if not simulation.settings.controllers:
+        expand_workloads(simulation, [workload])
+        return
+    simulation.ignored_workloads = simulation.ignored_workloads.difference(workload.members)
+    for key in (key for key in workload.members if key[0] in MANAGED):
+        simulation.emit(ReconcilePlanned(*key, simulation.now_us + max(simulation.settings.controller_us, 1)))
+    simulation.handle(AdvanceClock(simulation.now_us + _OWNER_LEVELS * simulation.settings.controller_us))
 
 
 def start_controllers(simulation: Simulation, workloads: list[WorkloadSummary]) -> None:

@@ -1,7 +1,7 @@
 """Schedules the pending pods from manifest files one after another, including preemption and retries."""
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, TypeVar
@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from scheduler.analysis.dry_run import DryRun
 from scheduler.analysis.expansion import (
     add_stand_ins,
+    expand_next_workload,
     expand_workloads,
     find_expandable,
     initialize_unapplied,
@@ -36,7 +37,7 @@ from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, Ini
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
-from scheduler.engine.objects import ObjectKey, Pod, decode, key_of
+from scheduler.engine.objects import KINDS, ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.queue.entry import GATED
@@ -85,6 +86,7 @@ class Run:
     runs_controllers: bool = False
     scripted_objects: set[ObjectKey] = field(default_factory=set)
     ending: Ending | None = None  # unless the user has chosen when the run ends
+    positions: dict[ObjectKey, int] = field(default_factory=dict)  # how many pending pods precede each owner
 
     @property
     def is_cut_short(self) -> bool:
@@ -219,6 +221,8 @@ def prepare(
             run.arriving["/".join(key_of(kind, manifest)[1:])] = manifest
         else:
             simulation.handle(AddObject(kind, manifest))
+            if kind in WORKLOAD_KINDS or kind not in KINDS:
+                run.positions[key_of(kind, manifest)] = len(run.arriving)
     _apply_new_objects(run, given, workloads)
     if scenario is not None:
         _plan(run, scenario, given)
@@ -309,7 +313,10 @@ def attempts(
 def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator[Wait]:
     """Let the pods arrive and start the controllers. Whenever the scheduler should run, yield for how long."""
     simulation, early = run.simulation, _find_early_members(run.arriving)
-    for key, manifest in run.arriving.items():
+    is_in_order = not together and not run.runs_controllers
+    workloads = _group_by_position(run) if is_in_order else {}
+    for position, (key, manifest) in enumerate(run.arriving.items()):
+        yield from _expand_in_order(run, workloads.get(position, ()), end_us)
         arrival_us = simulation.now_us + gap_us
         if end_us < arrival_us <= LATEST_US:
             break
@@ -326,11 +333,36 @@ def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator
         if run.runs_controllers:
             Preparation(simulation, partial(prepare_object, simulation))
             start_controllers(simulation, _list_controllable(run))
+        elif is_in_order:
+            yield from _expand_in_order(run, workloads.get(len(run.arriving), ()), end_us)
         else:
             expand_workloads(simulation, run.workloads)
     if end_us == LATEST_US:
         run.ending = Ending(simulation)
     yield run.ending.find_next_us if run.ending else partial(_wait_for_timers, end_us)
+
+
+def _group_by_position(run: Run) -> dict[int, list[WorkloadSummary]]:
+    """Return the workloads in file order, by how many pending pods precede them."""
+    numbers = {key: number for number, key in enumerate(run.positions)}
+    positions = [*run.positions.values(), len(run.arriving)]
+
+    def find_number(workload: WorkloadSummary) -> int:
+        return min(numbers.get(key, len(numbers)) for key in (workload.key, *workload.members))
+
+    groups: dict[int, list[WorkloadSummary]] = {}
+    for workload in sorted(run.workloads, key=find_number):
+        groups.setdefault(positions[find_number(workload)], []).append(workload)
+    return groups
+
+
+def _expand_in_order(run: Run, workloads: Iterable[WorkloadSummary], end_us: int) -> Iterator[Wait]:
+    """Let each workload create its first pods, which are attempted before the next one does."""
+    for workload in workloads:
+        if run.simulation.now_us > end_us:
+            return
+        expand_next_workload(run.simulation, workload)
+        yield partial(_wait_for_timers, min(run.simulation.now_us, end_us))
 
 
 def _wait_for_timers(end_us: int, state: Simulation) -> int | None:

@@ -38,9 +38,10 @@ examples:
   %(prog)s -f nodes.yaml app.yaml --seed 7        break ties between nodes with another random seed
   %(prog)s -f c.json --tie-break first -o json    break ties by node name
 
-Pods arrive in file order, one second apart; with a scenario, all wait from the start. A pod that fits no node may
-preempt others (DefaultPreemption), and is retried when a cluster event may have made it schedulable, as in a live
-cluster. An attempt takes 10 ms. The run goes on through the scenario, the pods' durations and their grace periods.
+Pods and workloads arrive in file order, the pods one second apart; with a scenario, all wait from the start. A pod
+that fits no node may preempt others (DefaultPreemption), and is retried when a cluster event may have made it
+schedulable, as in a live cluster. An attempt takes 10 ms. The run goes on through the scenario, the pods' durations
+and their grace periods.
 
 exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
 
