@@ -58,6 +58,10 @@ class Link:
         return {"text": strip_markup(self.text), "source": self.source, "object": encode_key(self.subject)}
 
 
+def label_change(*, is_workaround: bool) -> str:
+    return "Workaround" if is_workaround else "Fix"
+
+
 @dataclass(frozen=True, slots=True)
 class Remedy:
     """A change that is aimed at a root cause. `result` is empty, and `works` None, unless it was simulated.
@@ -113,6 +117,7 @@ class Remedy:
             "title": strip_markup(self.title),
             "risk": self.risk,
             "risks": [strip_markup(risk) for risk in self.risks],
+            "drawbacks": [strip_markup(drawback) for drawback in self.drawbacks],
             "commands": [add_context(line, context) for line in self.commands],
             "works": self.works,
             "result": strip_markup(self.result),

@@ -106,10 +106,20 @@ def rank_pool_fixes(fixes: list[Tried]) -> list[Tried]:
     return sorted(ranked(fixes), key=rank_outlook)
 
 
+def rank_change(
+    works: bool | None, *, is_workaround: bool, is_destructive: bool, is_extra: bool = False
+) -> tuple[bool, ...]:
+    """Return a sort key: fixes, workarounds, what loses data, and what does not help."""
+    return works is False, is_destructive, is_extra, is_workaround
+
+
 def order_remedies(remedies: Iterable[Remedy]) -> list[Remedy]:
-    """Sort a finding's remedies: fixes, workarounds, what loses data, and what does not help. The sort is stable."""
+    """Sort a finding's remedies by `rank_change`. The sort is stable."""
 
     def rank_remedy(remedy: Remedy) -> tuple[bool, ...]:
-        return remedy.works is False, remedy.loses_data or remedy.deletes_data, remedy.is_extra, remedy.is_workaround
+        is_destructive = remedy.loses_data or remedy.deletes_data
+        return rank_change(
+            remedy.works, is_workaround=remedy.is_workaround, is_destructive=is_destructive, is_extra=remedy.is_extra
+        )
 
     return sorted(remedies, key=rank_remedy)

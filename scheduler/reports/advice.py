@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.cause_codes import Trait
-from scheduler.analysis.causes import Remedy
+from scheduler.analysis.causes import Remedy, label_change
 from scheduler.diagnosis.findings import Finding
 from scheduler.engine.formatting import join_sentences
 
@@ -51,7 +51,7 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
 def name_workaround(finding: Finding) -> str:
     """Return the label of a workaround that no fix precedes. The cause's advice may."""
     if not finding.cause.next_step:
-        return "Workaround"
+        return label_change(is_workaround=True)
     return "Also" if finding.cause.has(Trait.PREVENTION) else "Or"
 
 

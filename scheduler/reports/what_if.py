@@ -178,7 +178,8 @@ def _format_cost(launches: list[Launch]) -> str:
 
 def _describe_fix(fix: SuggestedFix) -> str:
     command = f"Command: {' && '.join(fix.commands)}" if fix.commands else ""
-    return join_sentences(f"{fix.title}.", fix.result or "Not tried.", f"Risk: {fix.risk}.", *fix.risks, command)
+    title = f"{fix.label}: {fix.title}." if fix.is_workaround else f"{fix.title}."
+    return join_sentences(title, fix.result or "Not tried.", f"Risk: {fix.risk}.", *fix.risks, command)
 
 
 def _build_workloads(workloads: list[WorkloadResult]) -> Table:

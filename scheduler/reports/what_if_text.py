@@ -32,7 +32,7 @@ def list_lines(result: Result, *, on_terminal: bool = False, verbose: bool = Fal
         lines += [members, *([f"  {cause}"] if cause else [])]
     lines = [*map(strip_controls, lines), *([""] if result.fixes and not verbose else [])]
     for fix in () if verbose else result.fixes:
-        lines += map(strip_controls, [f"Fix: {fix.title}.", f"  {_describe_outcome(fix)}"])
+        lines += map(strip_controls, [f"{fix.label}: {fix.title}.", f"  {_describe_outcome(fix)}"])
         lines += indent_lines(chain_commands(_list_short_commands(fix)), "  ")
     if verbose:
         return [*lines, "", *_list_details(result, on_terminal)]
@@ -78,7 +78,8 @@ def _name_member(member: Member) -> str:
 
 
 def _describe_outcome(fix: SuggestedFix) -> str:
-    return join_sentences(fix.result or "Not tried.", *([f"Risk: {fix.risk}.", fix.risks[0]] if fix.risks else []))
+    costs = dict.fromkeys([*fix.risks[:1], *fix.drawbacks])
+    return join_sentences(fix.result or "Not tried.", f"Risk: {fix.risk}." if costs else "", *costs)
 
 
 def _list_short_commands(fix: SuggestedFix) -> list[str]:
@@ -115,7 +116,8 @@ def format_markdown(result: Result, *, subject: str = "") -> str:
     opening = _list_opening(result, answer)
     groups = (join_sentences(f"{members}.", cause) for members, cause in _list_groups(answer, 1, spare=2))
     items = [*map(escape_markdown, filter(None, [*opening[:1], " ".join(opening[1:]), *groups]))]
-    items += [f"**Fix:** {escape_markdown(f'{fix.title}. {_describe_outcome(fix)}')}" for fix in result.fixes[:1]]
+    if fix := next(iter(result.fixes), None):
+        items.append(f"**{fix.label}:** {escape_markdown(f'{fix.title}. {_describe_outcome(fix)}')}")
     items += filter(None, [escape_markdown(_format_caveat(answer))])
     blocks = [f"# {escape_markdown(result.headline)}", escape_markdown(subject)]
     blocks += ["\n".join(f"- {item}" for item in items), "<details>\n<summary>Details</summary>"]

@@ -8,6 +8,7 @@ from msgspec import UNSET, Struct, UnsetType, field
 from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.review import Launch
+from scheduler.analysis.causes import label_change
 from scheduler.analysis.caveats import Caveat, Level, Parts, TextPart, find_option, format_parts, format_title
 from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.analysis.workloads import WorkloadSummary
@@ -274,7 +275,7 @@ class SuggestedFix(Struct):
     """A change that may turn `fails` into `ok`, or let another node go.
 
     `result` is empty, and `works` None, if it was not simulated. Otherwise `amendment` asks the question again with
-    it, and `verdict` and `tally` are those of that answer.
+    it, and `verdict` and `tally` are those of that answer. `drawbacks` are the risks that make it a workaround.
     """
 
     title: str
@@ -288,6 +289,15 @@ class SuggestedFix(Struct):
     amendment: Amendment | None = None
     verdict: Verdict | None = None
     tally: Tally | None = None
+    drawbacks: list[str] = []
+
+    @property
+    def is_workaround(self) -> bool:
+        return bool(self.drawbacks)
+
+    @property
+    def label(self) -> str:
+        return label_change(is_workaround=self.is_workaround)
 
 
 class BaselineChanges(Struct):

@@ -126,6 +126,7 @@ class Remedy(Schema):
     title: str
     risk: Literal["low", "medium", "high", "destructive"]
     risks: list[str]
+    drawbacks: list[str] = Field(description="The risks that make it a workaround.")
     commands: list[str]
     works: bool | None = Field(description="Whether it works in simulation; null if it was not tried.")
     result: str

@@ -18,6 +18,8 @@ def build_proposal(remedy: Remedy, manifest_edits: Sequence[Patch] = (), **optio
     """Return a remedy as a fix. It has an amendment if anything describes it to a simulation."""
     title = strip_markup(remedy.title)
     fix = SuggestedFix(title, remedy.risk, [*map(strip_markup, remedy.risks)], list(remedy.commands))
+    losses = remedy.risks[:1] if remedy.risk == "destructive" else ()
+    fix.drawbacks = [*map(strip_markup, remedy.drawbacks or losses)]
     if remedy.edits or manifest_edits or options:
         fix.amendment = Amendment(title, options, remedy.edits, tuple(manifest_edits))
     return fix
@@ -34,6 +36,7 @@ def join_proposals(parts: Sequence[SuggestedFix], title: str = "") -> SuggestedF
             )
         ),
         [command for part in parts for command in part.commands],
+        drawbacks=list(dict.fromkeys(drawback for part in parts for drawback in part.drawbacks)),
     )
     if len(amendments := [part.amendment for part in parts if part.amendment]) == len(parts):
         fix.amendment = Amendment(

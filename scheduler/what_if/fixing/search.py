@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.errors import PodiumError
+from scheduler.fixes.ranking import rank_change
 from scheduler.what_if.assessment import TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.fixing import drains, outages
@@ -49,7 +50,11 @@ def add_fixes(
                 break
         if not trials or len(fixes) == _MAX_FIXES:
             break
-    result.fixes = sorted(fixes, key=lambda fix: (fix.works is False, fix.risk == "destructive"))
+    result.fixes = sorted(fixes, key=_rank_fix)
+
+
+def _rank_fix(fix: SuggestedFix) -> tuple[bool, ...]:
+    return rank_change(fix.works, is_workaround=fix.is_workaround, is_destructive=fix.risk == "destructive")
 
 
 def _try_fix(

@@ -32,7 +32,7 @@ from scheduler.fixes.plan import Plan
 from scheduler.fixes.quotas import suggest_higher_quota
 from scheduler.fixes.ranking import rank_fix, ranked
 from scheduler.fixes.replicas import change_strategy
-from scheduler.fixes.risk_levels import Level, Risk
+from scheduler.fixes.risk_levels import Level, Risk, list_drawbacks
 from scheduler.fixes.risks import assess_risks
 from scheduler.fixes.search import Search, Tried
 from scheduler.what_if.amendment import ClusterEdit
@@ -175,7 +175,9 @@ class _Proposer:
         if any(f"{key[2]}`" not in title for key in workloads):
             title = f"For {list_some(sorted(map(format_name, workloads)), 2)}, {title[0].lower()}{title[1:]}"
         notes = filter(None, (*(risk.text for risk in risks), tried.fix.note if tried.fix.kind == "rollout" else ""))
-        return self._convert(Remedy(title, level, tuple(notes)), edits, is_manual=bool(result.plan.manual))
+        drawbacks = tuple(drawback.text for drawback in list_drawbacks(risks))
+        remedy = Remedy(title, level, tuple(notes), is_workaround=bool(drawbacks), drawbacks=drawbacks)
+        return self._convert(remedy, edits, is_manual=bool(result.plan.manual))
 
     def _convert(self, remedy: Remedy, edits: Sequence[Edit], *, is_manual: bool = False) -> SuggestedFix | None:
         """Divide the edits between the release's manifests and the cluster. Return None if one fits neither."""
