@@ -134,6 +134,9 @@ def test_after_steps_back_edits_and_undo_a_new_process_serves_the_same(admin_cli
         for request in session.draw_requests(4):
             read_page(*request)
     requests = [request for _ in range(5 if IS_FULL else 2) for request in session.draw_requests(12)]
+    for client, url in requests:
+        if "/wait/" in url:  # saves the forecast, by which the lanes are chosen
+            client.get(url)
     answers = [read_page(*request) for request in requests]
     differences = {}
     for (client, url), answer in zip(requests, answers, strict=True):
