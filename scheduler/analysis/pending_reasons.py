@@ -60,6 +60,8 @@ class ReasonFinder:
 
     def _run_filters(self, pod: Pod) -> tuple[_Kinds, DecidingReason | None]:
         cycle = self._state.new_cycle(pod, all_nodes=True).run_filters()
+        if cycle.filtered and cycle.filtered.rows is cycle.snapshot.columns.all_rows:  # spares a second run
+            cycle.filtered_everywhere = cycle.filtered
         if len(cycle.feasible) or (blocker := find_blocker(cycle)) is None:
             return frozenset(), None
         starts_with_name = blocker.summary.partition(" ")[0] in cycle.snapshot.row_of

@@ -60,7 +60,7 @@ def cycle_table(request: HttpRequest, cluster: Cluster, form: Form) -> HttpRespo
 def filter_cycles(request: HttpRequest, cluster: Cluster) -> tuple[QuerySet[Event], dict[str, str]]:
     """Return one event for each cycle that matches the `outcome` and `pod` query parameters, and those parameters."""
     chosen = {name: request.GET.get(name, "") for name in ("outcome", "pod")}
-    rows = Event.objects.filter(cluster=cluster, seq__lte=cluster.seq)
+    rows: QuerySet[Event] = Event.objects.filter(cluster=cluster, seq__lte=cluster.seq)
     if chosen["outcome"] in OUTCOMES:
         rows = filter_outcome(rows, chosen["outcome"])
     else:

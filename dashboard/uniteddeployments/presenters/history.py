@@ -8,7 +8,7 @@ from itertools import groupby, pairwise
 from operator import itemgetter
 from typing import Any
 
-from django.db.models import Q, TextField
+from django.db.models import Q, QuerySet, TextField
 from django.db.models.functions import Cast
 
 from dashboard.common.formatting import format_clock
@@ -156,7 +156,7 @@ def _load_pod_changes(
     subsets = find_owned_pods(cluster_id, head, simulation, key)
     events: list[tuple[int, str, str]] = []
     for names in chunks(subsets):
-        rows = Event.objects.filter(
+        rows: QuerySet[Event] = Event.objects.filter(
             build_lineage_filter(cluster_id, head),
             cluster_id=cluster_id,
             seq__gt=since,
