@@ -16,9 +16,10 @@ from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, Node
 from scheduler.models.edit import Edit
-from scheduler.selectors.past import rows_of
+from scheduler.selectors.past import build_past_rows, is_past
 from scheduler.services.access import may_write
 from scheduler.services.addresses import sanitize_redirect
+from scheduler.services.projection.tables import select_row
 from scheduler.services.requeued_pods import format_requeued_pods
 
 MAY_NOT = "You do not have permission to change clusters."
@@ -54,10 +55,11 @@ def require_write_access(request: HttpRequest, permission: str = "", what: str =
 
 def get_node_or_404(cluster: Cluster, name: str) -> Node:
     """Return the node's row as of the event at which the cluster is shown. Raise a 404 error if it does not exist."""
-    row: Node | None = rows_of(Node, cluster).filter(name=name).first()
-    if row is None:
+    key = ("Node", "", name)
+    rows: list[Node] = build_past_rows(cluster, [key]) if is_past(cluster) else list(select_row(cluster.pk, key))
+    if not rows:
         raise _build_not_found(cluster, name)
-    return row
+    return rows[0]
 
 
 def _build_not_found(cluster: Cluster, name: str) -> PageNotFound:

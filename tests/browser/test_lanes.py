@@ -1,6 +1,7 @@
 """The lanes follow the tour's backoff, a rollout and the loss of a zone, and lead to any moment."""
 
 import re
+from itertools import pairwise
 
 from playwright.sync_api import expect
 
@@ -33,6 +34,15 @@ def get_note(page, name):
 
 def take_steps(cluster, number):
     elsewhere(lambda: [services.take_step(cluster.pk) for _ in range(number)])
+
+
+def test_steps_under_a_pixel_are_not_drawn_as_slopes(visit, writer):
+    take_steps(elsewhere(DEMOS["demo"]), 6)
+    page = open_lanes(visit, "/c/demo/")
+    page.wait_for_selector("run-lanes path.js-fill", state="attached")
+    paths = page.locator("run-lanes path.js-fill").evaluate_all("paths => paths.map((path) => path.getAttribute('d'))")
+    outlines = [re.findall(r"([\d.]+),([\d.]+)", outline) for outline in "".join(paths).split("M")]
+    assert all(x0 == x1 or y0 == y1 for points in outlines for (x0, y0), (x1, y1) in pairwise(points))
 
 
 def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
