@@ -9,7 +9,7 @@ from scheduler.analysis.rescaling import Rescaling, find_rescalings
 from scheduler.analysis.restarts import Stranded, find_stranded, list_changed_nodes
 from scheduler.analysis.subsets import list_abandoned_claims
 from scheduler.analysis.workload_changes import find_refusal
-from scheduler.analysis.workloads import get_workload, summarize_workload
+from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.admission.admission import CRITICAL_PRIORITY
 from scheduler.engine.controllers.daemons import eligible_nodes
 from scheduler.engine.errors import Invalid
@@ -139,11 +139,12 @@ def find_unusable_node(run: TrialRun, pod_key: str) -> str:
 
 def find_undone_scaling(run: TrialRun, plan: Plan) -> str:
     """Say which autoscaler undoes a change of replicas whatever the load, or return ""."""
-    for key in _list_changed_workloads(plan):
-        old, new = get_workload(run.before, key), get_workload(run.after, key)
-        if old is None or new is None or old.replicas == new.replicas:
+    for step in plan.steps:
+        key, puts = step.key, getattr(step, "puts", ())
+        replicas = next((put.value for put in puts if put.path == ("spec", "replicas")), None)
+        if key[0] not in MANAGED or not isinstance(replicas, int):  # the run shows only what the autoscaler left
             continue
-        replicas, autoscaler = new.replicas or 0, autoscalers.find_autoscaler(run.after, key)
+        autoscaler = autoscalers.find_autoscaler(run.after, key)
         if autoscaler and (restored := autoscalers.clamp_replicas(autoscaler, replicas)) != replicas:
             return (
                 f"HorizontalPodAutoscaler `{autoscaler.name}` would scale {key[0]} `{key[2]}` back to "

@@ -15,7 +15,7 @@ from scheduler.engine.objects.pods import COPIED
 from scheduler.engine.state import policy_rulings
 from scheduler.engine.state.expressions import Evaluation
 from scheduler.management.assistant.changes import ChangesArguments, try_changes
-from scheduler.models import Node
+from scheduler.models import Node, Pod
 from scheduler.services.pods import pods_clone, pods_requeue
 from scheduler.services.workloads import workloads_scale
 from scheduler.store.visibility import limit_values
@@ -327,3 +327,38 @@ def test_the_assistant_waits_for_a_pod_to_finish_as_the_forecast_does(tmp_path):
     assert (forecast.verdict, state.pod("default/new").node_name) == ("ok", "a")
     assert answer.verdict == "no improvement"
     assert strip_markup(forecast.text) in next(iter(answer.rows)).text
+
+
+# --- pages and the API ------------------------------------------------------------------------------------------------
+
+
+def act_in_admin(model, action, name, **fields):
+    return lambda client: run_action(client, model, action, model.objects.filter(name=name), **fields)
+
+
+REQUESTS = {
+    "scale": lambda client: client.post("/c/test/workloads/Deployment/default/web/scale/", {"replicas": 3}),
+    "cordon": lambda client: client.post("/c/test/commands/", {"command": "cordon", "node": "a"}, "application/json"),
+    "drain": lambda client: client.post("/c/test/nodes/a/drain/"),
+    "delete a node": lambda client: client.post("/c/test/nodes/a/delete/"),
+    "admin: cordon": act_in_admin(Node, "cordon", "a"),
+    "admin: drain": act_in_admin(Node, "drain", "a", _confirmed="1"),
+    "admin: clone": act_in_admin(Node, "clone", "a", _confirmed="1", copies="1"),
+    "admin: requeue": act_in_admin(Pod, "requeue", "web-0", _confirmed="1"),
+    "admin: clone a pod": act_in_admin(Pod, "clone", "web-0", _confirmed="1", copies="1"),
+    "admin: delete several": act_in_admin(Pod, "delete_selected", "web-0", post="yes"),
+    "admin: delete": lambda client: client.post(
+        f"/admin/scheduler/pod/{Pod.objects.get().pk}/delete/", {"post": "yes"}
+    ),
+}
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("name", REQUESTS)
+def test_a_page_shows_a_policys_denial(name, tmp_path, admin_client):
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("false", "*", operations=("*",))])
+    response = REQUESTS[name](admin_client)
+    page = admin_client.get(response.url, follow=True) if response.status_code == 302 else response
+    assert page.status_code < 500
+    assert "denied request" in page.text
+    assert store.state_at(cluster.pk).seq == cluster.seq

@@ -166,4 +166,5 @@ def test_an_outage_of_fixed_subsets_has_a_fix(ask, label, settings, title):
 def test_a_fix_cannot_scale_below_the_autoscalers_minimum():
     trial, puts = TrialRun(settle(build_united(2), build_autoscaler(2))), (Put(("spec", "replicas"), 1),)
     trial.apply([UpdateObject(KEY[0], apply_puts(trial.after.get_manifest(KEY), puts))])
+    trial.run_until()
     assert "would scale UnitedDeployment `ud` back to 2" in find_undone_scaling(trial, Plan([Patch(KEY, puts)]))
