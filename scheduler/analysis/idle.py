@@ -7,7 +7,7 @@ from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import list_unblocked_drains
 
-DRAIN_FAILURE = "gave up on a pod that had more than one disruption budget."
+DRAIN_FAILURE = "gave up on a pod that had more than one disruption budget, or that a policy protected."
 
 
 def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:

@@ -18,9 +18,10 @@ from scheduler.engine.state import disruption
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.nodes import list_blocked_pods, list_drained_pods
 from scheduler.engine.state.owners import is_orphan
+from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import NODE_REMOVERS, SCALE_DOWN
-from scheduler.what_if.admission.nodes import judge_drain
+from scheduler.what_if.admission.nodes import block_eviction, judge_drain
 from scheduler.what_if.assessment import Assessment, TaskResult, explain_shortfall
 from scheduler.what_if.autoscalers import judge_no_node, judge_surge
 from scheduler.what_if.baseline import Baseline
@@ -49,8 +50,8 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     baseline, run = assessment.baseline, assessment.run
     names = select_nodes(baseline.state, question)
     assessment.collect(caveat for name in names for caveat in _judge_pods(baseline.state, name, question))
-    for name in () if ignore_budgets else names:
-        assessment.collect(judge_drain(assessment, name))
+    for name in names:
+        assessment.collect(judge_drain(assessment, name, deletes=ignore_budgets))
     refused = {one.node for one in assessment.blockers}
     added, removed = [], []
     if question.surge:
@@ -163,7 +164,10 @@ def evict_pods(assessment: Assessment, names: Sequence[str], *, ignore_budgets: 
     if run.is_exhausted:
         return False
     if waiting := [blocked[pod.key] for pod in pods if pod.key in blocked]:
-        assessment.collect(_judge_deadlock(assessment, api, waiting, list(map(api.check, waiting))))
+        denials = {pod.key: explain_staying(state, pod, is_eviction=not ignore_budgets) for pod in waiting}
+        assessment.collect(block_eviction(pod, denials[pod.key]) for pod in waiting if denials[pod.key])
+        guarded = [pod for pod in waiting if not denials[pod.key]]
+        assessment.collect(_judge_deadlock(assessment, api, guarded, list(map(api.check, guarded))))
         run.apply([CancelScenario()])  # kubectl turns to the next node only once it has given up on this one
     return not waiting
 

@@ -22,10 +22,10 @@ from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, P
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
-from scheduler.engine.state.evictions import plan_drain
+from scheduler.engine.state.evictions import PodEviction, plan_drain
 from scheduler.engine.state.owners import MANAGED, is_orphan
-from scheduler.engine.state.policies import is_updating_request
-from scheduler.engine.state.write_requests import build_creation, build_stored_manifest, build_update
+from scheduler.engine.state.policies import explain_staying, is_updating_request
+from scheduler.engine.state.write_requests import build_creation, build_eviction, build_stored_manifest, build_update
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
 from scheduler.what_if.admission.reviews import has_reviewers, review_admitted
 from scheduler.what_if.assessment import Assessment, TaskResult
@@ -196,8 +196,25 @@ class EditAssessment(Assessment):
                 yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
             for eviction in () if self.run.is_exhausted else plan_drain(state, name, ignore_budgets=False):
                 if eviction.fate != "stays":
-                    text = f"It is still on {name}{eviction.why and ': '}{eviction.why}."
+                    why = _explain_remaining(state, eviction)
+                    text = f"It is still on {name}{why and ': '}{why}."
                     yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=name)
+            yield from self._doubt_evictions(name)
+
+    def _doubt_evictions(self, node: str) -> Iterator[Caveat]:
+        """Yield what a real API server might say to the evictions that the engine has carried out."""
+        evicted = (pod for pod in self.run.disrupted.values() if pod.node_name == node)
+        for pod in evicted if has_reviewers(self.run.after) else ():
+            review = review_admitted(self.run, build_eviction(pod))
+            self.webhooks += review.webhooks
+            if doubt := f"a real API server refuses it: {review.refusal}." if review.refusal else review.doubt:
+                yield Caveat.unknown("admission", f"The eviction of {pod.key}: {doubt}", subject=get_key("Pod", pod))
+
+
+def _explain_remaining(state: Simulation, eviction: PodEviction) -> str:
+    """Return why a drain has left a pod on its node, or "". It may have tried to evict the pod, or to delete it."""
+    denials = [explain_staying(state, eviction.pod, is_eviction=is_eviction) for is_eviction in (True, False)]
+    return denials[0] or eviction.why or denials[1]
 
 
 def get_written_key(change: _Write) -> ObjectKey:

@@ -66,7 +66,7 @@ def build_autoscaler(manifest, least, most):
 
 
 def draw_policy(draw):
-    """Return a policy and its binding. The first pods of a case pass all but the first rule."""
+    """Return a policy and its binding."""
     expression, resource, operations = draw.choice(
         [
             ("false", "pods", ["CREATE"]),
@@ -112,7 +112,8 @@ def generate_ruled_case(seed):
         changes += [("add", vary("new")), ("scale", vary(replicas=1)), ("scale", vary(replicas=5))]
         changes += [] if kind == "Job" else [("patch", vary(image="app:2"))]
     objects = [*nodes, build.priority_class("high", 9), *others, *rules, app]
-    return Case(objects, *draw.choice(changes), is_running=draw.random() < 0.8)
+    is_undecided = "params" in str(rules)  # only a settled edit doubts the pods that would be created without it too
+    return Case(objects, *draw.choice(changes), is_running=draw.random() < 0.8 or is_undecided)
 
 
 def list_subsets(prefix):

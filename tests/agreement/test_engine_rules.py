@@ -128,14 +128,23 @@ def test_every_write_of_a_controller_meets_the_policies(rules, manifest, ready, 
     assert words in forecast.text
 
 
-def test_a_denied_eviction_leaves_the_pod_on_its_node(tmp_path):
-    objects = [*ONE_REPLICA, *policy("false", "pods/eviction")]
-    assert ask(objects, "drain", nodes=("a",)).verdict == "fails"
-    cluster = import_objects(tmp_path, objects)
-    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False, requeues=False)
+@pytest.mark.parametrize("deletes", [False, True])
+def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, admin_client):
+    rules = policy("false", "pods", operations=("DELETE",)) if deletes else policy("false", "pods/eviction")
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *rules])
+    preview = admin_client.get("/c/test/nodes/a/drain/", {"budgets": "ignore" * deletes}).context["preview"]
+    assert (preview.result.verdict, [part.title for part in preview.parts]) == ("fails", ["1 pod cannot be evicted"])
+    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=deletes, requeues=False)
     forecast, state = play(cluster)
     assert (forecast.verdict, state.pod("default/web-0").node_name) == ("fails", "a")
     assert "denied request" in forecast.text
+
+
+def test_an_eviction_that_a_policy_may_deny_is_doubted(tmp_path):
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("params.allows", "pods/eviction")])
+    services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False, requeues=False)
+    forecast, state = play(cluster)
+    assert (forecast.verdict, state.pod("default/web-0")) == ("unknown", None)
 
 
 def test_a_scenario_skips_the_steps_that_a_policy_denies(tmp_path):

@@ -13,7 +13,7 @@ from scheduler.engine.state import objects
 from scheduler.engine.state.drains import Drain
 from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_node_deletion
 from scheduler.engine.state.operator_pods import find_successor, switch_primaries
-from scheduler.engine.state.policies import check_patch
+from scheduler.engine.state.policies import check_patch, explain_staying
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import evict_pods
@@ -106,11 +106,14 @@ def _try_evictions(
 ) -> None:
     """Evict the pods as far as the disruption budgets allow, and leave the others to later retries.
 
-    Like kubectl, this gives up on a pod with several budgets, and has given up on `failed_uids` before.
+    Like kubectl, this gives up on a pod that a policy protects or that has several budgets. It has given up on
+    `failed_uids` before.
     """
     switch_primaries(state, pods)
     api, leaving, blocked, failed = EvictionApi(state), [], dict[str, list[str]](), set(failed_uids)
     for pod in (state.pods[pod.key] for pod in pods):  # with their new roles
+        if explain_staying(state, pod, is_eviction=not ignore_budgets):
+            failed.add(uid_of(pod))
         if uid_of(pod) not in failed and (ignore_budgets or not api.evict(pod)):
             leaving.append(pod)
             continue

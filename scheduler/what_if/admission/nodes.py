@@ -11,7 +11,7 @@ from scheduler.engine.objects import ObjectKey, Pod, merge_patch
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.owners import controller_of
-from scheduler.engine.state.write_requests import build_eviction, build_stored_manifest
+from scheduler.engine.state.write_requests import build_deletion, build_eviction, build_stored_manifest
 from scheduler.what_if.admission.reviews import (
     Review,
     has_reviewers,
@@ -26,8 +26,8 @@ UNEVALUATED = "admission policies on nodes and deletions"
 UNCHECKED_POLICIES = Caveat.not_checked("node-policies", UNEVALUATED)
 
 
-def judge_drain(assessment: Assessment, name: str) -> Iterator[Caveat]:
-    """Yield what refuses, or may refuse, the cordon of a node and the eviction of its pods."""
+def judge_drain(assessment: Assessment, name: str, *, deletes: bool = False) -> Iterator[Caveat]:
+    """Yield what refuses, or may refuse, the cordon of a node and the eviction or deletion of its pods."""
     run = assessment.run
     if not has_reviewers(run.before):
         return
@@ -39,13 +39,20 @@ def judge_drain(assessment: Assessment, name: str) -> Iterator[Caveat]:
         if review.doubt:
             yield UNCHECKED_POLICIES
     for pod in (found.pod for found in run.before.cluster.pods_on(name) if not is_node_bound(found.pod)):
-        review = review_request(run, build_eviction(pod))
+        request = build_deletion(run.before, get_key("Pod", pod)) if deletes else build_eviction(pod)
+        review = review_request(run, request)
         assessment.webhooks += review.webhooks
         if review.refusal:
-            cause = f"Its eviction is refused: {review.refusal}."
-            yield Caveat.blocker("eviction-refused", get_key("Pod", pod), cause, node=name)
+            yield block_eviction(pod, review.refusal)
+        elif review.doubt and deletes:
+            yield UNCHECKED_POLICIES
         elif review.doubt:
             yield Caveat.unknown("admission", f"The eviction of {pod.key}: {review.doubt}", subject=get_key("Pod", pod))
+
+
+def block_eviction(pod: Pod, refusal: str) -> Caveat:
+    cause = f"Its eviction is refused: {refusal}."
+    return Caveat.blocker("eviction-refused", get_key("Pod", pod), cause, node=pod.node_name)
 
 
 def review_outage(run: Run, pods: dict[str, list[Pod]]) -> tuple[dict[str, str], bool]:
