@@ -15,7 +15,7 @@ from scheduler.engine.values.quantity import compare, format_bytes
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 from scheduler.manifests.drafts import derive_hostname, draft_pod_spec, draft_united_deployment
 from scheduler.manifests.kinds import API_VERSIONS
-from scheduler.manifests.paths import found, list_mappings, put
+from scheduler.manifests.paths import Path, found, list_mappings, put
 from scheduler.models.objects import ObjectModel
 
 _LABELS = ("metadata", "labels")
@@ -26,7 +26,11 @@ _FILLED_PATHS = (
     *(("metadata", name) for name in ("name", "namespace", "uid", "creationTimestamp", "generation")),
     ("status",),
 )
-_FILLED_BY_KIND = {"Node": [(*_LABELS, HOSTNAME)], "Pod": [("spec", "containers")], "UnitedDeployment": [("spec",)]}
+_FILLED_BY_KIND: dict[str, list[Path]] = {
+    "Node": [(*_LABELS, HOSTNAME)],
+    "Pod": [("spec", "containers")],
+    "UnitedDeployment": [("spec",)],
+}
 _RESOURCES = {"milli_cpu": "cpu", "memory": "memory", "max_pods": "pods"}
 _PATHS = {
     "version": ("status", "nodeInfo", "kubeletVersion"),
@@ -88,7 +92,7 @@ def complete_manifest(given: Manifest, stored: Manifest) -> Manifest:
     """Return a manifest that was not read from the object with the stored values of what creating it fills in."""
     if found(given, _UID) and found(given, _UID) == found(stored, _UID):
         return given
-    manifest = {"apiVersion": None, "kind": None, "metadata": {}} | deepcopy(given)
+    manifest: Manifest = {"apiVersion": None, "kind": None, "metadata": {}} | deepcopy(given)
     for path in (*_FILLED_PATHS, *_FILLED_BY_KIND.get(stored["kind"], ())):
         if found(manifest, path) is None and found(stored, path) is not None:
             put(manifest, path, deepcopy(found(stored, path)))
