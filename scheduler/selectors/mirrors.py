@@ -18,7 +18,7 @@ from scheduler.selectors.cycles import filter_outcome
 from scheduler.store.cache import LRUCache
 
 WINDOW = 1_000  # bindings in the agreement rate
-_bindings: LRUCache[tuple[int, datetime, int], list["Binding"]] = LRUCache(8)
+_bindings: LRUCache[tuple[int, datetime, int, int], list["Binding"]] = LRUCache(8)
 
 
 class Binding(NamedTuple):
@@ -54,7 +54,7 @@ def list_bindings(cluster: Cluster) -> list[Binding]:
             if (seen := one.get("observation"))
         ]
 
-    return _bindings.get_or_create((cluster.pk, cluster.created, cluster.seq), read)
+    return _bindings.get_or_create((cluster.pk, cluster.created, store.pruned_seq(cluster.pk), cluster.seq), read)
 
 
 def get_agreement(cluster: Cluster) -> Agreement:

@@ -18,10 +18,13 @@ from scheduler.selectors import evictions
 from scheduler.services.imports import DEMOS
 from scheduler.services.redo import redo
 from scheduler.services.reruns import edit_at
+from scheduler.services.retention import prune_history
 from scheduler.store.cache import LRUCache
 from tests.dashboard.roles import create_user, log_in
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.mirror.feed import Feed
+from tests.scheduler.mirror.test_recording import change_randomly
 from tests.scheduler.test_rerun_properties import create_cluster, make_random_edit, read_head
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -185,3 +188,14 @@ def test_a_preview_that_ran_out_of_time_is_tried_again(monkeypatch):
         monkeypatch.setattr(evictions, "SECONDS", seconds)
         preview = evictions.preview_evictions(store.state_at(cluster.pk), cluster.pk, DrainNodes(("node-0",)))
         assert ("did not finish" in preview.why_not) == (seconds < 0)
+
+
+def test_a_mirrors_board_follows_its_pruned_log(admin_client, restart):
+    feed = Feed()
+    change_randomly(feed, random.Random(1), {}, 14)
+    url = f"/c/{feed.cluster.name}/state.json"
+    read_page(admin_client, url)
+    assert prune_history(feed.pk, 2**62)
+    answer = read_page(admin_client, url)
+    restart()
+    assert read_page(admin_client, url) == answer

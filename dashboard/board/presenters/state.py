@@ -68,7 +68,8 @@ def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: 
     """
     # All users and sockets share it. It has queues, nodes and scores, none of which reads a sensitive value.
     with reveal_values():
-        if not phase and (found := get_cached_snapshot(cluster, seq)):
+        key = _build_key(cluster, seq)
+        if not phase and (found := _cache.get(key) or _past.get(key)):
             return found
         cycle = load_latest_cycle(cluster, seq, phase)  # first: replaying forward is cheap, going back is not
         step_rows = None if phase and cycle else load_step_rows(cluster, seq, cycle.view if cycle else None)
@@ -78,13 +79,17 @@ def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: 
             )._replace(step_rows=step_rows)
         if phase:
             return found
-        return (_past if is_past else _cache).put((cluster.pk, cluster.created, seq), found)
+        return (_past if is_past else _cache).put(key, found)
 
 
 def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:
     """Return the cached board snapshot at event `seq`, or None."""
-    key = (cluster.pk, cluster.created, seq)
+    key = _build_key(cluster, seq)
     return _cache.get(key) or _past.get(key)
+
+
+def _build_key(cluster: Cluster, seq: int) -> tuple[Any, ...]:
+    return cluster.pk, cluster.created, store.pruned_seq(cluster.pk), seq
 
 
 def _assemble_snapshot(

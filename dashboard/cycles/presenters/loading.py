@@ -57,7 +57,14 @@ def open_styled_attempt(cluster: Cluster, record: CycleRecord) -> Iterator[tuple
 
 def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
     """Return a cycle's view model and tile annotations. The result is cached per phase, so do not modify it."""
-    key = (cluster.pk, cluster.created, record.popped_seq, record.phase, record.finished_seq)
+    key = (
+        cluster.pk,
+        cluster.created,
+        store.pruned_seq(cluster.pk),
+        record.popped_seq,
+        record.phase,
+        record.finished_seq,
+    )
     if found := _cache.get(key):
         return found
     with open_styled_attempt(cluster, record) as (made, styles):

@@ -29,26 +29,24 @@ class _Arrivals:
 
 
 _arrivals: LRUCache[tuple[store.Identity, int], _Arrivals] = LRUCache(32)
-_styles: LRUCache[tuple[store.Identity, int], OwnerStyles] = LRUCache(8)
+_styles: LRUCache[tuple[store.Identity, int, int], OwnerStyles] = LRUCache(8)
 
 
 def load_owner_styles(cluster_id: int, state: SimulationState) -> OwnerStyles:
     """Return the styles that all pages give to the pod owners in a state of this cluster."""
-    identity = store.identity_of(cluster_id)[0]
+    identity, created_seq = store.identity_of(cluster_id)[0], store.find_creation_seq(cluster_id)  # pruning moves that
 
     def build() -> OwnerStyles:
-        styles = OwnerStyles(owners=_list_owners(identity, state.seq))
+        styles = OwnerStyles(owners=_list_owners(identity, created_seq, state.seq))
         styles.pin(find_subset_styles(state))
         return styles
 
-    return _styles.get_or_create((identity, state.seq), build)
+    return _styles.get_or_create((identity, created_seq, state.seq), build)
 
 
-def _list_owners(identity: store.Identity, seq: int) -> list[str]:
+def _list_owners(identity: store.Identity, created_seq: int, seq: int) -> list[str]:
     """Return the owners up to an event. A later event only adds to the list, so an owner keeps its style."""
-    cluster_id = identity[0]
-    created_seq = store.find_creation_seq(cluster_id)
-    key = identity, created_seq
+    cluster_id, key = identity[0], (identity, created_seq)
     arrivals = _arrivals.get_or_create(key, lambda: _rank_first_owners(cluster_id, created_seq))
     if arrivals.seq < seq and not arrivals.is_complete:
         arrivals = _arrivals.put(key, _add_later_owners(cluster_id, arrivals, seq))

@@ -73,5 +73,5 @@ def test_only_what_is_new_is_read(made):
     services.cycle_step(made.pk)
     with CaptureQueriesContext(connection) as asked:
         get_latest_events(made.pk, "PodMoved", list(counted(made, "PodMoved", first)), head(made))
-    reads = [one["sql"] for one in asked if "MAX(" in one["sql"]]
+    reads = [one["sql"] for one in asked if "GROUP BY" in one["sql"]]
     assert not reads
