@@ -94,17 +94,22 @@ def expand_workloads(simulation: Simulation, workloads: list[WorkloadSummary]) -
     """Start the controllers of these workloads only, and let them create their first pods. Nothing is scheduled."""
     if workloads:
         start_controllers(simulation, workloads)
-        simulation.handle(AdvanceClock(simulation.now_us + _OWNER_LEVELS * simulation.settings.controller_us))
+        _await_first_pods(simulation)
 
 
-def expand_next_workload(simulation: Simulation, workload: WorkloadSummary) -> None:
-    """Do as `expand_workloads` does for one more workload, while the controllers of earlier ones go on."""
+def expand_more_workloads(simulation: Simulation, workloads: list[WorkloadSummary]) -> None:
+    """Do as `expand_workloads` does, while the controllers that it has started before go on."""
     if not simulation.settings.controllers:
-        expand_workloads(simulation, [workload])
+        expand_workloads(simulation, workloads)
         return
-    simulation.ignored_workloads = simulation.ignored_workloads.difference(workload.members)
-    for key in (key for key in workload.members if key[0] in MANAGED):
+    keys = [key for workload in workloads for key in workload.members if key[0] in MANAGED]
+    simulation.ignored_workloads = simulation.ignored_workloads.difference(keys)
+    for key in keys:
         simulation.emit(ReconcilePlanned(*key, simulation.now_us + max(simulation.settings.controller_us, 1)))
+    _await_first_pods(simulation)
+
+
+def _await_first_pods(simulation: Simulation) -> None:
     simulation.handle(AdvanceClock(simulation.now_us + _OWNER_LEVELS * simulation.settings.controller_us))
 
 

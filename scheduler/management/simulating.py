@@ -1,7 +1,7 @@
 """Schedules the pending pods from manifest files one after another, including preemption and retries."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, TypeVar
@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from scheduler.analysis.dry_run import DryRun
 from scheduler.analysis.expansion import (
     add_stand_ins,
-    expand_next_workload,
+    expand_more_workloads,
     expand_workloads,
     find_expandable,
     initialize_unapplied,
@@ -316,7 +316,7 @@ def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator
     is_in_order = not together and not run.runs_controllers
     workloads = _group_by_position(run) if is_in_order else {}
     for position, (key, manifest) in enumerate(run.arriving.items()):
-        yield from _expand_in_order(run, workloads.get(position, ()), end_us)
+        yield from _expand_in_order(run, workloads.get(position, []), end_us)
         arrival_us = simulation.now_us + gap_us
         if end_us < arrival_us <= LATEST_US:
             break
@@ -334,7 +334,7 @@ def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator
             Preparation(simulation, partial(prepare_object, simulation))
             start_controllers(simulation, _list_controllable(run))
         elif is_in_order:
-            yield from _expand_in_order(run, workloads.get(len(run.arriving), ()), end_us)
+            yield from _expand_in_order(run, workloads.get(len(run.arriving), []), end_us)
         else:
             expand_workloads(simulation, run.workloads)
     if end_us == LATEST_US:
@@ -356,12 +356,16 @@ def _group_by_position(run: Run) -> dict[int, list[WorkloadSummary]]:
     return groups
 
 
-def _expand_in_order(run: Run, workloads: Iterable[WorkloadSummary], end_us: int) -> Iterator[Wait]:
-    """Let each workload create its first pods, which are attempted before the next one does."""
-    for workload in workloads:
-        if run.simulation.now_us > end_us:
+def _expand_in_order(run: Run, workloads: list[WorkloadSummary], end_us: int) -> Iterator[Wait]:
+    """Let each workload create its first pods, which are attempted before the next one does.
+
+    Those that are left when the time is up come together, so that a short run still covers them.
+    """
+    for number, workload in enumerate(workloads):
+        if run.simulation.now_us >= end_us:
+            expand_more_workloads(run.simulation, workloads[number:])
             return
-        expand_next_workload(run.simulation, workload)
+        expand_more_workloads(run.simulation, [workload])
         yield partial(_wait_for_timers, min(run.simulation.now_us, end_us))
 
 

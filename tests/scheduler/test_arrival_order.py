@@ -32,3 +32,8 @@ def test_only_a_pod_that_comes_later_preempts(filler, vip, capsys, tmp_path):
 def test_of_equal_workloads_the_first_in_the_file_gets_the_room(capsys, tmp_path):
     objects = [*CLUSTER, deployment("zebra", 1), workload("StatefulSet", "ant", 1)]
     assert "default/zebra: 1 of 1" in run(capsys, "simulate", *written(tmp_path, objects)).out
+
+
+def test_a_short_run_still_creates_the_pods_of_every_workload(capsys, tmp_path):
+    objects = [*CLUSTER, *(deployment(f"web-{number}", 1, "10m") for number in range(6))]
+    assert "6 scheduled" in run(capsys, "simulate", *written(tmp_path, objects), "--until", "1s").out
