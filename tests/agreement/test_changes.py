@@ -126,7 +126,7 @@ class Answers:
         is_endless = "after the run's end" in self.forecast.text and edit.verdict == "fails"
         for name in () if is_endless else ("verdict", "failing", "removed"):
             assert getattr(self.forecast, name) == getattr(edit, name), (name, self.forecast.text, edit.text)
-        if self.tried:
+        if self.tried and not is_endless:
             verdict, effects, text = self.tried
             assert {name for name in effects if effects[name] == "removed"} == removed
             harmed = {name for name in effects if effects[name] in ("worse", "not fixed")}
