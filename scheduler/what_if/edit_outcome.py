@@ -15,6 +15,7 @@ from scheduler.what_if.edit_assessment import EditAssessment
 from scheduler.what_if.edits import EditRun
 from scheduler.what_if.headings import describe_downtime, name_workloads
 from scheduler.what_if.in_place import describe_in_place
+from scheduler.what_if.releases.dips import REPLICAS_CUT
 from scheduler.what_if.result import (
     FAILING,
     Result,
@@ -77,6 +78,9 @@ def build_outcome(assessment: EditAssessment, result: Result, success: str, side
         others = list_some(format_name(row.key) for row in failing[1:])
         heading = f"{_describe_replicas(failing[0])}."
         details = [failing[0].cause, f"Also short of pods: {others}." if others else ""]
+    elif result.blockers and _has_only_cuts(result):
+        heading = f"`{format_name(result.blockers[0].key)}` loses more pods than its strategy allows."
+        details = [result.blockers[0].cause]
     elif result.blockers:
         heading = f"It is blocked by {list_some((blocker.title for blocker in result.blockers), 2)}."
         details = [result.blockers[0].cause]
@@ -106,6 +110,10 @@ def build_outcome(assessment: EditAssessment, result: Result, success: str, side
     removed = tuple(row.key for row in rows if row.status == "removed")
     interrupted = tuple(row.key for row in rows if row.down_seconds is not None)
     return replace(outcome, failing=tuple(row.key for row in failing), removed=removed, interrupted=interrupted)
+
+
+def _has_only_cuts(result: Result) -> bool:
+    return all(caveat.code == REPLICAS_CUT for caveat in select_level(result.caveats, Level.BLOCKER))
 
 
 def _looks_whole(assessment: EditAssessment, row: WorkloadResult) -> bool:

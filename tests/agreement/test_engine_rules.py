@@ -299,6 +299,7 @@ def test_an_autoscaler_keeps_the_replicas_within_its_bounds(replicas, verdict, r
     services.objects_apply(cluster.pk, [deployment("web", replicas)])
     forecast, state = play(cluster)
     assert (forecast.verdict, count_ready(state), len(state.pods)) == (verdict, ready, ready)
+    assert ("loses more pods than its strategy allows" in forecast.heading) == (verdict == "fails")
 
 
 @pytest.mark.parametrize("controllers", [False, True])
