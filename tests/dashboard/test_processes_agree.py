@@ -40,7 +40,8 @@ POD_PATHS = (".json", "/story.json", "/nodes.json", "/?settle=1")
 NODE_PATHS = ("/", "/lately/")
 CYCLE_PATHS = (".json", "/rows.json")
 NOT_FROM_THE_LOG = re.compile(  # the browser asks for the badge and the forecast if a page lacks them
-    r'name="csrf[^>]*>|<nav.*?</nav>|<section class="forecast".*?</section>', re.DOTALL
+    r'name="csrf[^>]*>|<nav.*?</nav>|<section class="forecast".*?</section>|data-reads-forecast.*?</header>',
+    re.DOTALL,
 )
 
 
