@@ -13,7 +13,7 @@ from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.resource_claims import CLAIM, MAX_CONSUMERS, build_reserve_patch, generate_claims
 from scheduler.engine.cluster.snapshot import Snapshot
-from scheduler.engine.controllers.creation import admit_claim, build_pod_request
+from scheduler.engine.controllers.creation import admit_claim, build_pod_request, list_claim_templates
 from scheduler.engine.cycle.room import divide_free_resources, is_countable
 from scheduler.engine.errors import Invalid, NotSimulated
 from scheduler.engine.framework.reasons import GANG_SCHEDULING
@@ -102,7 +102,7 @@ def _count_admitted(simulation: Simulation, pod: Pod, limit: int) -> tuple[int, 
 def _build_claims(simulation: Simulation, replica: Pod) -> Iterator[PersistentVolumeClaim]:
     """Yield the claims that each replica gets from its StatefulSet and for its ephemeral volumes."""
     owner = simulation.cluster.get(*key) if (key := controller_of(replica)) else None
-    templates = list(owner.spec.volume_claim_templates or ()) if isinstance(owner, Workload) else []
+    templates = list(list_claim_templates(owner)) if isinstance(owner, Workload) else []
     templates += [
         read_field(volume.ephemeral.get("volumeClaimTemplate"), dict, {})
         for volume in replica.spec.volumes or ()

@@ -16,6 +16,7 @@ from scheduler.engine.controllers.creation import (
     admit_pod,
     build_admission_context,
     build_pod,
+    list_claim_templates,
     spec_of,
 )
 from scheduler.engine.controllers.daemons import eligible_nodes, list_eligible_nodes
@@ -47,7 +48,7 @@ from scheduler.engine.state.owners import MANAGED, controller_of, guess_deployme
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
-from scheduler.engine.workloads.daemon_template import get_target_node
+from scheduler.engine.workloads.daemon_template import get_target_node, pod_template
 from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION
 from scheduler.engine.workloads.job import count_wanted_pods
 
@@ -396,10 +397,13 @@ def _try_admission(state: SimulationState, key: ObjectKey, workload: Workload) -
     names = (f"{key[2][:57]}-{number}" for number in itertools.count())
     name, policies = next(name for name in names if f"{key[1]}/{name}" not in state.pods), Policies(state)
     try:
-        for claim in workload.spec.volume_claim_templates or ():
+        for claim in list_claim_templates(workload):
             prefix = (claim.get("metadata") or {}).get("name", "")
             admit_claim(state, policies, claim, name=f"{prefix}-{name}", namespace=key[1])
-        admit_pod(state, policies, build_pod(state, key, workload.spec.template or {}, name, {}))
+        template = workload.spec.template or {}
+        if key[0] == "DaemonSet":
+            template = pod_template(template, "any-node")
+        admit_pod(state, policies, build_pod(state, key, template, name, {}))
     except Invalid as error:
         return error
     return None

@@ -50,7 +50,7 @@ def weigh_edit(run: RunPair | EditRun, result: Result) -> tuple[str, list[tuple[
 
 
 def _get_replicas(assessment: EditAssessment, key: ObjectKey) -> WorkloadSummary:
-    return assessment.counts.get(key) or assessment.baseline.replicas[key]
+    return assessment.counts.get(key) or assessment.baseline.replicas.get(key) or WorkloadSummary(key)
 
 
 def _name_effect(assessment: EditAssessment, row: WorkloadResult) -> str:
@@ -58,6 +58,8 @@ def _name_effect(assessment: EditAssessment, row: WorkloadResult) -> str:
     key = row.controller
     before, after = assessment.baseline.replicas.get(key) or WorkloadSummary(key), _get_replicas(assessment, key)
     was_short, stays_short = is_short(assessment.baseline.state, before), is_short(assessment.run.after, after)
+    if was_short and not stays_short and row.status != "unknown" and _has_completed(assessment, key):
+        return "fixed"
     if row.status in ("removed", "unknown"):
         return row.status
     if row.status in FAILING and (not was_short or WorkloadChange(before, after).lacks_more):
@@ -77,6 +79,15 @@ def _name_effect(assessment: EditAssessment, row: WorkloadResult) -> str:
         return "still short" if stays_short else "fixed"
     is_replaced = not after.is_node_bound and any(pod.key in assessment.run.deleted for pod in before.pods)
     return {"unaffected": "changed" if is_replaced else "", "created": "created"}.get(row.status, "changed")
+
+
+def _has_completed(assessment: EditAssessment, key: ObjectKey) -> bool:
+    """Return whether pods of a Job, or a bare pod, have run to their end, which leaves no replica to count."""
+    run = assessment.run
+    completed = (
+        pod for pod in run.list_placed() if pod.key in run.deleted and run.deleted[pod.key].cause == "completed"
+    )
+    return key[0] in ("Job", "Pod") and any(assessment.find_controller(pod) == key for pod in completed)
 
 
 def _list_nodes(summary: WorkloadSummary) -> set[str]:

@@ -7,9 +7,11 @@ import pytest
 
 from scheduler import services, store
 from scheduler.analysis.workloads import summarize_workload
+from scheduler.engine.admission.requests import Request
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects.digests import REDACTED_VALUE
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.pods import COPIED
 from scheduler.engine.state import policy_rulings
@@ -20,13 +22,14 @@ from scheduler.services.pods import pods_clone, pods_requeue
 from scheduler.services.workloads import workloads_scale
 from scheduler.store.visibility import limit_values
 from scheduler.what_if.comparison import compare_states
-from tests.agreement.change_cases import build_autoscaler, build_object
+from tests.agreement.change_cases import build_autoscaler, build_object, build_workload
+from tests.agreement.run_entry_points import set_readiness
 from tests.dashboard.edits.forecasting import check_forecast_counts, finish_run, forecast_last
 from tests.dashboard.edits.test_edits import import_objects
 from tests.scheduler.admin_page import run_action
 from tests.scheduler.assistant_client import Assistant
 from tests.what_if.asking import ask, ask_command, judged
-from tests.what_if.manifests import budget, deployment, node, pod, running, workload
+from tests.what_if.manifests import budget, deployment, node, pod, priority_class, running, volume_and_claim, workload
 from tests.what_if.test_admission import from_server, policy, with_container
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.sqlite_only]
@@ -162,6 +165,73 @@ def test_a_scenario_skips_the_steps_that_a_policy_denies(tmp_path):
     assert [pod.spec.containers[0].image for pod in store.state_at(cluster.pk).pods.values()] == ["app:1"] * 2
 
 
+def test_a_taint_does_not_evict_a_pod_that_a_policy_protects(tmp_path):
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("false", "pods", operations=("DELETE",))])
+    set_readiness("a").edit(cluster)
+    forecast, state = play(cluster)
+    assert (forecast.verdict, state.pod("default/web-0").is_terminating) == ("fails", False)
+
+
+def build_cron_job(**template):
+    job = {"spec": workload("Job", "report")["spec"], **template}
+    return build_object("CronJob", "report", "batch/v1", spec={"schedule": "0 0 * * *", "jobTemplate": job})
+
+
+OWNED = {"metadata": {"annotations": {"owner": "shop"}}}
+CLAIMS = {"volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": volume_and_claim("a", "a")[1]["spec"]}]}
+HAS_OWNER = "object.metadata.annotations.owner == 'shop'"
+
+
+@pytest.mark.parametrize(
+    ("expression", "resource", "manifest"),
+    [
+        (HAS_OWNER, "replicasets", merge_patch(deployment("web", 1), OWNED)),
+        (HAS_OWNER, "jobs", build_cron_job(**OWNED)),
+        (
+            "object.metadata.labels.app == 'db'",
+            "persistentvolumeclaims",
+            workload("StatefulSet", "db", 1, fields=CLAIMS),
+        ),
+        ("object.spec.hostname == 'db-0'", "pods", workload("StatefulSet", "db", 1)),
+        ("object.spec.tolerations.size() > 2", "pods", workload("DaemonSet", "agent")),
+        (
+            "has(object.spec.hostname)",
+            "pods",
+            workload("Job", "j", fields={"completionMode": "Indexed", "completions": 1}),
+        ),
+    ],
+)
+def test_a_policy_sees_what_a_real_controller_adds(expression, resource, manifest):
+    result = ask([*NODES, *policy(expression, resource)], "apply", [manifest])
+    assert "denied" not in repr(result)
+    assert result.verdict == ask(NODES, "apply", [manifest]).verdict
+
+
+def test_a_cron_job_fails_if_its_jobs_are_denied():
+    [blocker] = ask([*NODES, *policy(HAS_OWNER, "jobs")], "apply", [build_cron_job()]).blockers
+    assert "refuses its Jobs" in blocker.cause
+
+
+def test_an_undecided_policy_on_subsets_leaves_a_caveat():
+    united = build_workload("UnitedDeployment", "app", 2, "1")
+    nodes = [node("a", "a"), node("b", "b")]
+    assert ask([*nodes, *policy("params.allows")], "apply", [united]).verdict == "unknown"
+
+
+@pytest.mark.parametrize(
+    "test", ["'command' in object.spec.containers[0]", "object.metadata.annotations == {'a': 'b'}"]
+)
+def test_what_redaction_has_dropped_is_undecided(test):
+    manifest = pod("web", annotations={"a": REDACTED_VALUE})
+    assert Evaluation(Request(manifest, lacks_values=True), {}).decide(test) == "undecided"
+
+
+def test_a_requeued_pod_that_a_policy_would_deny_is_doubted(tmp_path):
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("object.spec.containers[0].image == 'b'", "pods")])
+    services.nodes_drain(cluster.pk, ["a"])
+    assert play(cluster)[0].verdict == "unknown"
+
+
 def build_secret_web(replicas, secret):
     return with_container(deployment("web", replicas), env=[{"name": "TOKEN", "value": secret}])
 
@@ -263,6 +333,13 @@ def test_a_blocked_drain_from_a_page_also_leaves_its_pods_to_their_controller(tm
     assert [(pod.name == "web-0", pod.node_name) for pod in state.pods.values()] == [(False, "b")]
 
 
+def test_a_later_drain_requeues_what_a_page_has_left_to_its_controller(tmp_path, admin_client):
+    cluster = import_objects(tmp_path, [*ONE_REPLICA, budget("web", minAvailable=1)])
+    drain_on_page(admin_client, cluster)
+    services.nodes_drain(cluster.pk, ["a"])
+    assert store.state_at(cluster.pk).pod("default/web-0").annotations == {}
+
+
 def test_every_judge_doubts_the_copy_for_an_unknown_controller(tmp_path, admin_client):
     objects = [*NODES, pod("db-0", "a", owner=("db.example.com/v1", "Database", "db"))]
     assert ask(objects, "drain", nodes=("a",)).verdict == "unknown"
@@ -319,6 +396,11 @@ def test_an_autoscaler_leaves_a_workload_within_its_bounds_alone(tmp_path):
     assert (state.settings.controllers, count_ready(state)) == (False, 3)
 
 
+def test_an_autoscaler_that_names_another_group_scales_nothing():
+    broken = build_autoscaler(deployment("web", 3) | {"apiVersion": "extensions/v1beta1"}, 1, 2)
+    assert judged(ask([*THREE_REPLICAS[:-1], broken], "drain", nodes=("a",)), "web") == ("ok", "recovers", 3, 3)
+
+
 def test_what_if_keeps_the_replicas_that_a_scaled_object_allows():
     spec = {"scaleTargetRef": {"name": "web"}, "minReplicaCount": 6, "maxReplicaCount": 9, "triggers": []}
     scaled = build_object("ScaledObject", "web", "keda.sh/v1alpha1", spec=spec)
@@ -337,6 +419,14 @@ def test_the_assistant_waits_for_a_pod_to_finish_as_the_forecast_does(tmp_path):
     assert (forecast.verdict, state.pod("default/new").node_name) == ("ok", "a")
     assert answer.verdict == "no improvement"
     assert strip_markup(forecast.text) in next(iter(answer.rows)).text
+
+
+def test_the_assistant_weighs_pods_that_finish(tmp_path):
+    brief = {"podium.dev/duration": "10m"}
+    job = running(workload("Job", "once", cpu=9, annotations=brief), "")
+    import_objects(tmp_path, [node("a"), priority_class("high", 9), pod("brief", "a", 3, annotations=brief), *job])
+    assert ask_assistant("add", node("big", cpu=16)).verdict == "better"
+    assert ask_assistant("add", pod("new", cpu=3, priorityClassName="high")).verdict == "worse"
 
 
 # --- pages and the API ------------------------------------------------------------------------------------------------

@@ -29,6 +29,7 @@ from scheduler.engine.objects import (
     Workload,
     decode,
     key_of,
+    merge_patch,
 )
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
 from scheduler.engine.objects.kinds import owner_reference
@@ -43,6 +44,7 @@ from scheduler.engine.validation import validate
 from scheduler.engine.values.suffixes import encode_suffix
 from scheduler.engine.volumes.claims import claim_name
 from scheduler.engine.workloads.actions import PodCreation
+from scheduler.engine.workloads.daemon_template import pod_template
 
 MAX_PODS = 150_000
 """The pod count at which controllers stop creating pods. Source: the Kubernetes docs' limit in cluster-large."""
@@ -168,6 +170,13 @@ def admit_claim(state: SimulationState, policies: Policies, template: Manifest, 
     return admitted
 
 
+def list_claim_templates(workload: Workload) -> list[Manifest]:
+    """Return a StatefulSet's claim templates, with its selector's labels, which the controller adds to each claim."""
+    labels = workload.spec.selector.match_labels if workload.spec.selector else None
+    templates = workload.spec.volume_claim_templates or []
+    return [merge_patch(template, {"metadata": {"labels": labels}}) for template in templates] if labels else templates
+
+
 def create_claim(state: SimulationState, policies: Policies, template: Manifest, **metadata: Any) -> None:
     if manifest := admit_claim(state, policies, template, **metadata):
         add(state, AddObject(CLAIM, manifest))
@@ -218,7 +227,10 @@ def build_pod_request(state: SimulationState, owner: ObjectKey, pod: Pod) -> Req
     """Return the request with which the pod's controller creates another. Without a template, it has only metadata."""
     workload = state.cluster.get(*owner)
     if isinstance(workload, Workload) and workload.spec.template:
-        manifest = build_pod(state, owner, workload.spec.template, pod.name, {})
+        template = workload.spec.template
+        if owner[0] == "DaemonSet":
+            template = pod_template(template, pod.node_name)
+        manifest = build_pod(state, owner, template, pod.name, {})
         with suppress(Invalid):
             return build_creation(state, "Pod", admit("Pod", manifest, build_admission_context(state)))
     return build_copy_creation(pod)

@@ -13,20 +13,20 @@ from scheduler.engine.commands import AddObject, Command, InitializeObjects
 from scheduler.engine.controllers.creation import (
     create_ephemeral_claims,
     record_event,
-    validate_and_add,
 )
 from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claim, sync_claims
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import PersistentVolume, Pod, PodDisruptionBudget, key_of
-from scheduler.engine.objects.base import get_key, namespace_of, read_field
+from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
 from scheduler.engine.objects.kinds import owner_reference
 from scheduler.engine.objects.storage import StorageClass, is_default
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.state.disruption import sync_budgets
-from scheduler.engine.state.objects import create_resource_claims, patch
+from scheduler.engine.state.objects import add, create_resource_claims, patch
 from scheduler.engine.state.policies import Policies, check_creation
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.validation import validate
 
 _KINDS = (VOLUME, CLAIM, "Pod", "PodDisruptionBudget", "CronJob", "StorageClass", TEMPLATE)
 
@@ -70,17 +70,29 @@ def initialize_objects(state: SimulationState, command: InitializeObjects) -> No
         sync_budgets(state, budgets)
 
 
-def _start_job(state: SimulationState, cron_job: CronJob) -> None:
-    """Create the Job for one run of a CronJob, unless the CronJob is suspended."""
-    spec, namespace = read_field(cron_job.spec, dict[str, Any], {}), namespace_of(cron_job)
+def build_job(state: SimulationState, cron_job: CronJob) -> Manifest | None:
+    """Return the Job for one run of a CronJob, or None if that is suspended."""
+    spec, namespace = read_field(cron_job.spec, Manifest, {}), namespace_of(cron_job)
     if spec.get("suspend"):
+        return None
+    template = read_field(spec.get("jobTemplate"), Manifest, {})
+    given = read_field(template.get("metadata"), Manifest, {})
+    metadata = {
+        "name": generate_name(state, f"{cron_job.name[:52]}-", "Job", namespace),
+        "namespace": namespace,
+        **{field: given[field] for field in ("labels", "annotations") if given.get(field)},
+        "ownerReferences": [owner_reference("CronJob", cron_job)],
+    }
+    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": template.get("spec") or {}}
+
+
+def _start_job(state: SimulationState, cron_job: CronJob) -> None:
+    if (job := build_job(state, cron_job)) is None:
         return
-    name = generate_name(state, f"{cron_job.name[:52]}-", "Job", namespace)
-    metadata = {"name": name, "namespace": namespace, "ownerReferences": [owner_reference("CronJob", cron_job)]}
-    job_spec = read_field(spec.get("jobTemplate"), dict, {}).get("spec") or {}
-    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": job_spec}
     try:
+        if errors := validate("Job", job):
+            raise errors[0]
         check_creation(state, "Job", job)
-        validate_and_add(state, "Job", assign_identity("Job", job, to_rfc3339(state.now_us)))
+        add(state, AddObject("Job", assign_identity("Job", job, to_rfc3339(state.now_us))))
     except Invalid as error:
         record_event(state, get_key("CronJob", cron_job), "Warning", "FailedCreate", f"Error creating job: {error}")

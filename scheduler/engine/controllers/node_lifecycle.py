@@ -85,10 +85,17 @@ def run_node_timers(state: SimulationState) -> None:
         elif timer.action == "stop":
             termination.remove_stopped_pod(state, state.pods[timer.pod])
         else:
-            pod = state.pods[timer.pod]
-            message = f"Evicted for a NoExecute taint of {pod.node_name}."
-            record_event(state, get_key("Pod", pod), "Normal", TAINT_EVICTION, message)
-            _evict(state, pod)
+            _end_toleration(state, state.pods[timer.pod])
+
+
+def _end_toleration(state: SimulationState, pod: Pod) -> None:
+    key = get_key("Pod", pod)
+    if denial := explain_staying(state, pod, is_eviction=False):  # as upstream, it soon gives up
+        state.emit(EvictionPlanned(pod.key))
+        record_event(state, key, "Warning", "FailedDelete", denial)
+        return
+    record_event(state, key, "Normal", TAINT_EVICTION, f"Evicted for a NoExecute taint of {pod.node_name}.")
+    _evict(state, pod)
 
 
 def _check_nodes(state: SimulationState) -> None:

@@ -15,6 +15,7 @@ from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.creation import (
     ReconcileFailed,
     create_claim,
+    list_claim_templates,
     make_first_replica,
     make_pod,
     record_event,
@@ -185,7 +186,7 @@ def _create_and_mount_claims(
     state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, template: Manifest, pod: str
 ) -> Manifest:
     """Create a pod's claims from volumeClaimTemplates, and return the pod template with volumes that use them."""
-    given = workload.spec.volume_claim_templates or []
+    given = list_claim_templates(workload)
     names = {(one.get("metadata") or {}).get("name", ""): one for one in given}
     if not names:
         return template

@@ -6,7 +6,7 @@ Source: v1.34.1 pkg/controller/podautoscaler.
 from math import ceil
 from typing import Any, NamedTuple, cast
 
-from scheduler.engine.objects import HorizontalPodAutoscaler, ObjectKey, api_kind, select_kinds
+from scheduler.engine.objects import HorizontalPodAutoscaler, ObjectKey, api_kind, get_kind, select_kinds
 from scheduler.engine.objects.base import Manifest, namespace_of, read_field
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.state.input_cache import InputCache
@@ -73,7 +73,13 @@ def find_correction(state: SimulationState, key: ObjectKey) -> Correction | None
         return None
     old = 1 if workload.replicas is None else workload.replicas
     new = clamp_replicas(autoscaler, old)
-    return Correction(autoscaler, workload, old, new) if new != old else None
+    return Correction(autoscaler, workload, old, new) if new != old and _names_group(autoscaler, key[0]) else None
+
+
+def _names_group(autoscaler: HorizontalPodAutoscaler, kind: str) -> bool:
+    """An autoscaler that names another API group, such as `extensions`, cannot read its target's scale."""
+    named = autoscaler.read_spec().scale_target_ref.api_version
+    return not named or named.rpartition("/")[0] == get_kind(kind).api_version.rpartition("/")[0]
 
 
 def get_target(autoscaler: HorizontalPodAutoscaler) -> tuple[str, str]:

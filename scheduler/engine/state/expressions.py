@@ -77,6 +77,7 @@ class Evaluation:
             **({"subResource": request.subresource} if request.subresource else {}),
         }
         self._doubt = _Doubt(_DROPPED if request.lacks_values else frozenset())
+        self._operations = OPERATIONS | {"_in_": _is_in_redacted} if request.lacks_values else OPERATIONS
         self._names: dict[str, Any] = {
             "object": None if request.operation == "DELETE" else _convert_sent(request),
             "oldObject": None if request.operation == "CREATE" else _convert_partial(request.old or {}),
@@ -104,13 +105,19 @@ class Evaluation:
     def _compute(self, expression: str) -> Any:
         try:
             tree = compile_expression(expression)[0]
-            evaluator = _Evaluator(tree, Activation(functions=OPERATIONS), [MAX_COST], self._doubt)
+            evaluator = _Evaluator(tree, Activation(functions=self._operations), [MAX_COST], self._doubt)
             return evaluator.evaluate(self._names)
         except _MissingFieldError as error:
             return error
         except Exception:  # the library lets Python's own errors through
             self._doubt.is_raised = True
             return CELEvalError("not simulated")
+
+
+def _is_in_redacted(item: Any, container: Any) -> Any:
+    if isinstance(container, dict) and isinstance(item, str) and str(item) in _DROPPED and item not in container:
+        raise NotSimulated("a field that redaction drops")
+    return OPERATIONS["_in_"](item, container)
 
 
 def _convert_sent(request: Request) -> Any:
@@ -135,7 +142,7 @@ def _convert(data: Any) -> Any:
     if not isinstance(data, dict):
         return json_to_cel(data)
     build = _Partial if UNSURE in data else _Unsure if UNSURE in data.values() else celtypes.MapType
-    if build is celtypes.MapType and any(map(_is_masked, data.values())):
+    if build is celtypes.MapType and any(_is_masked(value) or value == REDACTED_VALUE for value in data.values()):
         build = _Masked
     return build({celtypes.StringType(key): _convert(value) for key, value in data.items()})
 

@@ -33,8 +33,7 @@ def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
         pods = [pod for name in names for pod in list_drained_pods(state, name)]
     else:
         pods = [pod for key in command.order if (pod := state.pod(key)) and pod.node_name in names]
-    if not command.requeues:
-        _leave_to_controllers(state, pods)
+    _mark_pods(state, pods, requeues=command.requeues)
     _try_evictions(state, pods, command.grace_seconds, ignore_budgets=command.ignore_budgets)
 
 
@@ -43,13 +42,15 @@ def check_cordon(state: SimulationState, name: str) -> None:
     check_patch(state, ("Node", "", name), {"spec": {"unschedulable": True}})
 
 
-def _leave_to_controllers(state: SimulationState, pods: list[Pod]) -> None:
-    """Mark the pods, because a budget or a grace period may keep them until long after the command."""
+def _mark_pods(state: SimulationState, pods: list[Pod], *, requeues: bool) -> None:
+    """Note on each pod whether it is left to its controller. A budget or a grace period may keep it for long."""
     if state.settings.controllers:
         return
     for pod in pods:
-        if LEFT_TO_CONTROLLER not in pod.annotations and objects.has_simulated_controller(state, pod):
-            objects.patch(state, "Pod", pod, {"metadata": {"annotations": {LEFT_TO_CONTROLLER: "true"}}})
+        is_left = not requeues and objects.has_simulated_controller(state, pod)
+        if is_left != (LEFT_TO_CONTROLLER in pod.annotations):
+            annotations = {LEFT_TO_CONTROLLER: "true" if is_left else None}
+            objects.patch(state, "Pod", pod, {"metadata": {"annotations": annotations}})
 
 
 def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool = False, grace_seconds: int = 0) -> None:
@@ -131,15 +132,14 @@ def _try_evictions(
 def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
     """Delete the nodes and, as Karpenter and the garbage collector do, their NodeClaims and pods. Raises Refused."""
     for name in _check_names(state, command.names):
-        if not command.requeues:
-            _leave_to_controllers(state, list_drained_pods(state, name))
         evictions = plan_node_deletion(state, name)
         claims = (claim for claim in state.objects("NodeClaim") if isinstance(claim, NodeClaim))
         owners = [claim.name for claim in claims if claim.parsed_status.node_name == name and not claim.namespace]
         remove(state, "Node", "", name)
         for owner in owners:
             remove(state, "NodeClaim", "", owner, cause="node deleted", by=f"Node/{name}")
-        evict_pods(state, _list_leaving(evictions), 0)
+        _mark_pods(state, _list_leaving(state, evictions), requeues=command.requeues)
+        evict_pods(state, _list_leaving(state, evictions), 0)
 
 
 def _check_names(state: SimulationState, names: tuple[str, ...]) -> list[str]:
@@ -149,8 +149,8 @@ def _check_names(state: SimulationState, names: tuple[str, ...]) -> list[str]:
     return list(dict.fromkeys(names))
 
 
-def _list_leaving(evictions: list[PodEviction]) -> list[Pod]:
-    return [eviction.pod for eviction in evictions if eviction.goes]
+def _list_leaving(state: SimulationState, evictions: list[PodEviction]) -> list[Pod]:
+    return [pod for eviction in evictions if eviction.goes and (pod := state.pod(eviction.pod.key))]
 
 
 def with_cordon(manifest: dict[str, Any], cordoned: bool) -> dict[str, Any]:

@@ -6,14 +6,16 @@ A request never depends on stored manifests, which a forecast lacks, so that it 
 import msgspec
 
 from scheduler.engine.admission.requests import Request
-from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, api_kind, get_kind, key_of
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, Workload, api_kind, get_kind, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest, namespace_of
 from scheduler.engine.objects.digests import read_digests
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.pods import STAND_IN_LABEL
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 
 _OWNER_LEVELS = 4
+_COMPLETION_INDEX, _REVISION_HASH = "batch.kubernetes.io/job-completion-index", "controller-revision-hash"
 
 
 def build_stored_manifest(state: SimulationState, key: ObjectKey) -> Manifest:
@@ -35,9 +37,7 @@ def build_creation(state: SimulationState, kind: str, manifest: Manifest) -> Req
     manifest = _identify(key_of(kind, manifest), manifest)
     metadata = manifest["metadata"]
     owner = controller_of(msgspec.convert({"metadata": metadata}, KubernetesObject))
-    if owner and kind == "Pod":
-        labels = _guess_controller_labels(owner, metadata["name"]) | (metadata.get("labels") or {})
-        manifest["metadata"] = {"generateName": f"{owner[2]}-", **metadata, "labels": labels}
+    manifest = _add_unsimulated_fields(state, owner, manifest)
     if STAND_IN_LABEL in (metadata.get("labels") or ()):
         return Request(manifest | {"spec": {}}, is_partial=True)
     is_redacted = _is_redacted(manifest) or (owner is not None and lacks_values(state, owner))
@@ -53,7 +53,9 @@ def build_update(state: SimulationState, kind: str, manifest: Manifest, *, is_pa
     """Return the request that replaces an existing object. One that `is_partial` has only the engine's fields."""
     key = key_of(kind, manifest)
     is_redacted = _is_redacted(manifest) or lacks_values(state, key) or state.settings.get_coverage().is_redacted
-    return Request(_identify(key, manifest), "UPDATE", build_stored_manifest(state, key), is_partial, is_redacted)
+    stored = state.cluster.get(*key)
+    manifest = _add_unsimulated_fields(state, controller_of(stored) if stored else None, _identify(key, manifest))
+    return Request(manifest, "UPDATE", build_stored_manifest(state, key), is_partial, is_redacted)
 
 
 def build_deletion(state: SimulationState, key: ObjectKey) -> Request:
@@ -77,14 +79,32 @@ def _is_redacted(manifest: Manifest) -> bool:
     return digests is not None and bool(digests.values or not digests.key)
 
 
-def _guess_controller_labels(owner: ObjectKey, name: str) -> dict[str, str]:
-    """Return the labels that the real controller adds to a pod. The simulated one may leave some out."""
-    if owner[0] == "Job":
-        own = {"job-name": owner[2], "controller-uid": "uid"}
-        return own | {f"batch.kubernetes.io/{label}": text for label, text in own.items()}
-    if owner[0] == "DaemonSet":
-        return {"controller-revision-hash": "hash", "pod-template-generation": "1"}
-    if api_kind(owner[0]) == "StatefulSet":
-        identity = {"statefulset.kubernetes.io/pod-name": name, "apps.kubernetes.io/pod-index": name.rpartition("-")[2]}
-        return identity | {"controller-revision-hash": "hash"}
-    return {}
+def _add_unsimulated_fields(state: SimulationState, owner: ObjectKey | None, manifest: Manifest) -> Manifest:
+    """Complete an object with what its real controller adds, and the simulated one leaves out."""
+    controller = state.cluster.get(*owner) if owner else None
+    if owner is None or not isinstance(controller, Workload):
+        return manifest
+    if manifest["kind"] == "ReplicaSet":
+        inherited = {name: text for name, text in controller.annotations.items() if name != LAST_APPLIED}
+        return merge_patch({"metadata": {"annotations": inherited}}, manifest)
+    if manifest["kind"] == "Pod":
+        return merge_patch(_guess_pod_fields(owner[0], controller, manifest["metadata"]["name"]), manifest)
+    return manifest
+
+
+def _guess_pod_fields(kind: str, controller: Workload, name: str) -> Manifest:
+    labels, annotations, spec = {}, {}, {}
+    if kind == "Job":
+        labels = {"job-name": controller.name, "controller-uid": controller.uid or "uid"}
+        labels |= {f"batch.kubernetes.io/{label}": text for label, text in labels.items()}
+        if controller.spec.completion_mode == "Indexed":
+            labels[_COMPLETION_INDEX] = annotations[_COMPLETION_INDEX] = "0"
+            spec["hostname"] = f"{controller.name}-0"
+    elif kind == "DaemonSet":
+        labels = {_REVISION_HASH: "hash", "pod-template-generation": "1"}
+    elif api_kind(kind) == "StatefulSet":
+        labels = {"statefulset.kubernetes.io/pod-name": name, "apps.kubernetes.io/pod-index": name.rpartition("-")[2]}
+        labels[_REVISION_HASH] = "hash"
+        spec = {"hostname": name, "subdomain": controller.spec.service_name or ""}
+    metadata = {"generateName": f"{controller.name}-", "labels": labels, "annotations": annotations}
+    return {"metadata": metadata, "spec": spec}

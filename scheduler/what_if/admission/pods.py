@@ -35,7 +35,8 @@ def review_new_pods(run: Run) -> Iterator[tuple[list[Pod], Review]]:
         if (owner := controller_of(pod)) and (old is None or old.uid != pod.uid or old.node_name):
             groups.setdefault(owner, []).append(pod)
     for owner, pods in groups.items():
-        yield pods, review_admitted(run, build_pod_request(state, owner, pods[-1]))
+        is_copy = pods[-1].key in run.disrupted  # it has the name of an evicted pod
+        yield pods, review_admitted(run, build_pod_request(state, owner, pods[-1]), is_copy=is_copy)
 
 
 def review_updated_pods(run: Run) -> Iterator[tuple[Pod, Review]]:

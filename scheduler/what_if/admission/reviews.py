@@ -40,13 +40,18 @@ def review_request(run: Run, request: Request, *, is_retried: bool = False, lost
     return review
 
 
-def review_admitted(run: Run, request: Request) -> Review:
-    """Review a request that the engine has carried out. No policy has denied it, but one may be in doubt."""
+def review_admitted(run: Run, request: Request, *, is_copy: bool = False) -> Review:
+    """Review a request that the engine has carried out. No policy has denied it, but one may be in doubt.
+
+    Of a pod that `is_copy`, the engine has seen only the metadata.
+    """
     state = run.after
     review, ruling = _review_webhooks(run, state, request), rule_on_request(state, request)
     review.doubt, review.is_mutated = ruling.doubt or review.doubt, ruling.is_mutated
     if ruling.denial and state.is_shared and not rule_on_request(state, request, hides_values=True).denial:
         review.doubt = f"A real cluster refuses it for a sensitive value, which Run does not read: {ruling.denial}"
+    elif ruling.denial and is_copy:
+        review.doubt = f"Its pods were requeued here, but a real API server refuses new ones: {ruling.denial}"
     return review
 
 

@@ -21,6 +21,11 @@ from scheduler.what_if.result import FAILING, WorkloadResult, decide_verdict
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, needs_copy
 from scheduler.what_if.unchecked import ADMISSION_INPUTS
 
+_LOSSES = {
+    Fate.UNPLACED: "It never gets a node.",
+    Fate.PREEMPTED: "Preempted, and no controller recreates it.",
+    Fate.EVICTED: "Evicted, and no controller recreates it.",
+}
 _NOT_REPLACED = Caveat.unknown("unknown-controller", "Its controller is not simulated, so its pods are not replaced.")
 
 
@@ -143,10 +148,10 @@ class RunPair:
         result, state = self.result, self.edited.after
         judged = {row.key for row in result.workloads if row.status in (*FAILING, "unknown")}
         for effect in () if self.edited.is_exhausted else self.differences.effects:
-            is_lost = effect.fate is Fate.UNPLACED and effect.owner not in self.assessment.edited
+            is_lost = effect.fate in _LOSSES and effect.owner not in self.assessment.edited
             if is_lost and effect.owner[0] == "Pod" and effect.owner not in judged:
                 result.workloads = [row for row in result.workloads if row.key != effect.owner]
-                result.workloads.append(WorkloadResult(*effect.owner, 1, 0, 1, "down", "It never gets a node."))
+                result.workloads.append(WorkloadResult(*effect.owner, 1, 0, 1, "down", _LOSSES[effect.fate]))
         lives = (life for life in self.differences.own_lives if life.deletion and life.cause != "owner deleted")
         lost = (life for life in lives if needs_copy(state, life.pod))
         uncontrolled = {life.controller for life in lost if not explain_copy_refusal(state, life.pod)}

@@ -9,6 +9,8 @@ from msgspec.structs import replace
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, capitalize, count, format_name, join_words, list_names
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.state.autoscalers import KIND as AUTOSCALER_KIND
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.what_if.edit_assessment import TIES
 from scheduler.what_if.edit_outcome import EditOutcome, build_outcome, find_own_row
@@ -229,6 +231,7 @@ def _describe_autoscaler(pair: RunPair, key: ObjectKey) -> Iterator[str]:
     old, new = (getattr(run.after.cluster.get(*key), "replicas", None) for run in (pair.without, pair.edited))
     name = f"HorizontalPodAutoscaler `{autoscaler.name}`"
     if key in pair.assessment.corrections:
-        yield f"{name} sets {count(new or 0, 'replica')}, and its metrics are not simulated"
+        is_doubted = get_key(AUTOSCALER_KIND, autoscaler) in pair.assessment.edited  # a caveat names its metrics
+        yield f"{name} sets {count(new or 0, 'replica')}{'' if is_doubted else ', and its metrics are not simulated'}"
     elif new and old != new:
         yield f"the metrics of {name} are not simulated, and would set the replicas again"

@@ -36,6 +36,7 @@ from scheduler.what_if.releases.contents import Contents
 from scheduler.what_if.releases.quotas import judge_object_quotas
 from scheduler.what_if.releases.references import judge_references
 from scheduler.what_if.releases.reviews import (
+    judge_cron_jobs,
     judge_deletions,
     judge_replica_sets,
     judge_webhook_backends,
@@ -74,6 +75,7 @@ def judge_release(assessment: Assessment, release: Release, tool: Tool) -> Itera
     yield from judge_object_quotas(assessment, contents)
     review_others(assessment, contents)
     yield from judge_replica_sets(assessment)
+    yield from judge_cron_jobs(assessment)
     yield from judge_deletions(assessment, release)
     yield from judge_webhook_backends(assessment, contents)
     yield from judge_starts(assessment, contents)

@@ -4,14 +4,18 @@ from collections.abc import Iterator
 from itertools import islice
 
 from scheduler.analysis.caveats import Caveat, format_title
+from scheduler.analysis.workload_changes import is_updated
 from scheduler.analysis.workloads import find_controller, summarize_workload
 from scheduler.engine.admission.requests import Request
+from scheduler.engine.controllers.initialization import build_job
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.workloads import CronJob
+from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.webhooks import explain_failing_call, find_webhooks, get_namespace_labels, list_webhooks
-from scheduler.engine.state.write_requests import build_creation, build_stored_manifest
+from scheduler.engine.state.write_requests import build_creation, build_stored_manifest, build_update
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
 from scheduler.what_if.admission.reviews import has_reviewers, review_admitted, review_deletion, review_request
@@ -46,19 +50,44 @@ def review_others(assessment: Assessment, contents: Contents) -> None:
 
 
 def judge_replica_sets(assessment: Assessment) -> Iterator[Caveat]:
-    """Review the ReplicaSets that the release's Deployments create."""
+    """Review the workloads that the changed ones have created: ReplicaSets, and the subsets of UnitedDeployments."""
     run = assessment.run
     for key in sorted(run.after.changes.objects) if has_reviewers(run.after) else ():
-        if key[0] != "ReplicaSet" or run.before.cluster.get(*key) or not run.after.cluster.get(*key):
+        if key[0] not in MANAGED or key in assessment.required or not run.after.cluster.get(*key):
             continue
         owner = find_controller(run.after, key)
-        if owner != key and assessment.required.get(owner) and owner not in assessment.failures:
-            review = review_admitted(run, build_creation(run.after, key[0], build_stored_manifest(run.after, key)))
-            assessment.webhooks += review.webhooks
-            if review.refusal:
-                assessment.failures[owner] = f"The API server refuses its ReplicaSet: {review.refusal}."
-            elif review.doubt:
-                yield Caveat.about("admission", owner, f"Its ReplicaSet: {review.doubt}")
+        if not assessment.required.get(owner) or owner in assessment.failures:
+            continue
+        old, new = run.before.cluster.get(*key), build_stored_manifest(run.after, key)
+        if old is None:
+            request = build_creation(run.after, key[0], new)
+        elif is_updated(old, run.after.cluster.get(*key)):
+            request = build_update(run.before, key[0], new, is_partial=key[0] != "ReplicaSet")
+        else:
+            continue
+        review, kind = review_admitted(run, request), api_kind(key[0])
+        assessment.webhooks += review.webhooks
+        if review.refusal:
+            assessment.failures[owner] = f"The API server refuses its {kind}: {review.refusal}."
+        elif review.doubt:
+            yield Caveat.about("admission", owner, f"Its {kind}: {review.doubt}")
+
+
+def judge_cron_jobs(assessment: Assessment) -> Iterator[Caveat]:
+    """Review the Job that each changed CronJob creates at its next run."""
+    run = assessment.run
+    for key in sorted(run.after.changes.objects) if has_reviewers(run.after) else ():
+        cron_job = run.after.cluster.get(*key)
+        if not isinstance(cron_job, CronJob) or not is_updated(run.before.cluster.get(*key), cron_job):
+            continue
+        if (job := build_job(run.after, cron_job)) is None:
+            continue
+        review = review_request(run, build_creation(run.after, "Job", job), is_retried=True)
+        assessment.webhooks += review.webhooks
+        if review.refusal:
+            yield Caveat.blocker("admission", key, f"The API server refuses its Jobs: {review.refusal}.")
+        elif review.doubt:
+            yield Caveat.about("admission", key, f"Its Jobs: {review.doubt}")
 
 
 def judge_deletions(assessment: Assessment, release: Release) -> Iterator[Caveat]:
