@@ -192,7 +192,7 @@ HAS_OWNER = "object.metadata.annotations.owner == 'shop'"
             "persistentvolumeclaims",
             workload("StatefulSet", "db", 1, fields=CLAIMS),
         ),
-        ("object.spec.hostname == 'db-0'", "pods", workload("StatefulSet", "db", 1)),
+        ("object.spec.hostname == object.metadata.name", "pods", workload("StatefulSet", "db", 1)),
         ("object.spec.tolerations.size() > 2", "pods", workload("DaemonSet", "agent")),
         (
             "has(object.spec.hostname)",
