@@ -35,7 +35,7 @@ def test_a_blocked_drain_counts_the_blocked_nodes_and_gives_the_cause_once_befor
         "3 blocking pods: Deployment default/web (3)",
         "  It has local data in emptyDir tmp (--delete-emptydir-data deletes it).",
         "",
-        "Workaround: Allow deleting emptyDir data.",
+        "Fix: Allow deleting emptyDir data.",
     ]
     assert ["Assumptions" in format_table(result, verbose=verbose) for verbose in (False, True)] == [False, True]
     shown, folded = format_markdown(result).split("<details>")

@@ -18,8 +18,7 @@ def build_proposal(remedy: Remedy, manifest_edits: Sequence[Patch] = (), **optio
     """Return a remedy as a fix. It has an amendment if anything describes it to a simulation."""
     title = strip_markup(remedy.title)
     fix = SuggestedFix(title, remedy.risk, [*map(strip_markup, remedy.risks)], list(remedy.commands))
-    losses = remedy.risks[:1] if remedy.risk == "destructive" else ()
-    fix.drawbacks = [*map(strip_markup, remedy.drawbacks or losses)]
+    fix.drawbacks = [*map(strip_markup, remedy.drawbacks)]
     if remedy.edits or manifest_edits or options:
         fix.amendment = Amendment(title, options, remedy.edits, tuple(manifest_edits))
     return fix
