@@ -11,8 +11,7 @@ from scheduler.engine.controllers.names import record_name
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import key_of
-from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.kinds import STORED_KINDS
+from scheduler.engine.objects.kinds import STORED_KINDS, identify
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.scenario import ScenarioStep
@@ -99,7 +98,7 @@ def _has_name_history(state: Simulation) -> bool:
     imported = Simulation()
     for kind, objects in state.cluster.objects.items():
         for stored in objects.values():
-            record_name(imported, get_key(kind, stored), stored)
+            record_name(imported, identify(kind, stored), stored)
     return imported.name_histories != state.name_histories
 
 

@@ -100,6 +100,15 @@ def test_pods_keep_their_order_in_the_queue(export, options):
     assert place_pods(copy) == place_pods(cluster)
 
 
+def test_only_a_deletion_leaves_a_history_of_names(export):
+    cluster = a_cluster(0, 0, 0)
+    use_keyed_draws(cluster.pk)
+    services.objects_apply(cluster.pk, [a_node("pool-x7k2b"), a_node("pool-9qz4w")])  # named as generated objects are
+    assert export(cluster).err == ""
+    services.object_delete(cluster.pk, "Node", "", "pool-9qz4w")
+    assert "the history that decides new names" in export(cluster).err
+
+
 def test_only_the_browser_and_those_who_ask_resume(
     export, capsys, settings, tmp_path, admin_client, admin_user, monkeypatch
 ):
