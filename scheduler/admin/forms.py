@@ -30,6 +30,7 @@ from scheduler.admin.rows import Rows, RowsField
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import api_kind, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.rebase import rebase_change
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.admit import Admission, InvalidObject, kind_of
@@ -351,7 +352,7 @@ class ManifestForm(ModelForm):
         for name, value in written.items():
             path = self.parts[name]
             if path != _NAME:
-                put(manifest, path, merge.overlay_change(self._drawn_values[name], value, found(manifest, path)))
+                put(manifest, path, rebase_change(self._drawn_values[name], value, found(manifest, path))[0])
         if "name" in written:
             self.rename_object(manifest, written["name"])
         return manifest
@@ -421,7 +422,7 @@ class ManifestForm(ModelForm):
     def _merge_concurrent_edit(self) -> None:
         """Merge in another user's concurrent edit, redisplay the form, and ask the user to review and save again."""
         base = self.before or {}
-        whole, clashes = merge.merge_edits(base, self.result, self.visible)
+        whole, clashes = rebase_change(base, self.result, self.visible)
         self.result = whole
         self.show(whole)
         self.theirs = list(islice(diff(base, self.visible), MAX_LINES))

@@ -11,8 +11,8 @@ from scheduler.engine.formatting import join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.patch import merge_patch
+from scheduler.engine.objects.rebase import rebase_change
 from scheduler.models import Cluster, Event
-from scheduler.services import merge
 from scheduler.services.actors import ActorFinder
 from scheduler.services.commit import Committed
 from scheduler.services.objects import manifest_of, object_replace
@@ -59,7 +59,7 @@ def edit_undo(cluster_id: int, key: ObjectKey, seq: int, actor: str = "") -> Com
     if edit is None or not edit.can_be_undone or edit.before is None:
         raise Refused(f"Event {seq} is not a revertible edit of this object.")
     current = manifest_of(cluster_id, key)
-    wanted, clashes = merge.merge_edits(edit.after, edit.before, current)
+    wanted, clashes = rebase_change(edit.after, edit.before, current)
     if clashes:
         raise Refused(f"After event {seq}, {join_words(clashes)} changed again. Revert the later edit first.")
     if wanted == current:

@@ -1,9 +1,9 @@
-"""Compares manifests and merges concurrent edits of one object (a three-way merge)."""
+"""Compares manifests field by field."""
 
 from collections.abc import Iterator
 from typing import Any
 
-from scheduler.engine.objects.rebase import join_path, rebase_change
+from scheduler.engine.objects.rebase import join_path
 
 MISSING = object()  # a field that is not there
 
@@ -11,16 +11,6 @@ MISSING = object()  # a field that is not there
 def changed_paths(before: Any, after: Any, path: str = "") -> list[str]:
     """Return the paths of the fields that differ, such as `metadata.labels[team]`. Lists are compared as a whole."""
     return [where for where, _, _ in compare_fields(before, after, path)]
-
-
-def merge_edits(base: Any, mine: Any, theirs: Any) -> tuple[Any, list[str]]:
-    """Merge two edits of `base`. Return the result and the conflicting paths, where `mine` wins."""
-    return rebase_change(base, mine, theirs)
-
-
-def overlay_change(old: Any, new: Any, target: Any) -> Any:
-    """Apply the change from `old` to `new` to `target`, and keep its changes to other fields and list items."""
-    return rebase_change(old, new, target)[0]
 
 
 def compare_fields(before: Any, after: Any, path: str) -> Iterator[tuple[str, Any, Any]]:

@@ -12,6 +12,7 @@ from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.rebase import rebase_change
 from scheduler.engine.settings import Settings
 from scheduler.manifests.admit import Admission, InvalidObject, kind_of
 from scheduler.manifests.check import validate_manifest
@@ -22,7 +23,6 @@ from scheduler.models import Cluster
 from scheduler.models.objects import ObjectModel
 from scheduler.services.clusters import save_empty_cluster
 from scheduler.services.commit import ReadOnly
-from scheduler.services.merge import overlay_change
 from scheduler.services.model_manifests import build_new_manifest, check_columns, complete_manifest, write_columns
 from scheduler.services.objects import ObjectModified, objects_delete, save_objects
 from scheduler.services.projection.tables import select_row, table_of
@@ -76,7 +76,7 @@ def update_row(row: ObjectModel, values: _Values, base: Manifest | None) -> Obje
             raise Refused(f"{type(row).__name__} {row} no longer exists. Call create() to add it again.")
         values = _clean_values(type(row), values)
         if "manifest" in values and base is not None:
-            values["manifest"] = overlay_change(base, complete_manifest(values["manifest"], base), stored.manifest)
+            values["manifest"], _ = rebase_change(base, complete_manifest(values["manifest"], base), stored.manifest)
         return _update_objects(row.cluster_id, [(stored, values)])[0]
 
 

@@ -183,7 +183,8 @@ def _check_tolerations(state: SimulationState, node: Node, pods: list[Pod], *, i
             if is_planned:
                 state.emit(EvictionPlanned(pod.key))
         elif not seconds and not is_arrival and not _leaves_late(state, pod):
-            _evict(state, pod)
+            if not explain_staying(state, pod, is_eviction=False):
+                _evict(state, pod)
         elif not is_planned:
             due_us = state.now_us + max(seconds * SECOND_US, state.settings.controller_us, 1)
             state.emit(EvictionPlanned(pod.key, due_us, repeats=is_arrival and get_controller(pod) is not None))
@@ -196,8 +197,6 @@ def _leaves_late(state: SimulationState, pod: Pod) -> bool:
 
 def _evict(state: SimulationState, pod: Pod) -> None:
     """Evict a pod. On an unreachable node it stays Terminating, even where pods stop at once."""
-    if explain_staying(state, pod, is_eviction=False):
-        return
     if pod.key in state.removable_pods or not termination.is_cut_off(state, pod):
         termination.evict_pods(state, [pod], OWN_GRACE_PERIOD, _DISRUPTION)
         return

@@ -12,13 +12,13 @@ from scheduler.engine.objects.selectors import Affinity, TopologySpreadConstrain
 _FINISHED = ("Succeeded", "Failed")
 MIRROR = "kubernetes.io/config.mirror"  # the annotation of a static pod
 DELETION_CAUSE, DELETED_BY = "podium.dev/deletion-cause", "podium.dev/deleted-by"
+"""The annotations of a pod that the simulation has made Terminating: the `cause` and `by` of its `ObjectDeleted`."""
 LEFT_TO_CONTROLLER = "podium.dev/left-to-controller"
 """Marks a pod that gets no copy when it is evicted, even while controllers are off."""
 STAND_IN_LABEL = "podium.dev/stand-in"
 """Marks a workload, and its pods, that stands in for what an operator would create."""
 COPIED = "podium.dev/copied"
 """Marks a pod that Podium has created again, in place of a controller that it does not know."""
-"""The annotations of a pod that the simulation has made Terminating: the `cause` and `by` of its `ObjectDeleted`."""
 
 
 class Toleration(Value, frozen=True):
