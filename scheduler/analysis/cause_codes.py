@@ -200,6 +200,8 @@ _NODES = (
     CauseType("overlapping-budgets", "A pod cannot be evicted, because several PodDisruptionBudgets select it.",
               search=SearchRole.NEVER, traits=Trait.BLOCKS_DRAIN),
     CauseType("do-not-disrupt", "A pod's annotation keeps Karpenter from evicting it.", traits=Trait.BLOCKS_DRAIN),
+    CauseType("protected-pod", "An admission policy denies the eviction of a pod, or a drain's deletion of it.",
+              traits=Trait.BLOCKS_DRAIN),
     CauseType("returning-pod", "A pod came to a node after the cordon, through nodeName or a toleration.",
               traits=Trait.BLOCKS_DRAIN),
 )

@@ -30,11 +30,12 @@ from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.karpenter import POOL_LABEL
-from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.objects.pods import is_node_bound, uid_of
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.node_conditions import OUT_OF_SERVICE
+from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.values.requests import node_allocatable
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, is_tolerated
 from scheduler.fixes.budgets import trace_eviction
@@ -246,9 +247,22 @@ def _trace_drain(evidence: Evidence, pods: list[Pod], since_us: int | None, *, i
             )
             title = f"{format_key(key)} must not be disrupted"
             causes.append(RootCause(text, code="do-not-disrupt", subject=key, title=title, remedies=(remedy,)))
+        elif denial := _explain_denial(evidence, pod):
+            text, title = f"{format_key(key)} cannot leave its node: {denial}.", f"a policy protects {format_key(key)}"
+            advice = "Exempt the pod from the policy, then drain again."
+            causes.append(RootCause(text, advice, code="protected-pod", subject=key, title=title))
         else:
             causes.append(trace_eviction(evidence, api, pod) or _trace_returning(evidence, pod, since_us))
     return min(filter(None, causes), key=lambda cause: not cause.progress.is_problem, default=None)
+
+
+def _explain_denial(evidence: Evidence, pod: Pod) -> str:
+    """Return the error of a policy that denies the pod's eviction, or the deletion on which a drain has given up."""
+    state = evidence.state
+    if denial := explain_staying(state, pod, is_eviction=True):
+        return denial
+    drain = state.node_timers.drains.blocked.get(pod.node_name)
+    return explain_staying(state, pod, is_eviction=False) if drain and uid_of(pod) in drain.failed_uids else ""
 
 
 def _trace_returning(evidence: Evidence, pod: Pod, since_us: int | None) -> RootCause | None:

@@ -28,6 +28,7 @@ from tests.dashboard.edits.forecasting import check_forecast_counts, finish_run,
 from tests.dashboard.edits.test_edits import import_objects
 from tests.scheduler.admin_page import run_action
 from tests.scheduler.assistant_client import Assistant
+from tests.scheduler.commands import run
 from tests.what_if.asking import ask, ask_command, judged
 from tests.what_if.manifests import budget, deployment, node, pod, priority_class, running, volume_and_claim, workload
 from tests.what_if.test_admission import from_server, policy, with_container
@@ -132,7 +133,7 @@ def test_every_write_of_a_controller_meets_the_policies(rules, manifest, ready, 
 
 
 @pytest.mark.parametrize("deletes", [False, True])
-def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, admin_client):
+def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, admin_client, capsys):
     rules = policy("false", "pods", operations=("DELETE",)) if deletes else policy("false", "pods/eviction")
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *rules])
     preview = admin_client.get("/c/test/nodes/a/drain/", {"budgets": "ignore" * deletes}).context["preview"]
@@ -141,6 +142,9 @@ def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, adm
     forecast, state = play(cluster)
     assert (forecast.verdict, state.pod("default/web-0").node_name) == ("fails", "a")
     assert "denied request" in forecast.text
+    diagnosis = run(capsys, "diagnose", "--cluster", "test").out
+    assert "Drain of a is blocked: a policy protects Pod default/web-0" in diagnosis
+    assert "No budget" not in diagnosis
 
 
 def test_an_eviction_that_a_policy_may_deny_is_doubted(tmp_path):

@@ -33,6 +33,7 @@ from tests.diagnosis.objects import (
 from tests.engine.device_builders import USES_CLAIM, a_device_class, a_resource_claim, a_slice, a_taint_rule
 from tests.scheduler.builders import a_claim, a_storage_class, a_volume
 from tests.scheduler.commands import run, written
+from tests.what_if.test_admission import policy
 
 N1, N2 = node(), node("n2")
 LOST = node("n1", condition("Ready", "Unknown", "NodeStatusUnknown"), taints=["node.kubernetes.io/unreachable"])
@@ -349,6 +350,12 @@ CASES = {
         [N1, merge(deleted(assigned(), -HOUR), metadata={"deletionGracePeriodSeconds": 2 * HOUR})],
         "stuck",
         "grace-period",
+        "Pod/web",
+    ),
+    "pod that a policy protects": (
+        [OLD_CORDON, assigned(), *policy("false", "pods/eviction")],
+        "stuck",
+        "protected-pod",
         "Pod/web",
     ),
     "pod that comes back": (
