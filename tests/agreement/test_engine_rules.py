@@ -466,3 +466,11 @@ def test_a_page_shows_a_policys_denial(name, tmp_path, admin_client):
     assert page.status_code < 500
     assert "denied request" in page.text
     assert store.state_at(cluster.pk).seq == cluster.seq
+
+
+def test_a_replication_controller_that_lacks_pods_is_diagnosed(tmp_path, capsys):
+    template = {"metadata": {"labels": {"app": "old"}}, "spec": {"containers": [{"name": "app", "image": "app:1"}]}}
+    spec = {"replicas": 2, "selector": {"app": "old"}, "template": template}
+    manifest = {"apiVersion": "v1", "kind": "ReplicationController", "metadata": {"name": "old"}, "spec": spec}
+    import_objects(tmp_path, [*NODES, manifest, *NO_PODS])
+    assert "ValidatingAdmissionPolicy rule refuses pods" in run(capsys, "diagnose", "--cluster", "test").out

@@ -172,7 +172,7 @@ def admit_claim(state: SimulationState, policies: Policies, template: Manifest, 
 
 def list_claim_templates(workload: Workload) -> list[Manifest]:
     """Return a StatefulSet's claim templates, with its selector's labels, which the controller adds to each claim."""
-    labels = workload.spec.selector.match_labels if workload.spec.selector else None
+    labels = workload.pod_selector.match_labels if workload.pod_selector else None
     templates = workload.spec.volume_claim_templates or []
     return [merge_patch(template, {"metadata": {"labels": labels}}) for template in templates] if labels else templates
 
