@@ -33,6 +33,10 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     `is_hidden` says that the resulting state looks better than this outcome, and `doubted` for which workloads.
     A comparison also needs the workloads that were `failing`, `removed` on purpose, or `interrupted` for a while.
     With `is_latent`, all that is hidden can be judged again from a later state.
+
+    A forecast says "would". Its `played_heading` and `played_details` say the same of a run that has ended, and are
+    empty in what an earlier release stored. `reason` is one short clause without markup, or "". `is_cut_short` says
+    that a run was too long to forecast.
     """
 
     verdict: Verdict
@@ -46,6 +50,10 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     removed: tuple[ObjectKey, ...] = ()
     interrupted: tuple[ObjectKey, ...] = ()
     is_latent: bool = False
+    played_heading: str = ""
+    played_details: str = ""
+    reason: str = ""
+    is_cut_short: bool = False
 
     @property
     def text(self) -> str:

@@ -56,7 +56,7 @@ def describe_forecast(pair: RunPair) -> EditOutcome:
     for run, name in ((pair.edited, "The run"), (pair.without, "The run without this edit")):
         if run.is_exhausted:
             reason = "It needs too many pods." if run.stop else run.describe_rest()
-            return EditOutcome("unknown", f"{name} is too long to forecast.", reason)
+            return EditOutcome("unknown", f"{name} is too long to forecast.", reason, is_cut_short=True)
     result = pair.result
     failing = {row.key for row in result.workloads if row.status in FAILING}
     effects = [effect for effect in select_effects(pair) if effect.owner not in failing]
