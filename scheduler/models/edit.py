@@ -21,6 +21,7 @@ class Edit(models.Model):
     is_drain = models.BooleanField(default=False, help_text="A drain that evicts nothing has the events of a cordon.")
     outcome = OrderedJSONField(null=True, help_text="Result of the run, once it has ended.")
     forecast = OrderedJSONField(null=True, help_text="Outcome of the forecast, once a page has asked for it.")
+    purpose = OrderedJSONField(null=True, help_text="What the edit was for, if Try made it.")
     progress = models.CharField(max_length=200, blank=True, help_text="What a long run has done so far.")
 
     class Meta:

@@ -18,6 +18,7 @@ from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.merge import changed_paths
+from scheduler.services.purposes import read_purpose
 from scheduler.store.cache import LRUCache
 
 KEEP_SETTINGS, RETRY = "Keep the settings", "Retry"
@@ -56,6 +57,8 @@ def describe_edit(cluster: Cluster, row: Edit) -> Change:
         return Change(cluster.applied_fix)
     key = cluster.pk, cluster.created, row.first_seq, row.last_seq
     change = _changes.get_or_create(key, lambda: describe_change(cluster.pk, row.first_seq, row.last_seq))
+    if title := read_purpose(row).title:
+        return change._replace(action=title, subject="", cordons=change.cordons or row.is_drain)
     if row.is_drain:
         return change._replace(action="Drain", cordons=True)
     return Change("Run until settled") if row.outcome and not change.keys else change
