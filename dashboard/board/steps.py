@@ -41,16 +41,19 @@ def get_step(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 def find_position(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the position `?to=` the `start`, one step `back` or `forward`, or at the `end` of the present step.
 
+    `start` is the snapshot, and `restart` is where Restart goes.
     `at` is null for the latest state. Going forward takes `?steps=` steps, and more within `?span_ms=` of virtual time.
     """
     history = History(cluster, _read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
     direction = request.GET.get("to", "end")
     if direction == "start":
         target = history.start
+    elif direction == "restart":
+        target = history.find_restart()
     elif direction == "forward":
         target = _go_forward(history, 1_000 * read_number(request, "span_ms", 0), read_number(request, "steps", 1))
     elif direction not in ("back", "end"):
-        raise Http404("`to` must be start, back, forward or end.")
+        raise Http404("`to` must be start, restart, back, forward or end.")
     elif behind := history.find_last_step():
         previous, step = behind
         target = previous if direction == "back" else step.end

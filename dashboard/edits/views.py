@@ -6,7 +6,6 @@ from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.template.loader import render_to_string
 from django.urls import reverse
-from django.utils.html import format_html
 from django.views.decorators.http import require_POST
 
 from dashboard.common.actions import form_view, require_write_access
@@ -19,9 +18,9 @@ from dashboard.common.edits import (
 )
 from dashboard.common.links import find_surviving_url
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, read_at_seq, show
+from dashboard.edits.restoring import restore
 from scheduler import services
 from scheduler.engine.errors import PodiumError, Refused
-from scheduler.engine.formatting import count
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
@@ -129,28 +128,17 @@ def cancel_run(request: HttpRequest, cluster: str, number: int) -> HttpResponseB
 
 @require_POST
 def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Go back `to` the "snapshot", the state before the "last" edit, or the one that was just "undone".
+    """Go back `to` the "snapshot", the "start", the state before the "last" edit, or the one that was just "undone".
 
+    "reversal" takes back any of these, or a move of the start.
     `edit` is the first event of the last edit that the user saw, so that nobody's newer edit is lost unseen.
     """
     require_write_access(request)
     row = cluster_or_404(cluster)
-    log, target = load_edits(row.pk, row.seq), request.POST.get("to")
+    seen_edit = parse_whole_number(request.POST.get("edit", "")) or 0
     try:
-        if (parse_whole_number(request.POST.get("edit", "")) or 0) != (log.last.first_seq if log.last else 0):
-            raise Refused("The edits have changed since this page was loaded; nothing was undone.")
-        if target == "snapshot" and log.is_changed:
-            seq, text = log.snapshot_seq, "Reset to the snapshot."
-        elif target == "last" and log.last:
-            steps = ", with the steps after it" if log.is_stepped else ""
-            seq, text = log.last.undo_seq, f"Edit {log.total:,} is undone{steps}."
-        elif target == "undone" and log.restorable:
-            seq, text = row.seq - 1, f"Restored {count(log.restorable, 'edit')}."
-        else:
-            raise Refused("Nothing to undo.")
-        done = services.undo_to(row.pk, seq, request.user.get_username(), row.seq)
-        button = render_undo_button(done.first_seq, done.last_seq, "Redo" if target == "last" else "Undo")
-        messages.success(request, format_html("{} {}", text, button))
+        text = restore(row.pk, request.POST.get("to", ""), seen_edit, request.user.get_username())
+        messages.success(request, text, extra_tags="spoken")
     except Refused as error:
         messages.error(request, str(error))
     return redirect(find_surviving_url(row, get_next_url(request, row)))

@@ -112,6 +112,10 @@ class Cluster(TrackedModel):
     snapshot_seq = models.BigIntegerField(
         null=True, editable=False, help_text="Last event of the snapshot, if that ends after the cluster's creation."
     )
+    start_seqs = OrderedJSONField(null=True, editable=False, help_text="Events that were made the start, oldest first.")
+    reversal = OrderedJSONField(
+        null=True, editable=False, help_text="How to take back the latest Undo, Reset or move of the start."
+    )
     now_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch.")
     start_us = models.BigIntegerField(default=0, editable=False)
     cycle = models.BigIntegerField(default=0, editable=False, help_text="Number of the last cycle started.")

@@ -1,15 +1,17 @@
 """Lists the edits that separate a cluster's state from its snapshot."""
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from scheduler import store
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
+from scheduler.selectors.history import History, Position
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.edit_wording import Change, describe_edit
 from scheduler.services.history import is_in_lineage
+from scheduler.services.reversals import Reversal, find_reversal
 from scheduler.services.withholding import screen_outcome
 from scheduler.what_if.edit_outcome import EditOutcome
 
@@ -72,6 +74,7 @@ class EditLog:
 
     `restorable` counts the edits that the latest event took back. `earlier` are the unlisted edits that have an
     outcome; they are not described. `carried` are the edits of replaced runs, which have no numbers.
+    Restart goes to `start_seq`. `reversal` takes back what was just done in the edits menu.
     """
 
     snapshot_seq: int
@@ -81,6 +84,8 @@ class EditLog:
     restorable: int = 0
     earlier: tuple[ListedEdit, ...] = ()
     carried: tuple[_CarriedEntry, ...] = ()
+    start_seq: int = 0
+    reversal: Reversal | None = None
 
     @property
     def repeated(self) -> list[_CarriedEntry]:
@@ -90,6 +95,11 @@ class EditLog:
     def applied(self) -> int:
         """The number of edits that the state has, with the repeated ones."""
         return self.total + len(self.repeated)
+
+    @property
+    def standing(self) -> int:
+        """The number of edits that the state has or will repeat."""
+        return self.total + sum(not entry.refusal for entry in self.carried)
 
     @property
     def is_changed(self) -> bool:
@@ -121,9 +131,18 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
     """Return the edits that the state at event `seq` has. A mirror is its own snapshot."""
     cluster = Cluster.objects.select_related("mirror").get(pk=cluster_id)
     if hasattr(cluster, "mirror"):
-        return EditLog(seq, seq)
+        return EditLog(seq, seq, start_seq=get_snapshot_seq(cluster))
+    start_seq = History(cluster, Position(min(seq, cluster.seq))).find_restart().seq
+    reversal = find_reversal(cluster)
+    if reversal and seq != cluster.seq and (reversal.to_seq or seq != start_seq):
+        reversal = None
+    return replace(_list_edits(cluster, seq), start_seq=start_seq, reversal=reversal)
+
+
+def _list_edits(cluster: Cluster, seq: int) -> EditLog:
     if seq <= (snapshot := get_snapshot_seq(cluster)):
         return EditLog(snapshot, seq)
+    cluster_id = cluster.pk
     rows, lineage = Edit.objects.filter(cluster_id=cluster_id), store.lineage(cluster_id, seq)
     starts = dict(rows.values_list("first_seq", "replaced_seq"))
     kept = [first for first in starts if is_in_lineage(lineage, first)]

@@ -12,8 +12,8 @@ from scheduler.analysis.stepping import is_same_instant, is_visible
 from scheduler.engine.cycle.phases import MAIN_PHASES, PHASES, SCORING_PHASES
 from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached, ProfileChanged
 from scheduler.models import Cluster
-from scheduler.models.edit import Edit
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_marks import get_snapshot_seq, load_edit_ranges
+from scheduler.services.starts import find_start_seq
 from scheduler.store.log import find_run_end
 
 _FIRST_WINDOW = 64  # events
@@ -75,8 +75,11 @@ class History:
         self.here, self.start = position._replace(seq=self.run.seq), Position(self.run.start_seq)
         self._ranges, self.is_undone = self.run.ranges, self.run.is_undone
         self.end = Position(self._ranges[-1].last)
-        edits = Edit.objects.filter(cluster_id=cluster.pk).defer("commands")
-        self._edits = {edit.first_seq: edit.recorded_seq for edit in edits}
+        self._cluster, self._edits = cluster, load_edit_ranges(cluster.pk)
+
+    def find_restart(self) -> Position:
+        """Return where Restart goes. Back goes on from there to `start`."""
+        return Position(find_start_seq(self._cluster, self._ranges, self.start.seq, self._edits))
 
     def find_last_step(self) -> tuple[Position, Step] | None:
         """Return the position that Back goes to and the step from there, with its events up to here, or None."""

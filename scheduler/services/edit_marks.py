@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import Any
 
 import msgspec
+from django.db.models import Case, When
 
 from scheduler import store
 from scheduler.engine.commands import Command, InitializeObjects
@@ -21,6 +22,12 @@ _CHANGES = frozenset(
 def get_snapshot_seq(cluster: Cluster) -> int:
     """Return the last event of the import, or of the mirror that the cluster is a branch of."""
     return cluster.snapshot_seq or store.find_creation_seq(cluster.pk)
+
+
+def load_edit_ranges(cluster_id: int) -> dict[int, int]:
+    """Map the first event of each edit, undone or not, to its `recorded_seq`."""
+    last = Case(When(outcome__isnull=True, then="end_seq"), default="last_seq")
+    return dict(Edit.objects.filter(cluster_id=cluster_id).values_list("first_seq", last))
 
 
 def is_applied_fix(cluster: Cluster, edit: Edit) -> bool:
@@ -66,12 +73,13 @@ def mark_snapshot(cluster: Cluster) -> None:
 
 
 def copy_marks(origin: Cluster, branch: Cluster) -> None:
-    """Give a new branch its parent's snapshot and edits. All that a mirror has seen is the branch's snapshot."""
+    """Give a new branch its parent's snapshot, start and edits. All that a mirror has seen is its snapshot."""
     if hasattr(origin, "mirror"):
         mark_snapshot(branch)
         return
     branch.snapshot_seq = min(get_snapshot_seq(origin), branch.seq)
-    branch.save(update_fields=["snapshot_seq"])
+    branch.start_seqs = [seq for seq in origin.start_seqs or () if seq <= branch.seq]
+    branch.save(update_fields=["snapshot_seq", "start_seqs"])
     edits = list(Edit.objects.filter(cluster=origin, first_seq__lte=branch.seq))
     for edit in edits:
         edit.pk, edit.cluster = None, branch

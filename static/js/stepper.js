@@ -45,7 +45,7 @@ export class Stepper {
   }
 
   restart() {
-    this.enqueue(() => this.move({ to: 'start' }));
+    this.enqueue(() => this.move({ to: 'restart' }));
   }
 
   back() {
