@@ -1,0 +1,31 @@
+"""The markers that stand before a sentence. A long sentence may lose a clause, but never one of these."""
+
+from typing import Literal, NamedTuple
+
+from scheduler.engine.formatting import count
+from scheduler.selectors.edits import EditLog
+from scheduler.what_if.edit_outcome import EditOutcome
+
+
+class Marker(NamedTuple):
+    label: str
+    tone: Literal["no", "warn", "plain"]
+
+
+PAST = Marker("Past", "plain")
+CUT_SHORT = Marker("Cut short", "warn")
+_VERDICTS = {"fails": Marker("Fails", "no"), "unknown": Marker("Unknown", "warn")}
+
+
+def list_markers(outcome: EditOutcome | None, log: EditLog | None = None, skipped: int = 0) -> list[Marker]:
+    """Return the markers of an edit's outcome, and of the edits that the `log` or a forecast has `skipped`."""
+    markers = []
+    if outcome and outcome.is_cut_short:
+        markers.append(CUT_SHORT)
+    elif outcome and outcome.verdict != "ok":
+        markers.append(_VERDICTS.get(outcome.verdict) or Marker(outcome.verdict.capitalize(), "warn"))
+    if log:
+        skipped = max(skipped, sum(bool(entry.refusal) for entry in log.carried))
+    if skipped:
+        markers.append(Marker(f"{count(skipped, 'edit')} skipped", "warn"))
+    return markers
