@@ -6,7 +6,7 @@ from django.db import migrations
 
 class Migration(migrations.Migration):
     dependencies = [
-        ("scheduler", "0031_step_references"),
+        ("scheduler", "0032_edit_purpose"),
     ]
 
     operations = [
