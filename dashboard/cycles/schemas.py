@@ -157,6 +157,7 @@ class PodNeed(TypedDict):
 
 class CycleView(TypedDict):
     number: int
+    run_number: NotRequired[int]  # which pages show
     pod: str
     attempt: int
     popped_seq: int
@@ -324,6 +325,7 @@ class MapReduceView(TypedDict):
 
 class _RowsAttempt(TypedDict):
     number: int  # of the cycle; 0 for a preview of the filters
+    run_number: int
     phase: str
     pod: BarPod
     passed: int | None  # None without Filter's verdicts
@@ -350,6 +352,7 @@ class RowsView(TypedDict):
     differing_nodes: NotRequired[int]  # only in a forecast
     changed_nodes: NotRequired[int]
     changes: NotRequired[list[Change]]
+    ends_with_cycle: NotRequired[bool]  # the run has ended, and no row has changed since the last cycle
 
 
 class SpreadDomain(TypedDict):

@@ -7,6 +7,7 @@ from dashboard.common.views import cluster_view, json_response, read_at_seq
 from dashboard.lanes.presenters.picture import load_affected_owners, present_run
 from scheduler.analysis.lives.progress import describe_progress
 from scheduler.models import Cluster
+from scheduler.selectors.cycle_numbers import count_started_cycles
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
 
@@ -28,6 +29,7 @@ def get_lanes(request: HttpRequest, cluster: Cluster) -> HttpResponse:
             {
                 "picture": present_run(cluster, run, lives, opened, affected),
                 "cycle": lives.cycle.get(run.seq),
+                "run_cycle": count_started_cycles(cluster.pk, run.seq),
                 "clock": format_clock(lives.clock.get(run.seq), lives.start_us),
                 "progress": describe_progress(lives, run.seq),
                 "end_seq": None if has_end and not run.is_undone else lives.seq,

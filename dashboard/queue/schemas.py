@@ -34,6 +34,7 @@ class Card(TypedDict):
     moved_seq: NotRequired[int]  # the event that brought it here, and its time
     moved_us: NotRequired[int]
     cycle: NotRequired[int]  # in flight: its cycle, and the phase that it has reached
+    run_cycle: NotRequired[int]  # the number that pages give to that cycle
     phase: NotRequired[str]
 
 
@@ -160,6 +161,7 @@ class CycleBox(TypedDict):
     """The open cycle with its pod, or else the last finished one. `number` is 0 if there is neither."""
 
     number: int
+    run_number: NotRequired[int]  # which pages show
     pod: DiagramPod | None
     status: str
     progress: float  # the share of its phases that an open cycle has reached

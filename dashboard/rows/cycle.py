@@ -52,6 +52,7 @@ def build_cycle_rows(
         view["preemption"] = present_preemption(attempt, record)
     view["attempt"] = {
         "number": attempt.record.number,
+        "run_number": attempt.record.run_number,
         "phase": PHASES[attempt.reached],
         "pod": present_pod(cycle.pod, resources),
         "passed": len(cycle.feasible) if has_verdicts(attempt) else None,

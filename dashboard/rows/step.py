@@ -7,6 +7,7 @@ from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.rows import node_rows
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.changes import Objects, Subject, describe_changes
+from dashboard.rows.ending import ends_with_cycle
 from dashboard.rows.nodes import (
     RowQuery,
     Selection,
@@ -60,6 +61,8 @@ def load_step_rows(
         view = _build_view(state, cluster.pk, changes, query or RowQuery())
         if before is not None:
             view["changes"] = _list_other_changes(state, changes)
+        if cycle and ends_with_cycle(cluster.pk, state, cycle["finished_seq"]):
+            view["ends_with_cycle"] = True
     return view
 
 

@@ -21,6 +21,7 @@ from scheduler.models import Cluster
 from scheduler.reports.charts.chart import Chart
 from scheduler.reports.node_map import MapLayout
 from scheduler.reports.tables import Name
+from scheduler.selectors.cycle_numbers import CycleNumbers, load_cycle_numbers
 from scheduler.selectors.inventory import get_pools
 from scheduler.selectors.past import as_of
 
@@ -47,6 +48,15 @@ def icon(name: str, more: str = "") -> SafeString:
 def get_navigation(context: template.Context) -> Navigation:
     cluster, at, page = (context.get(name) for name in ("cluster", "at", "page"))
     return build_navigation(cluster or None, at, str(page or ""), may_import=bool(context.get("may_import")))
+
+
+@register.simple_tag(takes_context=True)
+def run_number(context: template.Context, number: int) -> int:
+    """Return the number that pages give to a cycle of the page's cluster."""
+    if CycleNumbers not in context.render_context:
+        context.render_context[CycleNumbers] = load_cycle_numbers(context["cluster"].pk, context["cluster"].seq)
+    numbers: CycleNumbers = context.render_context[CycleNumbers]
+    return numbers.count(number)
 
 
 @register.filter

@@ -22,6 +22,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.drafts import choose_name, draft_pod_spec
 from scheduler.models import Event, Pod, QueueEntry
+from scheduler.selectors.cycle_numbers import count_in_run
 
 CONTAINERS = ("spec", "containers")
 SHOWN = re.compile(r"spec\.containers(\[\d+\](\.(name|image|resources\.requests\b.*))?)?")
@@ -128,5 +129,8 @@ class PodAdmin(PodActions):
         """Return (label, URL) pairs for the pod's explanation, its last scheduling cycle and the cluster's board."""
         cycles = Event.objects.filter(cluster=obj.cluster, object_key=f"Pod/{obj.key}", kind="CycleFinished")
         last = cycles.order_by("-seq").values_list("cycle", flat=True).first()
-        cycle = [(f"Cycle {last}", f"{obj.cluster.get_absolute_url()}cycles/{last}/")] if last is not None else []
-        return [("Why", self.page_of(obj)), *cycle, ("Board", str(obj.cluster.get_absolute_url()))]
+        board = str(obj.cluster.get_absolute_url())
+        links = [("Why", self.page_of(obj))]
+        if last is not None:
+            links.append((f"Cycle {count_in_run(obj.cluster_id, obj.cluster.seq, last)}", f"{board}cycles/{last}/"))
+        return [*links, ("Board", board)]

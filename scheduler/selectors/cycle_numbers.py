@@ -8,9 +8,10 @@ from scheduler.store.cache import LRUCache
 
 
 class _Gap(NamedTuple):
-    """After the `Reset` at event `seq`, the log's numbers follow `last_number`, and the run's follow `last_count`."""
+    """The `Reset` at event `seq` restored `to_seq`. The log goes on from `last_number`, the run from `last_count`."""
 
     seq: int
+    to_seq: int
     last_number: int
     last_count: int
 
@@ -26,6 +27,17 @@ class CycleNumbers(NamedTuple):
         gap = self.gaps[place - 1]
         return gap.last_count + number - gap.last_number
 
+    def find_number(self, place: int) -> int:
+        """Return the log's number of the cycle at this place in the latest run."""
+        seq = None
+        for gap in reversed(self.gaps):
+            if seq is not None and gap.seq > seq:
+                continue
+            if place > gap.last_count:
+                return gap.last_number + place - gap.last_count
+            seq = gap.to_seq
+        return place
+
 
 _numbers: LRUCache[tuple[store.Identity, int], CycleNumbers] = LRUCache(256)
 
@@ -33,6 +45,11 @@ _numbers: LRUCache[tuple[store.Identity, int], CycleNumbers] = LRUCache(256)
 def count_in_run(cluster_id: int, seq: int, number: int) -> int:
     """Return the number that pages give to the log's cycle `number`, as of event `seq`."""
     return load_cycle_numbers(cluster_id, seq).count(number)
+
+
+def count_started_cycles(cluster_id: int, seq: int) -> int:
+    """Return how many cycles the run has started by event `seq`."""
+    return _count_cycles(cluster_id, load_cycle_numbers(cluster_id, seq), seq)
 
 
 def load_cycle_numbers(cluster_id: int, seq: int) -> CycleNumbers:
@@ -54,14 +71,14 @@ def _read_numbers(identity: store.Identity, seq: int) -> CycleNumbers:
         unread.append(reset)
     for reset in reversed(unread):
         if last_number := reset.payload.get("cycle"):  # early releases reused the numbers of undone cycles
-            gap = _Gap(reset.seq, last_number, _count_cycles(cluster_id, numbers, reset.payload["to_seq"]))
+            to_seq = reset.payload["to_seq"]
+            gap = _Gap(reset.seq, to_seq, last_number, _count_cycles(cluster_id, numbers, to_seq))
             numbers = CycleNumbers((*numbers.gaps, gap))
     return numbers
 
 
 def _count_cycles(cluster_id: int, numbers: CycleNumbers, seq: int) -> int:
-    """Return how many cycles the state at event `seq` has started."""
-    gap = next((gap for gap in reversed(numbers.gaps) if gap.seq <= seq), _Gap(0, 0, 0))
+    gap = next((gap for gap in reversed(numbers.gaps) if gap.seq <= seq), _Gap(0, 0, 0, 0))
     for kind, field in (("CycleStarted", "number"), ("HistoryPruned", "cycle")):
         for row in store.newest_of_kind(cluster_id, kind, gap.seq, seq):
             return numbers.count(row.payload[field])

@@ -14,6 +14,7 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.events import Observation
 from scheduler.engine.state.tally import TallyData
 from scheduler.models import Event
+from scheduler.selectors.cycle_numbers import load_cycle_numbers
 
 Outcome = Literal["open", "bound", "unschedulable", "error"]
 
@@ -26,7 +27,7 @@ class CycleRecord:
     """A scheduling cycle as recorded in the event log.
 
     `phase` is the last phase logged, and `decision` is None until the cycle finishes. `observation` is set if a real
-    scheduler made the attempt.
+    scheduler made the attempt. `undone_before` counts the earlier cycles of the log that its run does not have.
     """
 
     number: int
@@ -39,6 +40,12 @@ class CycleRecord:
     finished_us: int | None = None
     decision: Decision | None = field(default=None, repr=False)
     observation: Observation | None = None
+    undone_before: int = 0
+
+    @property
+    def run_number(self) -> int:
+        """Its place in its run, which pages show."""
+        return self.number - self.undone_before
 
     @property
     def outcome(self) -> Outcome:
@@ -47,13 +54,13 @@ class CycleRecord:
 
 def cycle_record(cluster_id: int, number: int, up_to: int) -> CycleRecord | None:
     """Return the record of cycle `number` as of event `up_to`, or None if it had not started."""
-    return _build_records(store.events_of_cycle(cluster_id, number, up_to)).get(number)
+    return _build_records(cluster_id, store.events_of_cycle(cluster_id, number, up_to)).get(number)
 
 
 def find_finished_record(cluster_id: int, record: CycleRecord) -> CycleRecord | None:
     """Return the finished record of a cycle that was still in progress in `record`, or None if it never finished."""
     rows = Event.objects.filter(cluster_id=cluster_id, cycle=record.number, kind__in=CYCLE_KINDS)
-    found = _build_records(rows.filter(seq__gte=record.popped_seq).order_by("seq")).get(record.number)
+    found = _build_records(cluster_id, rows.filter(seq__gte=record.popped_seq).order_by("seq")).get(record.number)
     return found if found is not None and found.popped_seq == record.popped_seq and found.decision else None
 
 
@@ -140,10 +147,10 @@ def _find_cycles_of_deleted_pods(cluster_id: int, begun: Sequence[store.EventRow
 def cycle_records(cluster_id: int, numbers: Iterable[int | None], up_to: int) -> list[CycleRecord]:
     """Return the records of the given cycles as of event `up_to`, newest first."""
     rows = Event.objects.filter(cluster_id=cluster_id, cycle__in=list(numbers), kind__in=CYCLE_KINDS, seq__lte=up_to)
-    return sorted(_build_records(rows.order_by("seq")).values(), key=lambda record: -record.popped_seq)
+    return sorted(_build_records(cluster_id, rows.order_by("seq")).values(), key=lambda record: -record.popped_seq)
 
 
-def _build_records(rows: Iterable[Event | store.EventRow]) -> dict[int, CycleRecord]:
+def _build_records(cluster_id: int, rows: Iterable[Event | store.EventRow]) -> dict[int, CycleRecord]:
     """Build cycle records from events, keyed by cycle number. If a number was reused after an undo, the latest wins."""
     records: dict[int, CycleRecord] = {}
     for row in rows:
@@ -160,4 +167,8 @@ def _build_records(rows: Iterable[Event | store.EventRow]) -> dict[int, CycleRec
             record.finished_seq, record.finished_us = row.seq, row.at_us
             record.decision = Decision.from_data(row.payload["decision"])
             record.observation = msgspec.convert(row.payload.get("observation"), Observation | None)
+    if records:
+        numbers = load_cycle_numbers(cluster_id, max(record.popped_seq for record in records.values()))
+        for record in records.values():
+            record.undone_before = record.number - numbers.count(record.number)
     return records

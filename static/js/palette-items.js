@@ -116,9 +116,10 @@ function nodes(needle, base, state) {
 
 function cycles(needle, base, state) {
   const number = Number(needle.replace(/^(cycle|#)\s*/, ''));
-  const last = state?.cycle?.number ?? 0;
+  const last = state?.cycle?.run_number ?? 0;
   if (!needle || !Number.isInteger(number) || number < 1 || number > last) return [];
-  return [{ icon: 'cycle', text: `Cycle ${number}`, note: '', href: `${base}cycles/${number}/` }];
+  const query = last === state.cycle.number ? '' : `?of=run&at=${state.cycle.popped_seq}`;
+  return [{ icon: 'cycle', text: `Cycle ${number}`, note: '', href: `${base}cycles/${number}/${query}` }];
 }
 
 function moments(needle, base, state) {

@@ -7,6 +7,7 @@ const WATCHABLE_PACE = 4; // steps a second
 /**
  * Return the cycle of the last step, or null if that was another kind of step or the page is not the board.
  * A mirror and a fast run stay on their last cycle, which the next event would replace before it could be read.
+ * So does a run that has ended, unless a later step changed a row.
  * `ui.flippedAt` asks for the other of the two.
  * @param {any} state
  */
@@ -15,7 +16,7 @@ export function getShownCycle(state) {
   if (!cycle || !map) return null;
   if (!otherStep) return cycle;
   const isFast = cluster.wanted === 'running' && (cluster.steps_per_second || Infinity) > WATCHABLE_PACE;
-  const staysOnCycle = !past && (isMirror() || isFast);
+  const staysOnCycle = otherStep.ends_with_cycle || (!past && (isMirror() || isFast));
   return staysOnCycle === (ui.flippedAt === getFlipKey(state)) ? null : cycle;
 }
 

@@ -43,6 +43,7 @@ def _build_base_view(made: Attempt) -> CycleView:
     knows_filter = made.shows("Filter")
     return {
         "number": record.number,
+        "run_number": record.run_number,
         "pod": record.pod,
         "needs": list_pod_needs(cycle.pod.pod),
         "attempt": record.attempt,

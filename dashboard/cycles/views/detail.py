@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 
 from django.http import Http404, HttpRequest, HttpResponse
+from django.shortcuts import redirect
 from django.urls import reverse
 
 from dashboard.board.views import show_board
@@ -22,6 +23,7 @@ from dashboard.cycles.presenters.topology import build_topology
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt
+from scheduler.selectors.cycle_numbers import load_cycle_numbers
 from scheduler.selectors.cycles import CycleRecord, cycle_record
 from scheduler.selectors.history import History, Position
 from scheduler.selectors.past import as_of
@@ -40,9 +42,14 @@ def get_cycle_or_404(cluster: Cluster, number: int) -> CycleRecord:
 
 @cluster_view
 def cycle_page(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    """Show the board at the end of a cycle, or as far as that had come at event `?at=`."""
+    """Show the board at the end of a cycle, or as far as that had come at event `?at=`.
+
+    With `?of=run`, the number is the one that pages show, and the answer leads to the cycle's own address.
+    """
     at = read_at_seq(request, cluster)
     seen = cluster if at is None else as_of(cluster, at)
+    if request.GET.get("of") == "run":
+        return redirect("cycle", cluster.name, load_cycle_numbers(cluster.pk, seen.seq).find_number(number))
     seq = _find_cycle_end(seen, get_cycle_or_404(seen, number))
     moves_on = cluster.wanted == Cluster.Wanted.RUNNING or hasattr(cluster, "mirror")
     is_live = seq == cluster.seq and not moves_on

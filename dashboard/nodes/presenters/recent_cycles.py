@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from threading import Lock
 from typing import Any, Literal
 
@@ -105,6 +105,7 @@ class NodeResult:
     reason: str = ""
     chosen: bool = False
     base: int = 0
+    run_number: int = 0
 
     @property
     def word(self) -> str:
@@ -176,7 +177,7 @@ class RecentCycles:
 
 def summarize_recent_cycles(cycles: Sequence[CycleColumns], node: str) -> RecentCycles:
     """Summarize a node's results in `cycles`, which are ordered oldest first."""
-    met = [_build_node_result(one, node) for one in cycles]
+    met = [replace(_build_node_result(one, node), run_number=one.record.run_number) for one in cycles]
     reasons = Counter(one.reason for one in met if one.verdict == "refused")
     return RecentCycles(
         met, _summarize_plugins(cycles, node), Counter(one.verdict for one in met), reasons.most_common()
@@ -231,6 +232,6 @@ def _build_bar(at: int, one: NodeResult) -> dict[str, object]:
     kind = {"refused": "mb-no", "not_reached": "mb-off", "absent": "mb-off"}.get(one.verdict, "mb")
     word = one.reason or one.word
     figure = f"total {one.total} of {one.best}" if one.total is not None else word
-    title = f"cycle {one.number}, {one.pod}: {figure}{', selected' if one.chosen else ''}"
+    title = f"cycle {one.run_number}, {one.pod}: {figure}{', selected' if one.chosen else ''}"
     place = {"x": at * BAR_PITCH, "y": BAR_HEIGHT - height, "height": height}
     return {**place, "kind": "mb-won" if one.chosen else kind, "title": title, "number": one.number}

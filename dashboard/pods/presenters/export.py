@@ -48,7 +48,7 @@ def _write_heading(one: PodPage, names: Pseudonyms, key: str, version: str) -> I
     yield escape_sentence(f"{names.sentence(one.sentence)} {names.sentence(one.detail)}".strip()) + "\n"
     size = len(found.columns.names) if found is not None and found.columns is not None else 0
     nodes = f", {count(size, 'node')}" if size else ""
-    tried = f", attempt {chosen.attempt}, cycle {chosen.number}" if chosen is not None else ", no attempts yet"
+    tried = f", attempt {chosen.attempt}, cycle {chosen.run_number}" if chosen is not None else ", no attempts yet"
     yield f"Simulation of kube-scheduler v{version}{tried}{nodes}. Names are anonymised.\n"
 
 

@@ -32,6 +32,7 @@ from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, Pod
+from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.cycles import CycleRecord, Eviction, list_evictions
 from scheduler.selectors.problems import describe_recorded_wait, get_diagnoses
 
@@ -204,7 +205,8 @@ def build_pod_page(
 def _describe_eviction(cluster: Cluster, eviction: Eviction) -> str:
     address = reverse("cycle", args=(cluster.name, eviction["cycle"]))
     template = 'preempted {} on {} in <a href="{}">cycle {}</a>'
-    return format_html(template, list_some(eviction["victims"]), eviction["node"], address, eviction["cycle"])
+    number = count_in_run(cluster.pk, cluster.seq, eviction["cycle"])
+    return format_html(template, list_some(eviction["victims"]), eviction["node"], address, number)
 
 
 def compare_with_node(cluster: Cluster, one: PodPage, other: str) -> Versus | None:

@@ -21,6 +21,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us, get_leftover_flush_us
 from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.models.mirror import Mirror
+from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.rejections import Rejection, decide_rejections, get_last_rejections, get_latest_events
 from scheduler.store import EventRow
 
@@ -51,6 +52,7 @@ def present_queues(simulation: Simulation, cluster_id: int) -> list[Lane]:
         if lane["count"] > _MAX_UNGROUPED:
             lane["workloads"] = _group_by_workload(simulation, lane, shown[lane["name"]])
     _add_rejection_details(made, cluster_id, simulation)
+    _add_run_cycles(made, cluster_id, simulation.seq)
     return made
 
 
@@ -86,6 +88,7 @@ def present_queue(
     moves = get_latest_events(cluster_id, MOVED, [queued.key for queued in shown], simulation.seq)
     made = _assemble_queue(simulation, name, shown, moves, offset)
     _add_rejection_details([made], cluster_id, simulation)
+    _add_run_cycles([made], cluster_id, simulation.seq)
     return made
 
 
@@ -102,6 +105,12 @@ def _assemble_queue(simulation: Simulation, name: LaneName, shown: list[QueuedPo
         for rank, one in enumerate(cards, offset + 1):
             one["rank"] = rank
     return {"name": name, "count": sum(counts[place] for place in PLACES[name]), "cards": cards}
+
+
+def _add_run_cycles(lanes: list[Lane], cluster_id: int, seq: int) -> None:
+    for card in chain.from_iterable(lane["cards"] for lane in lanes):
+        if "cycle" in card:
+            card["run_cycle"] = count_in_run(cluster_id, seq, card["cycle"])
 
 
 def _add_rejection_details(made: list[Lane], cluster_id: int, simulation: Simulation) -> None:

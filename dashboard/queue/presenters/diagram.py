@@ -21,6 +21,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us
 from scheduler.engine.state.moves import Move
 from scheduler.models import Event
+from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.cycles import build_lineage_filter, filter_outcome
 
 _HEAP_TOP = 7  # pods: three levels
@@ -60,6 +61,7 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
         is_mirror=is_mirror,
     )
     diagram["latest"] = latest
+    diagram["cycle"]["run_number"] = count_in_run(cluster_id, seq, diagram["cycle"]["number"])
     _apply_colours(diagram, simulation, load_owner_styles(cluster_id, simulation))
     return diagram
 

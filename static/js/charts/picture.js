@@ -4,7 +4,7 @@ import { count, plural } from '../format.js';
 import { downloadImage, lookOfFile } from './plot.js';
 
 /**
- * @typedef {{number: number, pod: string, winner: string, feasible: number, node_count: number, max_score: number,
+ * @typedef {{run_number: number, pod: string, winner: string, feasible: number, node_count: number, max_score: number,
  *   algorithms: {short: string, weight: number}[], rows: {names: string[], bins: number[], normalized: (number[] | null)[], totals: number[]}}} Cycle
  */
 
@@ -12,7 +12,7 @@ const [WIDTH, ROW, HEAD, MARGIN] = [1100, 24, 120, 16]; // px
 
 /** @param {string} cluster @param {Cycle} cycle @param {string} format png or svg */
 export function savePicture(cluster, cycle, format) {
-  const { number, pod, winner, rows, max_score: most } = cycle;
+  const { run_number: number, pod, winner, rows, max_score: most } = cycle;
   const colours = lookOfFile();
   const columns = cycle.algorithms.map((column, at) => ({ ...column, scores: rows.normalized[at] })).filter(({ scores }) => scores);
   const z = rows.names.map((_, row) => columns.map(({ scores }) => scores?.[row]));

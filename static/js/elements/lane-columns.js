@@ -66,7 +66,7 @@ const phase = {
   title: 'cycle',
   cell: (card, { base }, td) =>
     once(td, [card.cycle, card.phase], () =>
-      card.cycle ? [h('a', { href: `${base}cycles/${card.cycle}/` }, `${card.cycle}, at ${card.phase}`)] : [],
+      card.cycle ? [h('a', { href: `${base}cycles/${card.cycle}/` }, `${card.run_cycle}, at ${card.phase}`)] : [],
     ),
 };
 

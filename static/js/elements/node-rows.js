@@ -157,8 +157,8 @@ export class NodeRows extends HTMLElement {
     if (this.loader.answer?.hasFailed) return ['These rows could not be loaded. ', buildLink('Retry', () => this.retry())];
     if (!cycle || ui.picked) return [];
     const flip = () => this.flip();
-    if (!view.attempt) return [buildLink(`Show cycle ${count(cycle.number)}`, flip)];
-    const notes = stepRows ? [`The nodes as cycle ${count(cycle.number)} found them. `, buildLink('Show them now', flip), ' '] : [];
+    if (!view.attempt) return [buildLink(`Show cycle ${count(cycle.run_number)}`, flip)];
+    const notes = stepRows ? [`The nodes as cycle ${count(cycle.run_number)} found them. `, buildLink('Show them now', flip), ' '] : [];
     if (view.attempt.passed === 0 && !view.preemption?.nominated && this.store) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
     const { today, version } = cycle.node_rows.scores ?? {};
     if (today && parts.has(WINNER) && !view.scores?.leaders) {

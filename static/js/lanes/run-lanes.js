@@ -10,7 +10,7 @@ import { drawLegend } from './pod-lanes.js';
 import { followPointer } from './pointer.js';
 
 /** @typedef {import('./types.js').Picture} Picture */
-/** @typedef {{picture: Picture, cycle: number, clock: string, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
+/** @typedef {{picture: Picture, run_cycle: number, clock: string, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
 
 const POLL_MS = 50;
 const SENTENCE_MS = 800; // for so long, the step's own picture and its sentence go first
@@ -25,7 +25,7 @@ const LEAST_HEIGHT = document.documentElement.dataset.page === 'queue' ? 1000 : 
 const smallScreen = matchMedia(`(height < ${LEAST_HEIGHT}px), (max-width: 600px)`);
 
 /** @param {Run} run */
-function describeRun({ picture, cycle, is_whole: isWhole, is_undone: isUndone }) {
+function describeRun({ picture, run_cycle: cycle, is_whole: isWhole, is_undone: isUndone }) {
   return [
     isMirror() && 'As observed; queues are inferred.',
     isUndone && 'This run was undone.',

@@ -21,8 +21,8 @@ export class CycleRing {
   }
 
   /** @param {Cycle} cycle */
-  draw({ number, pod, status, progress, filtered }) {
-    setText(this.title, number ? `Cycle ${count(number)}` : 'No cycle yet');
+  draw({ number, run_number: runNumber = number, pod, status, progress, filtered }) {
+    setText(this.title, number ? `Cycle ${count(runNumber)}` : 'No cycle yet');
     if (this.base) setProps(this.title, { href: `${this.base}cycles/${number ? `${number}/` : ''}` });
     setProps(this.arc, { 'stroke-dasharray': `${progress} 1` });
     keyed(this.pod, pod ? [pod] : [], identifyPod, (/** @type {Pod} */ one) => createCard(one, this.base));

@@ -7,7 +7,7 @@
 /** @typedef {{count: number, structure: string, note: string, pods: Pod[], releases: [number, number][]}} Backoff */
 /** @typedef {{lead: string, subject: string, plugins: string, count: number, pods: Pod[], owners: Share[]}} Group */
 /** @typedef {{count: number, gated: number, groups: Group[]}} Unschedulable */
-/** @typedef {{number: number, pod: Pod | null, status: string, progress: number, filtered: string}} Cycle */
+/** @typedef {{number: number, run_number?: number, pod: Pod | null, status: string, progress: number, filtered: string}} Cycle */
 /** @typedef {{count: number, pods: Pod[]}} Bound */
 /** @typedef {{name: string, source: string, target: string, label: string, note: string, count: number}} Arrow */
 /** @typedef {{arrow: string, source: string, target: string, count: number, pods: string[], sentence: string, event: string, subject: string}} Batch */

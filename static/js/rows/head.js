@@ -14,7 +14,7 @@ import { hasTask } from './score-cells.js';
 /** @param {import('./types.js').RowsView} view */
 export function buildTitle({ title, version, prefix, suffix, attempt }) {
   const names = (prefix || suffix) && `names are ${prefix}*${suffix}`;
-  const about = [attempt?.number && `Cycle ${count(attempt.number)}`, names, `Kubernetes ${version}`].filter(Boolean).join(' · ');
+  const about = [attempt?.number && `Cycle ${count(attempt.run_number)}`, names, `Kubernetes ${version}`].filter(Boolean).join(' · ');
   return [h('h2', { class: 'clip' }, title), h('small', { class: 'clip', title: about }, about)];
 }
 

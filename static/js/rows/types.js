@@ -10,7 +10,7 @@
  *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string, forecast?: RowForecast}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
  * @typedef {{summary: string, nominated: string, ending: string, rules: {heading: string, title: string, result: string, left: number}[]}} Preemption
- * @typedef {{number: number, phase: string, pod: BarPod, passed: number | null, winner: string, note: string, error: string}} Attempt
+ * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, passed: number | null, winner: string, note: string, error: string}} Attempt
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
  * @typedef {{title: string, is_grouped: boolean, prefix: string, suffix: string, resources: string[], version: string, is_classic: boolean,

@@ -6,6 +6,7 @@ from django.test import Client
 from dashboard.cycles.schemas import RowsView
 from scheduler import services
 from scheduler.services.imports import DEMOS
+from scheduler.services.import rollout_create
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed
@@ -104,3 +105,20 @@ def test_a_real_schedulers_choice_has_a_row_wherever_it_ranks(admin_client, node
     view = admin_client.get("/c/prod/node-rows.json?of=cycle", SERVER_NAME="localhost").json()
     assert (view["attempt"]["winner"], list_names(view)[-1]) == (node, node)
     assert view["nodes"][-1]["verdict"]["state"] == verdict
+
+
+def step_to_end(cluster):
+    """Return, for each step that is no cycle, whether the board goes back to the last cycle."""
+    answers = []
+    while services.take_step(cluster.pk):
+        if rows := get_json(cluster, "state.json")["step_rows"]:
+            answers.append(rows.get("ends_with_cycle", False))
+    return answers
+
+
+def test_a_run_ends_on_its_last_cycle_unless_a_later_step_changes_a_row():
+    cluster = rollout_create()
+    *earlier, last = step_to_end(cluster)
+    assert (any(earlier), last) == (False, True)
+    services.objects_apply(cluster.pk, [a_node("new", cpu="1m")])
+    assert not get_json(cluster, "state.json")["step_rows"].get("ends_with_cycle")

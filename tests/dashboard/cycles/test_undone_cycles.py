@@ -1,10 +1,13 @@
 """Cycles that an undo took back: listed as such, not counted, and no attempt of their pod."""
 
+from random import Random
+
 import pytest
 from django.test import Client
 
 from scheduler import services
 from scheduler.models import Cluster
+from scheduler.selectors.cycle_numbers import count_started_cycles, load_cycle_numbers
 from scheduler.services import cycle_step, undo
 from tests.scheduler.builders import a_cluster
 
@@ -76,3 +79,34 @@ def test_the_address_of_a_finished_an_undone_and_an_open_cycle_shows_the_board_a
         state = page.context["state"]
         assert (page.status_code, state["cycle"]["number"], state["step_rows"]) == (200, number, None)
         assert (page.context["at"] is None) == (number == cluster.cycle)
+
+
+def test_pages_count_cycles_within_their_run_and_addresses_keep_the_numbers_of_the_log(admin_client, cluster):
+    base = f"/c/{cluster.name}/"
+    for page in ("cycles/", "moves/"):
+        assert 'cycles/3/">2</a>' in admin_client.get(base + page).text
+    assert 'cycles/3/" title="Cycle 2"' in admin_client.get(f"{base}pods/default/web-1/").text
+    cycle = admin_client.get(f"{base}state.json").json()["cycle"]
+    assert (cycle["number"], cycle["run_number"], cycle["node_rows"]["attempt"]["run_number"]) == (3, 2, 2)
+    lanes = admin_client.get(f"{base}lanes.json").json()
+    assert (lanes["cycle"], lanes["run_cycle"]) == (3, 2)
+    assert admin_client.get(f"{base}cycles/1/?of=run").url == f"{base}cycles/2/"
+
+
+def test_the_count_follows_any_series_of_undos_and_redos():
+    cluster, choices = a_cluster(pods=12), Random(1)
+    runs = {cluster.seq: []}  # the log's numbers of the cycles that lead to each event
+    run = []
+    for _ in range(30):
+        if len(runs) > 1 and choices.random() < 0.4:
+            target = choices.choice(sorted(runs)[:-1])
+            seq, run = services.cluster_reset(cluster.pk, target).last_seq, runs[target]
+        else:
+            stepped = cycle_step(cluster.pk)
+            seq, run = stepped.committed.last_seq, [*run, stepped.number]
+        runs[seq] = run
+        numbers = load_cycle_numbers(cluster.pk, seq)
+        assert [numbers.find_number(place) for place in range(1, len(run) + 1)] == run
+        assert count_started_cycles(cluster.pk, seq) == len(run)
+        for other in runs.values():
+            assert [numbers.count(number) for number in other] == list(range(1, len(other) + 1))

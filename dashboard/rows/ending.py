@@ -1,0 +1,31 @@
+"""Decides whether the board goes back to its last cycle when a run ends."""
+
+from scheduler import store
+from scheduler.analysis.settling import Ending
+from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models.edit import Edit
+
+
+def ends_with_cycle(cluster_id: int, state: Simulation, finished_seq: int | None) -> bool:
+    """Return whether the run has ended, and no edit or change to a node's row follows the event `finished_seq`."""
+    if finished_seq is None or state.open_cycle is not None or not Ending(state).is_reached(state):
+        return False
+    later = store.clip_ranges(store.lineage(cluster_id, state.seq), finished_seq)
+    edits = Edit.objects.filter(cluster_id=cluster_id)
+    if any(edits.filter(first_seq__gt=after, first_seq__lte=last).exists() for after, last in later):
+        return False
+    return not any(map(_may_change_row, store.events_in(cluster_id, later)))
+
+
+def _may_change_row(event: Event) -> bool:
+    change = event.happening
+    if not isinstance(change, ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted):
+        return False
+    if change.object_kind != "Pod":
+        return change.object_kind == "Node"
+    if isinstance(change, ObjectAdded):
+        return bool((change.manifest.get("spec") or {}).get("nodeName"))
+    if isinstance(change, ObjectPatched) and change.patch.keys() == {"status"}:
+        return (change.patch["status"] or {}).get("phase") in ("Succeeded", "Failed")
+    return True
