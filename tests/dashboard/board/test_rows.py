@@ -5,8 +5,7 @@ from django.test import Client
 
 from dashboard.cycles.schemas import RowsView
 from scheduler import services
-from scheduler.services.imports import DEMOS
-from scheduler.services.import rollout_create
+from scheduler.services.imports import DEMOS, rollout_create
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed
