@@ -8,7 +8,6 @@ from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
 from scheduler.services.forecasts import Forecast, is_forecastable, list_edits_since, peek_forecast
 from scheduler.services.requeued_pods import format_requeued_pods
-from scheduler.what_if.forecast.wording import word_as_played
 
 
 @dataclass
@@ -47,7 +46,8 @@ class _ForecastBar:
         if self.forecast is None:
             progress = f" {count(self.played_steps, 'step')} simulated." if self.played_steps else ""
             return self.failure or f"Working out what this edit changes…{progress}"
-        return word_as_played(self.forecast.outcome.heading) if self.has_ended else self.forecast.outcome.heading
+        outcome = self.forecast.outcome
+        return outcome.played_heading if self.has_ended else outcome.heading
 
 
 def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> _ForecastBar | None:

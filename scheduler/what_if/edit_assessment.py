@@ -40,6 +40,7 @@ from scheduler.what_if.result import (
     decide_verdict,
 )
 from scheduler.what_if.run import Run
+from scheduler.what_if.tense import Tense
 from scheduler.what_if.unchecked import judge_edited
 
 _Write = ObjectAdded | ObjectUpdated | ObjectDeleted
@@ -59,10 +60,11 @@ class Unsimulated(Struct, frozen=True):
     quota_usage: dict[tuple[str, str], ResourceList] = {}
     faults: dict[ObjectKey, str] = {}
 
-    def describe_placed(self, state: Simulation) -> str:
+    def describe_placed(self, state: Simulation, tense: Tense = Tense.PRESENT) -> str:
         """Return a clause about those of the pods that have a node in `state`, as after Step or Run, or ""."""
         names = list_names(key for key in sorted(self.pods) if (pod := state.pod(key)) and pod.node_name)
-        return names and f"the simulation schedules {names}, but lacks the reason why the real cluster does not"
+        verb = tense.inflect("schedule")
+        return names and f"the simulation {verb} {names}, but lacks the reason why the real cluster does not"
 
 
 class EditAssessment(Assessment):
@@ -70,6 +72,7 @@ class EditAssessment(Assessment):
 
     `edited` has the objects that the user wrote, and `edited_owners` the top-level owners that must run.
     `corrections` has the workloads that the edit leaves with more or fewer replicas than their autoscalers allow.
+    `staying` has the pods that a drain leaves on their node, each with the reason or "".
     """
 
     def __init__(
@@ -87,6 +90,7 @@ class EditAssessment(Assessment):
         self._drained = list(dict.fromkeys(cordoned + blocked))
         self.edited_owners: set[ObjectKey] = set()
         self.corrections: dict[ObjectKey, Correction] = {}
+        self.staying: dict[ObjectKey, str] = {}
 
     def note_changes(self) -> None:
         """Require the edited workloads to run, and excuse the deleted ones. Call this before the run goes on."""
@@ -196,9 +200,10 @@ class EditAssessment(Assessment):
                 yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
             for eviction in () if self.run.is_exhausted else plan_drain(state, name, ignore_budgets=False):
                 if eviction.fate != "stays":
-                    why = _explain_remaining(state, eviction)
+                    key, why = get_key("Pod", eviction.pod), _explain_remaining(state, eviction)
+                    self.staying[key] = why
                     text = f"It is still on {name}{why and ': '}{why}."
-                    yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=name)
+                    yield Caveat.blocker("eviction", key, text, node=name)
             yield from self._doubt_evictions(name)
 
     def _doubt_evictions(self, node: str) -> Iterator[Caveat]:

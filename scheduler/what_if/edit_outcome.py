@@ -78,15 +78,20 @@ def find_own_row(assessment: EditAssessment, result: Result) -> WorkloadResult |
     return next((row for row in merge_by_owner(result.workloads) if {row.key} == assessment.edited_owners), None)
 
 
+def list_failing_rows(assessment: EditAssessment, result: Result) -> list[WorkloadResult]:
+    """Return a row for each owner that fails, the edited one first."""
+    rows = (row for row in merge_by_owner(result.workloads) if row.status in FAILING)
+    return sorted(rows, key=lambda row: {row.key} != assessment.edited_owners)
+
+
 def build_outcome(assessment: EditAssessment, result: Result, success: str, side_effects: Iterable[str]) -> EditOutcome:
-    """Put a finished run into words. `success` is the heading if nothing fails and nothing is in doubt."""
-    rows, own = merge_by_owner(result.workloads), find_own_row(assessment, result)
-    failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row != own)
-    if failing:
+    """Put a settled run into words. `success` is the heading if nothing fails and nothing is in doubt."""
+    own = find_own_row(assessment, result)
+    if failing := list_failing_rows(assessment, result):
         others = list_some(format_name(row.key) for row in failing[1:])
         heading = f"{_describe_replicas(failing[0])}."
         details = [failing[0].cause, f"Also short of pods: {others}." if others else ""]
-    elif result.blockers and _has_only_cuts(result):
+    elif result.blockers and has_only_cuts(result):
         heading = f"`{format_name(result.blockers[0].key)}` loses more pods than its strategy allows."
         details = [result.blockers[0].cause]
     elif result.blockers:
@@ -97,34 +102,50 @@ def build_outcome(assessment: EditAssessment, result: Result, success: str, side
         heading, details = capitalize(f"{lead}the result in a real cluster is unknown."), []
     else:
         heading, details = success, []
-    details += result.unknowns[:1]
-    later = (caveat.subject for caveat in select_level(result.caveats, Level.UNKNOWN)[1:] if caveat.subject)
-    if names := list_some(dict.fromkeys(format_name(subject.key) for subject in later)):
-        details.append(f"Also in doubt: {names}.")
+    details += list_caveat_texts(result)
     if result.launches and result.verdict != "ok":
         details.append(f"{describe_launches(result.launches)}.")
-    details += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
-    details += [caveat.text for caveat in result.caveats if caveat.code == "abandoned-claims"]
-    details += [f"Assumed: {caveat.text}" for caveat in result.caveats if caveat.code == "switchover"]
-    details += side_effects
-    unchecked = tuple(caveat.text for caveat in select_level(result.caveats, Level.NOT_CHECKED))
-    stalled = (row for row in failing if _looks_whole(assessment, row))
+    return replace(judge_outcome(assessment, result), heading=heading, details=join_sentences(*details, *side_effects))
+
+
+def list_caveat_texts(result: Result) -> list[str]:
+    """Return the first doubt, the subjects of the others, and the assumptions that an outcome's details state."""
+    texts = result.unknowns[:1]
+    later = (caveat.subject for caveat in select_level(result.caveats, Level.UNKNOWN)[1:] if caveat.subject)
+    if names := list_some(dict.fromkeys(format_name(subject.key) for subject in later)):
+        texts.append(f"Also in doubt: {names}.")
+    texts += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
+    texts += [caveat.text for caveat in result.caveats if caveat.code == "abandoned-claims"]
+    return texts + [f"Assumed: {caveat.text}" for caveat in result.caveats if caveat.code == "switchover"]
+
+
+def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
+    """Return the outcome of a finished run, as yet without its sentences."""
+    rows, own = merge_by_owner(result.workloads), find_own_row(assessment, result)
+    failing = list_failing_rows(assessment, result)
+    stalled = (row for row in failing if looks_whole(assessment, row))
     doubted = tuple(row.key for row in (*stalled, *(row for row in rows if row.status == "unknown")))
     is_hidden = bool(doubted or result.blockers or result.unknowns)
-    text, workload = join_sentences(*details), own.key if own else None
     codes = {caveat.code for caveat in select_level(result.caveats, Level.UNKNOWN)}
-    is_latent = is_hidden and not (doubted or result.blockers) and codes.issubset(LATENT_CODES)
-    outcome = EditOutcome(result.verdict, heading, text, unchecked, workload, is_hidden, doubted, is_latent=is_latent)
-    removed = tuple(row.key for row in rows if row.status == "removed")
-    interrupted = tuple(row.key for row in rows if row.down_seconds is not None)
-    return replace(outcome, failing=tuple(row.key for row in failing), removed=removed, interrupted=interrupted)
+    return EditOutcome(
+        result.verdict,
+        heading="",
+        not_checked=tuple(caveat.text for caveat in select_level(result.caveats, Level.NOT_CHECKED)),
+        workload=own.key if own else None,
+        is_hidden=is_hidden,
+        doubted=doubted,
+        failing=tuple(row.key for row in failing),
+        removed=tuple(row.key for row in rows if row.status == "removed"),
+        interrupted=tuple(row.key for row in rows if row.down_seconds is not None),
+        is_latent=is_hidden and not (doubted or result.blockers) and codes.issubset(LATENT_CODES),
+    )
 
 
-def _has_only_cuts(result: Result) -> bool:
+def has_only_cuts(result: Result) -> bool:
     return all(caveat.code == REPLICAS_CUT for caveat in select_level(result.caveats, Level.BLOCKER))
 
 
-def _looks_whole(assessment: EditAssessment, row: WorkloadResult) -> bool:
+def looks_whole(assessment: EditAssessment, row: WorkloadResult) -> bool:
     """Return whether a failing workload has all its pods on nodes, so that only the run knows what is wrong."""
     replicas = assessment.counts.get(row.controller)
     return replicas is not None and not (replicas.missing or replicas.pending) and bool(replicas.pods)

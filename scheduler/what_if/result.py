@@ -16,6 +16,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.amendment import Amendment
+from scheduler.what_if.tense import Tense
 
 Verdict = Literal["ok", "fails", "unknown"]
 Status = Literal["down", "degraded", "unknown", "recovers", "updated", "created", "removed", "unaffected"]
@@ -486,12 +487,15 @@ def decide_verdict(caveats: Collection[Caveat], workloads: Iterable[WorkloadResu
     return "unknown" if Level.UNKNOWN in levels else "ok"
 
 
-def describe_launches(launches: Iterable[Launch], *, at_most: bool = False, wait_seconds: int = 0) -> str:
+def describe_launches(
+    launches: Iterable[Launch], *, at_most: bool = False, wait_seconds: int = 0, tense: Tense = Tense.PRESENT
+) -> str:
     """Return a clause such as "Karpenter adds 3 nodes", or "" if there are no launches."""
     launches = list(launches)
     bound = "about " if any(launch.is_estimate for launch in launches) else "up to " if at_most else ""
     numbers = Counter(launch.autoscaler for launch in launches)
-    text = " and ".join(f"{name} adds {bound}{count(number, 'node')}" for name, number in numbers.items())
+    verb = tense.inflect("add")
+    text = " and ".join(f"{name} {verb} {bound}{count(number, 'node')}" for name, number in numbers.items())
     if seconds := max([wait_seconds, *(launch.wait_seconds for launch in launches)]):
         rounded = seconds if seconds < 120 else round(seconds / 60) * 60
         text += f", after about {age(rounded * SECOND_US)} of waiting for a node's removal"

@@ -11,6 +11,7 @@ from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.events import ObjectAdded
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.node_copies import LAUNCHED_BY
 from scheduler.what_if.forecast.lives import PodLife
 from scheduler.what_if.forecast.runs import ForecastRun
@@ -45,7 +46,10 @@ class Fate(IntEnum):
 
 
 class Effect(NamedTuple):
-    """The `fate` of so many `pods` of a top-level owner. `shift_us` is the largest change of a time."""
+    """The `fate` of so many `pods` of a top-level owner. `shift_us` is the largest change of a time.
+
+    `pod` is the key of the only one, if it existed before the runs.
+    """
 
     fate: Fate
     owner: ObjectKey
@@ -53,6 +57,7 @@ class Effect(NamedTuple):
     node: str = ""
     old_node: str = ""
     shift_us: int = 0
+    pod: ObjectKey | None = None
 
 
 @dataclass
@@ -105,7 +110,7 @@ class Differences:
             follows_nodes = self._drop_node_followers(old, new)
             effect = self._find_effect(old, new, follows_nodes)
             if effect:
-                self.effects.append(effect)
+                self.effects.append(effect._replace(pod=_find_only_pod(effect, own_lives)))
             if own_lives and (key in required or (effect and effect.fate < Fate.ELSEWHERE)):
                 self.own_lives += own_lives
             elif key in reviewed:
@@ -170,6 +175,22 @@ def _select_own(old: _Side, new: _Side) -> list[PodLife]:
 
     shared = set(map(identify, old.lives))
     return [life for life in new.lives if identify(life) not in shared]
+
+
+def _find_only_pod(effect: Effect, own_lives: list[PodLife]) -> ObjectKey | None:
+    match effect.fate:
+        case Fate.PREEMPTED | Fate.EVICTED:
+            lives = [life for life in own_lives if life.cause == effect.fate.name.lower()]
+        case Fate.DELETED | Fate.REPLACED:
+            lives = [life for life in own_lives if life.deletion]
+        case Fate.PLACED | Fate.ELSEWHERE:
+            lives = [life for life in own_lives if life.bound_us is not None]
+        case Fate.UNPLACED:
+            lives = [life for life in own_lives if not life.node]
+        case _:
+            return None
+    is_known = effect.pods == len(lives) == 1 and lives[0].created_us is None
+    return get_key("Pod", lives[0].pod) if is_known else None
 
 
 def _compare_counts(old: _Side, new: _Side, follows_nodes: bool) -> Iterator[tuple[Fate, int]]:

@@ -4,9 +4,10 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.engine.formatting import strip_markup
 from scheduler.what_if.assessment import list_all_workloads, list_short
 from scheduler.what_if.edit_outcome import EditOutcome
+from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.pairs import RunPair
-from scheduler.what_if.forecast.wording import describe_effects, select_effects
+from scheduler.what_if.forecast.wording import select_effects
 from scheduler.what_if.pictures import complete_map, list_later_tiles
 from scheduler.what_if.result import Difference, Result, merge_by_owner
 from scheduler.what_if.shared_launches import align_launches

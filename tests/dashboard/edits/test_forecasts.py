@@ -14,8 +14,8 @@ from scheduler.services.draws import use_keyed_draws
 from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.services.workloads import workloads_scale
+from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
-from scheduler.what_if.forecast.wording import describe_effects
 from tests import twins
 from tests.agreement.change_cases import generate_case
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, read_bar

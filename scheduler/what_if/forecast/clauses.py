@@ -1,0 +1,94 @@
+"""Words the effects of an edit, one clause for each fate."""
+
+from collections import Counter
+from collections.abc import Sequence
+from itertools import groupby
+from typing import NamedTuple
+
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.formatting import age, count, format_name, join_words
+from scheduler.engine.objects import ObjectKey
+from scheduler.what_if.forecast.differences import NEW_NODE, Effect, Fate
+from scheduler.what_if.result import Result
+from scheduler.what_if.tense import Tense
+
+
+class _Predicate(NamedTuple):
+    verb: str
+    rest: str
+    adverb: str = ""
+
+
+_PREDICATES = {
+    Fate.UNPLACED: _Predicate("get", "a node", "never"),
+    Fate.PREEMPTED: _Predicate("be", "preempted"),
+    Fate.EVICTED: _Predicate("be", "evicted"),
+    Fate.UNREADY: _Predicate("stop", "being ready"),
+    Fate.DELETED: _Predicate("be", "deleted"),
+    Fate.REPLACED: _Predicate("be", "replaced"),
+    Fate.NOT_PREEMPTED: _Predicate("be", "preempted", "no longer"),
+    Fate.NOT_EVICTED: _Predicate("be", "evicted", "no longer"),
+    Fate.NOT_DELETED: _Predicate("be", "deleted", "no longer"),
+    Fate.PLACED: _Predicate("be", "scheduled"),
+    Fate.READY: _Predicate("become", "ready"),
+    Fate.PENDING: _Predicate("stay", "Pending"),
+    Fate.NOT_CREATED: _Predicate("be", "created", "no longer"),
+    Fate.UPDATED: _Predicate("be", "updated in place"),
+    Fate.NOT_UPDATED: _Predicate("be", "updated", "no longer"),
+    Fate.ELSEWHERE: _Predicate("go", "to {others}"),
+    Fate.LATER: _Predicate("be", "scheduled {shift} later"),
+    Fate.SOONER: _Predicate("be", "scheduled {shift} sooner"),
+    Fate.ENDS_SOONER: _Predicate("end", "{shift} sooner"),
+    Fate.ENDS_LATER: _Predicate("end", "{shift} later"),
+}
+
+
+def list_clauses(result: Result, effects: Sequence[Effect], tense: Tense) -> list[str]:
+    """Return a clause for each fate of these sorted effects."""
+    recovered = {
+        row.key for row in result.workloads if row.status in ("recovers", "unknown") and row.after >= row.before > 0
+    }
+    clauses = []
+    for fate, group in groupby(effects, lambda effect: effect.fate):
+        alike = list(group)
+        clause = describe_effects(alike, tense)
+        is_replaced = fate in (Fate.PREEMPTED, Fate.EVICTED) and all(effect.owner in recovered for effect in alike)
+        clauses.append(f"{clause} and replaced" if is_replaced else clause)
+    return clauses
+
+
+def describe_effects(alike: Sequence[Effect], tense: Tense = Tense.CONDITIONAL) -> str:
+    """Return a clause for effects of one fate, such as "2 pods of `shop/web` would be evicted"."""
+    pods, first = Counter[ObjectKey](), alike[0]
+    for effect in alike:
+        pods[effect.pod or effect.owner] += effect.pods
+    if len(pods) > 2:  # too many to name
+        pods = sum((Counter({effect.owner: effect.pods}) for effect in alike), Counter())
+    number = pods.total()
+    if number == 1 and first.node and first.fate in (Fate.PLACED, Fate.ELSEWHERE):
+        instead = f" instead of {quote_node(first.old_node)}" if first.old_node and first.fate is Fate.ELSEWHERE else ""
+        return f"{name_pods(pods)} {tense.inflect('go')} to {quote_node(first.node)}{instead}"
+    shift_us = max(effect.shift_us for effect in alike)
+    shift = f"{round(shift_us / SECOND_US, 1):g}s" if shift_us < 10 * SECOND_US else age(shift_us)
+    verb, rest, adverb = _PREDICATES[first.fate]
+    blanks = {"shift": shift, "others": "another node"}
+    if number > 1:
+        blanks = {"shift": f"up to {shift}", "others": "other nodes"}
+    return f"{name_pods(pods)} {tense.inflect(verb, number, adverb)} {rest.format(**blanks)}"
+
+
+def quote_node(name: str) -> str:
+    return name if name == NEW_NODE else f"`{name}`"
+
+
+def name_pods(pods: Counter[ObjectKey]) -> str:
+    """Name pods that are counted by their own key or by their owner's."""
+    names = [
+        f"`{format_name(key)}`" if key[0] == "Pod" else f"{count(number, 'pod')} of `{format_name(key)}`"
+        for key, number in pods.most_common(2)
+    ]
+    if len(pods) <= 2:
+        return join_words(names)
+    if all(key[0] != "Pod" for key in pods):
+        return f"{count(pods.total(), 'pod')} of {count(len(pods), 'workload')}"
+    return f"{names[0]} and {count(pods.total() - max(pods.values()), 'other pod')}"
