@@ -61,10 +61,10 @@ def describe_effects(alike: Sequence[Effect], tense: Tense = Tense.CONDITIONAL) 
     """Return a clause for effects of one fate, such as "2 pods of `shop/web` would be evicted"."""
     pods, first = Counter[ObjectKey](), alike[0]
     for effect in alike:
-        pods[effect.pod or effect.owner] += effect.pods
-    if len(pods) > 2:  # too many to name
-        pods = sum((Counter({effect.owner: effect.pods}) for effect in alike), Counter())
+        pods[effect.owner] += effect.pods
     number = pods.total()
+    if number == 1 and first.pod:  # two generated names would fill the line
+        pods = Counter([first.pod])
     if number == 1 and first.node and first.fate in (Fate.PLACED, Fate.ELSEWHERE):
         instead = f" instead of {quote_node(first.old_node)}" if first.old_node and first.fate is Fate.ELSEWHERE else ""
         return f"{name_pods(pods)} {tense.inflect('go')} to {quote_node(first.node)}{instead}"
@@ -83,12 +83,14 @@ def quote_node(name: str) -> str:
 
 def name_pods(pods: Counter[ObjectKey]) -> str:
     """Name pods that are counted by their own key or by their owner's."""
-    names = [
-        f"`{format_name(key)}`" if key[0] == "Pod" else f"{count(number, 'pod')} of `{format_name(key)}`"
-        for key, number in pods.most_common(2)
-    ]
     if len(pods) <= 2:
-        return join_words(names)
+        ordered = sorted(pods.most_common(), key=lambda item: item[0][0] != "Pod")  # "2 pods of a and b" misleads
+        return join_words([_name_group(*item) for item in ordered])
     if all(key[0] != "Pod" for key in pods):
         return f"{count(pods.total(), 'pod')} of {count(len(pods), 'workload')}"
-    return f"{names[0]} and {count(pods.total() - max(pods.values()), 'other pod')}"
+    key, number = pods.most_common(1)[0]
+    return f"{_name_group(key, number)} and {count(pods.total() - number, 'other pod')}"
+
+
+def _name_group(key: ObjectKey, number: int) -> str:
+    return f"`{format_name(key)}`" if key[0] == "Pod" else f"{count(number, 'pod')} of `{format_name(key)}`"

@@ -21,6 +21,7 @@ _PLAIN_WORDS = frozenset(
 _MEANINGS = {code: meaning for group in CAVEAT_GROUPS.values() for code, (_, meaning) in group.items()}
 _MEANINGS |= {
     "admission": "Admission may refuse or change a request.",
+    "group-may-grow": "The input does not fully show the groups that might add nodes.",
     "real-fault": "The snapshot has a problem that is not simulated.",
     "ties": "With another order of pods or another tie it may fail.",
     "unknown-controller": "A controller that matters is not simulated.",

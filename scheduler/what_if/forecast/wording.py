@@ -153,7 +153,9 @@ class _Wording:
         affected = {effect.owner for effect in self._effects}
         if owners := sorted(owner for owner in affected if now[owner] - was[owner] >= _LONG_WAIT_US):
             names, longest = list_names(map(format_name, owners)), age(max(now[owner] for owner in owners))
-            yield f"new pods of {names} {self._tense.inflect('be', 2)} Pending for up to {longest}"
+            are_bare = all(owner[0] == "Pod" for owner in owners)
+            subject, number = (names, len(owners)) if are_bare else (f"new pods of {names}", 2)
+            yield f"{subject} {self._tense.inflect('be', number)} Pending for up to {longest}"
 
     def _describe_context(self) -> Iterator[str]:
         """Yield what Run also leads to, so that the sentence is not taken for the state of the whole cluster."""

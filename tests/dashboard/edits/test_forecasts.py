@@ -46,7 +46,7 @@ def read_answer(cluster):
 
 def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(tour, admin_client):
     admin_client.post("/c/tour/nodes/node-a3/", {"form": "cordon"})
-    assert read_bar(admin_client, "tour").startswith("No pod is affected. Forecast of edit 1, Cordon node-a3, not run")
+    assert read_bar(admin_client, "tour").startswith("No pod would be affected. Forecast of edit 1, Cordon node-a3, not run")
     assert store.state_at(tour.pk).now_us == tour.now_us
     finish_run(tour)
     assert "has run to its end" in read_bar(admin_client, "tour")
@@ -60,7 +60,7 @@ def test_compare_needs_an_edit_and_covers_all_of_them(tour, admin_client):
     services.undo(tour.pk)
     services.take_step(tour.pk)
     last = services.nodes_cordon(tour.pk, ["node-a3"])
-    assert "`shop/preview` is no longer preempted." in admin_client.get("/c/tour/edits/compare/").context["effects"]
+    assert "`shop/preview` would no longer be preempted." in admin_client.get("/c/tour/edits/compare/").context["effects"]
     assert admin_client.get(f"/c/tour/edits/compare/?since={last.first_seq}").context["effects"] == []
 
 
@@ -78,16 +78,16 @@ def test_a_pod_that_would_have_finished_counts_if_it_never_runs(tmp_path):
     short = merge_patch(a_pod("short"), {"metadata": {"annotations": {"podium.dev/duration": "5s"}}})
     cluster = import_objects(tmp_path, [a_node("a"), short])
     services.nodes_cordon(cluster.pk, ["a"])
-    assert read_answer(cluster) == ("fails", "`default/short` would not run.")
+    assert read_answer(cluster) == ("fails", "`default/short` would stay Pending.")
     services.nodes_cordon(cluster.pk, ["a"], cordoned=False)
-    assert read_answer(cluster) == ("ok", "`default/short` is scheduled to `a`.")
+    assert read_answer(cluster) == ("ok", "`default/short` would go to `a`.")
 
 
 def test_a_fit_that_depends_on_the_order_is_unknown(tmp_path):
     cluster = import_objects(tmp_path, [a_node("a"), a_node("b")])
     services.objects_apply(cluster.pk, [a_pod("p1", cpu="4"), a_pod("p2", cpu="2"), a_pod("p3", cpu="2")])
-    verdict, heading = read_answer(cluster)
-    assert (verdict, "another order of pods" in heading) == ("unknown", True)
+    outcome = forecast_last(cluster).outcome
+    assert (outcome.verdict, "another order of pods" in outcome.reason) == ("unknown", True)
 
 
 def test_a_victim_is_in_the_sentence(tmp_path):
@@ -95,9 +95,14 @@ def test_a_victim_is_in_the_sentence(tmp_path):
     services.object_create(
         cluster.pk, a_pod("big", cpu="4", priorityClassName="high", nodeSelector={"kubernetes.io/hostname": "a"})
     )
-    assert read_answer(cluster)[1] == (
-        "`default/big` is scheduled to `a`; 2 pods of `default/web` are preempted and replaced; "
-        "`default/web` is down for a while."
+    outcome = forecast_last(cluster).outcome
+    assert outcome.heading == (
+        "`default/big` would go to `a`; 2 pods of `default/web` would be preempted and replaced; "
+        "`default/web` would be down for a while."
+    )
+    assert outcome.played_heading == (
+        "`default/big` went to `a`; 2 pods of `default/web` were preempted and replaced; "
+        "`default/web` was down for a while."
     )
 
 
@@ -108,7 +113,7 @@ def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
     finish_run(cluster)
     assert ["blocked" in text for text in load_edit_warnings(cluster)] == [True]
     services.object_delete(cluster.pk, "PodDisruptionBudget", "default", "web")
-    assert read_answer(cluster)[1].startswith("2 pods of `default/web` are evicted and replaced")
+    assert read_answer(cluster)[1].startswith("2 pods of `default/web` would be evicted and replaced")
     finish_run(cluster)
     assert load_edit_warnings(cluster) == []
 
@@ -142,7 +147,7 @@ def test_run_ends_a_reported_refusal_whose_cause_is_gone(tmp_path):
     refused = merge_patch(DEPLOYMENT, {"spec": {"replicas": 1}, "status": status})
     cluster = import_objects(tmp_path, [a_node("a"), build.quota({"pods": "0"}), refused])
     services.object_delete(cluster.pk, "ResourceQuota", "default", "team")
-    assert read_answer(cluster) == ("ok", "1 pod of `default/web` is scheduled to `a`.")
+    assert read_answer(cluster) == ("ok", "1 pod of `default/web` would go to `a`.")
     finish_run(cluster)
     assert list_findings(cluster) == {}
 
@@ -157,6 +162,7 @@ def test_a_doubt_is_the_answer_if_no_pod_is_affected_yet(tmp_path):
 def test_a_run_that_is_too_large_is_unknown(cluster, browser):
     workloads_scale(cluster.pk, [WEB], 50_000)
     assert read_answer(cluster) == ("unknown", "The run is too long to forecast.")
+    assert forecast_last(cluster).outcome.is_cut_short
     assert browser.get("/c/test/edits/compare/").context["result"].verdict == "unknown"
 
 
@@ -171,11 +177,11 @@ def test_subsets_that_preempt_and_withdraw_for_ever_do_not_keep_a_run_going(tmp_
 def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(cluster, browser):
     workloads_scale(cluster.pk, [WEB], 2)
     services.nodes_cordon(cluster.pk, ["a"])
-    assert re.match("No workload gains or loses a pod.*Use keyed draws", read_bar(browser))
+    assert re.match("No workload would gain or lose a pod.*Use keyed draws", read_bar(browser))
     browser.post("/c/test/edits/draws/")
     services.nodes_cordon(cluster.pk, ["a"], cordoned=False)
     text = read_bar(browser)
-    assert text.startswith("1 pod of default/web goes to a instead of b.")
+    assert text.startswith("1 pod of default/web would go to a instead of b.")
     assert "keyed" not in text
 
 
@@ -197,7 +203,7 @@ def test_a_bulk_action_of_the_admin_gets_one_forecast(cluster, browser):
     page = browser.post("/admin/scheduler/node/", fields, follow=True)
     since = re.search(r'data-forecast="/c/test/edits/forecast/"[^>]* value="(\d+)-', page.text)[1]
     assert read_bar(browser, query=f"?since={since}").startswith(
-        "With 2 more nodes, 8 pods of default/web are scheduled."
+        "With 2 more nodes, 8 pods of default/web would be scheduled."
     )
 
 
@@ -227,7 +233,7 @@ def test_a_forecast_shows_no_masked_value_and_still_sees_that_one_has_changed(re
     assert first == second
     assert [full for full, masked in first if masked.startswith(f"{full}.")] == [
         "default/web would fit at 3 replicas",
-        "3 pods of default/web are replaced",
+        "3 pods of default/web would be replaced",
     ]
 
 
@@ -261,6 +267,6 @@ def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
     cluster = DEMOS["rollout"]()
     finish_run(cluster)
     services.node_delete(cluster.pk, "a-2")
-    assert "New pods are Pending for up to 30s: `shop/storefront`." in forecast_last(cluster).outcome.details
+    assert "New pods of `shop/storefront` would be Pending for up to 30s." in forecast_last(cluster).outcome.details
     workloads_scale(cluster.pk, [("UnitedDeployment", "shop", "storefront")], 2)
-    assert read_answer(cluster)[1].startswith("`shop/storefront` shrinks to **2 replicas**")
+    assert read_answer(cluster)[1].startswith("`shop/storefront` would shrink to **2 replicas**")

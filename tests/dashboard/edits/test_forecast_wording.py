@@ -1,0 +1,116 @@
+"""A forecast's sentences before its run and after it, and its reason."""
+
+import msgspec
+import pytest
+
+from scheduler import services
+from scheduler.services.imports import DEMOS
+from scheduler.services.workloads import workloads_scale
+from scheduler.what_if.edit_outcome import EditOutcome
+from scheduler.what_if.forecast.clauses import describe_effects
+from scheduler.what_if.forecast.differences import Effect, Fate
+from scheduler.what_if.forecast.reasons import make_clause
+from scheduler.what_if.tense import Tense
+from tests.dashboard.edits.forecasting import forecast_last
+from tests.dashboard.edits.test_edits import WEB, import_objects
+from tests.scheduler.builders import a_node, a_pod
+from tests.what_if import manifests as build
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+WEB_ON_A = build.running(build.deployment("web", 1), "a")
+
+
+def read_words(cluster):
+    outcome = forecast_last(cluster).outcome
+    return outcome.heading, outcome.played_heading, outcome.reason
+
+
+def drain(cluster, node):
+    services.nodes_drain(cluster.pk, [node], ignore_budgets=False, graceful=True, requeues=False)
+
+
+def test_a_cordon_names_what_the_other_nodes_lack():
+    tour = DEMOS["tour"]()
+    services.nodes_cordon(tour.pk, ["node-b3"])
+    assert read_words(tour) == (
+        "`shop/report` would stay Pending.",
+        "`shop/report` stayed Pending.",
+        "no other node has enough cpu",
+    )
+
+
+@pytest.mark.parametrize(
+    ("fields", "heading", "reason"),
+    [
+        ({"cpu": "1"}, "`default/new` would go to `a`.", ""),
+        ({"cpu": "9"}, "`default/new` would stay Pending.", "no node has enough cpu"),
+        ({"cpu": "4"}, "`default/new` would stay Pending.", "no node would have enough free cpu"),
+        (
+            {"schedulerName": "volcano"},
+            "`default/new` would stay Pending, but a real cluster may differ.",
+            "its scheduler, volcano, is not simulated",
+        ),
+    ],
+)
+def test_a_new_pod_gets_a_heading_and_a_reason(tmp_path, fields, heading, reason):
+    cluster = import_objects(tmp_path, [a_node("a"), *WEB_ON_A])
+    services.object_create(cluster.pk, a_pod("new", **fields))
+    assert read_words(cluster)[::2] == (heading, reason)
+
+
+def test_victims_share_a_clause_and_their_preemptor_is_the_reason(tmp_path):
+    victims = [a_pod(name, cpu="2", nodeName="a") for name in ("p", "q")]
+    cluster = import_objects(tmp_path, [a_node("a"), *victims, build.priority_class("high", 9)])
+    services.object_create(cluster.pk, a_pod("big", cpu="4", priorityClassName="high"))
+    assert read_words(cluster) == (
+        "`default/p` and `default/q` would not run.",
+        "`default/p` and `default/q` stopped running.",
+        "default/big would preempt both",
+    )
+
+
+def test_a_failure_hides_neither_a_blocker_nor_a_lesser_harm(tmp_path):
+    held = [*build.running(build.deployment("held", 1), "a"), build.budget("held", minAvailable=1)]
+    cluster = import_objects(tmp_path, [a_node("a"), a_node("b"), a_pod("bare", nodeName="a"), *WEB_ON_A, *held])
+    drain(cluster, "a")
+    outcome = forecast_last(cluster).outcome
+    bare, blocker, evicted, down = outcome.heading.split("; ")
+    assert (bare, down) == ("`default/bare` would not run", "`default/web` would be down for a while.")
+    assert blocker.startswith("the drain would be blocked by Pod default/held-")
+    assert (evicted.startswith("`default/web-"), evicted.endswith("` would be evicted and replaced")) == (True, True)
+    assert "` would stay on `a`: PodDisruptionBudget held" in outcome.details
+    assert "would" not in outcome.played_heading + outcome.played_details
+
+
+def test_an_autoscalers_nodes_are_a_condition_before_the_run_and_a_fact_after_it():
+    cluster = DEMOS["autoscaled"]()
+    workloads_scale(cluster.pk, [("Deployment", "shop", "checkout")], 12)
+    heading, played, _ = read_words(cluster)
+    assert heading.startswith("`shop/checkout` would fit at **12 replicas**, if Karpenter adds ")
+    assert played.startswith("`shop/checkout` grew to **12 replicas**, and Karpenter added ")
+
+
+@pytest.mark.parametrize("pods", [1, 2])
+def test_every_fate_says_would_only_before_the_run(pods):
+    for fate in Fate:
+        effects = [Effect(fate, WEB, pods)]
+        assert " would " in describe_effects(effects)
+        assert {"would", "is", "are"}.isdisjoint(describe_effects(effects, Tense.PAST).split())
+
+
+@pytest.mark.parametrize(
+    ("text", "clause"),
+    [
+        ("Its scheduler, `x`, is not simulated.", "its scheduler, x, is not simulated"),
+        ("NodePool general would exceed its limit", "NodePool general would exceed its limit"),
+        ("It fits. Its claim does not.", ""),
+        ("It would fit on each of the nodes if only they were all larger.", ""),
+    ],
+)
+def test_a_reason_is_a_whole_text_or_nothing(text, clause):
+    assert make_clause(text) == clause
+
+
+def test_a_forecast_that_an_earlier_release_stored_has_no_words_for_after_the_run():
+    outcome = msgspec.convert({"verdict": "ok", "heading": "No pod is affected.", "affected": []}, EditOutcome)
+    assert (outcome.played_heading, outcome.reason, outcome.is_cut_short) == ("", "", False)
