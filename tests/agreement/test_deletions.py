@@ -132,7 +132,7 @@ def test_the_forecast_of_a_deleted_cron_job_names_its_pod(tmp_path):
     services.object_delete(cluster.pk, *identify_manifest(cron_job))
     cluster.refresh_from_db()
     outcome = forecast_last(cluster).outcome
-    assert (outcome.verdict, outcome.heading) == ("ok", "1 pod of `default/cron` is deleted.")
+    assert (outcome.verdict, outcome.heading) == ("ok", "`default/cron-xxcpj-gb2gc` would be deleted.")
     assert not store.state_at(cluster.pk).pods
 
 

@@ -325,7 +325,7 @@ def test_only_a_page_leaves_a_drained_pod_to_its_controller(tmp_path, admin_clie
     drain_on_page(admin_client, cluster)
     assert not store.state_at(cluster.pk).pods
     forecast, state = play(cluster)
-    assert (forecast.verdict, "is evicted and replaced" in forecast.heading) == ("ok", True)
+    assert (forecast.verdict, "would be evicted and replaced" in forecast.heading) == ("ok", True)
     assert [(pod.name == "web-0", pod.node_name) for pod in state.pods.values()] == [(False, "b")]
 
 
@@ -380,7 +380,7 @@ def test_an_autoscaler_keeps_the_replicas_within_its_bounds(replicas, verdict, r
     services.objects_apply(cluster.pk, [deployment("web", replicas)])
     forecast, state = play(cluster)
     assert (forecast.verdict, count_ready(state), len(state.pods)) == (verdict, ready, ready)
-    assert ("loses more pods than its strategy allows" in forecast.heading) == (verdict == "fails")
+    assert ("would lose more pods than its strategy allows" in forecast.heading) == (verdict == "fails")
 
 
 @pytest.mark.parametrize("controllers", [False, True])

@@ -64,7 +64,7 @@ def test_the_forecast_is_what_run_does(name, seed):
         foreseen = [event for event in pair.edited.events if event.seq <= pair.edited.last_seq]
         assert list_steps(foreseen) == list_steps(played)
         if change is harmless:
-            assert (outcome.verdict, outcome.heading) == ("ok", "No pod is affected.")
+            assert (outcome.verdict, outcome.heading) == ("ok", "No pod would be affected.")
             assert list_decisions(pair.without.events) == list_decisions(played)
         assert complete_result(pair, outcome).verdict == outcome.verdict
         services.undo_to(cluster.pk, edit.undo_seq, "", cluster.seq)

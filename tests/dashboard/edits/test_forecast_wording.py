@@ -84,10 +84,10 @@ def test_a_failure_hides_neither_a_blocker_nor_a_lesser_harm(tmp_path):
 
 def test_an_autoscalers_nodes_are_a_condition_before_the_run_and_a_fact_after_it():
     cluster = DEMOS["autoscaled"]()
-    workloads_scale(cluster.pk, [("Deployment", "shop", "checkout")], 12)
+    workloads_scale(cluster.pk, [("Deployment", "shop", "storefront")], 12)
     heading, played, _ = read_words(cluster)
-    assert heading.startswith("`shop/checkout` would fit at **12 replicas**, if Karpenter adds ")
-    assert played.startswith("`shop/checkout` grew to **12 replicas**, and Karpenter added ")
+    assert heading.startswith("`shop/storefront` would have **11 of 12** replicas ready, if Karpenter adds ")
+    assert played.startswith("`shop/storefront` ended with **11 of 12** replicas ready, and Karpenter added ")
 
 
 @pytest.mark.parametrize("pods", [1, 2])

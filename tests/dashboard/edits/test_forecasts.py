@@ -46,7 +46,9 @@ def read_answer(cluster):
 
 def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(tour, admin_client):
     admin_client.post("/c/tour/nodes/node-a3/", {"form": "cordon"})
-    assert read_bar(admin_client, "tour").startswith("No pod would be affected. Forecast of edit 1, Cordon node-a3, not run")
+    assert read_bar(admin_client, "tour").startswith(
+        "No pod would be affected. Forecast of edit 1, Cordon node-a3, not run"
+    )
     assert store.state_at(tour.pk).now_us == tour.now_us
     finish_run(tour)
     assert "has run to its end" in read_bar(admin_client, "tour")
@@ -60,7 +62,9 @@ def test_compare_needs_an_edit_and_covers_all_of_them(tour, admin_client):
     services.undo(tour.pk)
     services.take_step(tour.pk)
     last = services.nodes_cordon(tour.pk, ["node-a3"])
-    assert "`shop/preview` would no longer be preempted." in admin_client.get("/c/tour/edits/compare/").context["effects"]
+    assert (
+        "`shop/preview` would no longer be preempted." in admin_client.get("/c/tour/edits/compare/").context["effects"]
+    )
     assert admin_client.get(f"/c/tour/edits/compare/?since={last.first_seq}").context["effects"] == []
 
 
