@@ -25,7 +25,7 @@ EXPENSIVE_ROUTES = frozenset(
         "pod-fixes", "pod-answers", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
         "problem-fix", "problems-report", "workload-eviction", "workload-placement", "explain-pod", "step",
         "list-cycle-nodes", "scheduler_node_delete", "pod-json", "pod-issue", "pods-csv", "pods-json", "fix-result",
-        "edit-compare",
+        "edit-compare", "status",
     }
 )  # fmt: skip
 SETTLE = "settle"
@@ -46,7 +46,7 @@ EXPENSIVE_POST_ROUTES = frozenset(
 )
 """The admin's node actions, the results of branches, and changes to instance types: slow POST requests."""
 _UPLOAD_ROUTES = ("time", "profiles", "scenario", "branch")  # they parse uploaded instance types and scenarios
-_FORECAST_PATHS = tuple(f"/edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json"))
+_FORECAST_PATHS = ("/status/wait/", *(f"/edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json")))
 _LARGE_FORM_BYTES = 64 << 10
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2

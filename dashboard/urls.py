@@ -19,6 +19,7 @@ from dashboard.pools import urls as pools
 from dashboard.problems import urls as problems
 from dashboard.profiles import urls as profiles
 from dashboard.queue import urls as queue
+from dashboard.status import urls as status
 from dashboard.uniteddeployments import urls as uniteddeployments
 from dashboard.what_if import urls as what_if
 from dashboard.workloads import urls as workloads
@@ -37,6 +38,7 @@ cluster_patterns = [
     *problems.cluster_patterns,
     *profiles.cluster_patterns,
     *queue.cluster_patterns,
+    *status.cluster_patterns,
     *uniteddeployments.cluster_patterns,
     *what_if.cluster_patterns,
     *workloads.cluster_patterns,

@@ -1,4 +1,4 @@
-"""Builds the bar that answers a cluster's latest edit on every page."""
+"""Finds the forecast of a cluster's latest edit, for the status line."""
 
 from dataclasses import dataclass
 
@@ -11,7 +11,7 @@ from scheduler.services.requeued_pods import format_requeued_pods
 
 
 @dataclass
-class _ForecastBar:
+class ForecastBar:
     """The last `edits` of the `log`, at the virtual time `now_us`. `forecast` is None until it is computed."""
 
     log: EditLog
@@ -49,8 +49,14 @@ class _ForecastBar:
         outcome = self.forecast.outcome
         return outcome.played_heading if self.has_ended else outcome.heading
 
+    @property
+    def details(self) -> str:
+        if self.forecast is None:
+            return ""
+        return self.forecast.outcome.played_details if self.has_ended else self.forecast.outcome.details
 
-def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> _ForecastBar | None:
+
+def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> ForecastBar | None:
     """Return the bar for the log's last edit, or for all from event `since` on. Nothing is simulated."""
     if log.last is None:
         return None
@@ -59,4 +65,4 @@ def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> _Forec
         return None
     now_us = Event.objects.values_list("at_us", flat=True).get(cluster=cluster.pk, seq=log.state_seq)
     is_saved = edits[-1].forecast is not None  # until then the page asks, as only a writer's request saves it
-    return _ForecastBar(log, edits, now_us, peek_forecast(cluster, edits) if is_saved else None)
+    return ForecastBar(log, edits, now_us, peek_forecast(cluster, edits) if is_saved else None)

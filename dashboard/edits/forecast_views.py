@@ -1,4 +1,4 @@
-"""Views of a forecast: its bar, the buttons on that, and the comparison behind it."""
+"""Views of a forecast: its picture, its buttons, and the comparison behind it."""
 
 from functools import partial
 
@@ -12,7 +12,6 @@ from dashboard.board.commands import NO_RUNNER
 from dashboard.common.actions import apply_and_redirect, require_write_access
 from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.views import cluster_or_404, json_response, past_view, read_number, show
-from dashboard.edits.forecast_progress import ForecastProgress, get_played_steps
 from dashboard.edits.views import get_next_url
 from dashboard.lanes.presenters.forecast import present_forecast_lanes
 from dashboard.load import GivingWay
@@ -26,30 +25,11 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.services import forecasts
-from scheduler.services.access import may_write
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.runs import run_to_end
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.report import complete_result, list_effects
-
-
-@past_view
-def show_bar(request: HttpRequest, cluster: Cluster, waits: bool = False) -> HttpResponse:
-    """Render the bar. Only with `waits` is a forecast computed. The admin asks for all edits from event `since` on."""
-    since = read_number(request, "since", 0)
-    bar = build_forecast_bar(cluster, load_edits(cluster.pk, cluster.seq), since)
-    if bar and waits:
-        try:
-            bar.forecast = forecasts.get_forecast(cluster, bar.edits, ForecastProgress(cluster, bar.edits[-1]))
-            if may_write(request.user):
-                forecasts.save_forecast(bar.edits[-1], bar.forecast)
-        except PodiumError as error:
-            bar.failure = f"No forecast: {error}"
-    elif bar:
-        bar.played_steps = get_played_steps(cluster, bar.edits[-1])
-    here = get_next_url(request, cluster)
-    return show(request, "edits/_forecast.html", "", cluster, forecast_bar=bar, here=here, is_in_admin=bool(since))
 
 
 @past_view
@@ -84,7 +64,7 @@ def _get_drawn_pair(cluster: Cluster) -> tuple[Edit, RunPair]:
 
 @require_POST
 def start_run(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Run to the end at once, and open the board. The admin has no controls of its own for that."""
+    """Run to the end at once, and open the board."""
     require_write_access(request)
     row = cluster_or_404(cluster)
     try:
@@ -128,6 +108,5 @@ def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         effects=[*forecast.skipped, *effects[:PAGE_ROWS]],
         more_effects=len(effects[PAGE_ROWS:]),
         is_by_chance=not pair.has_keyed_draws,
-        hides_forecast=True,
         **present_answer(complete_result(pair, forecast.outcome), cluster),
     )

@@ -6,8 +6,6 @@ from dashboard.edits import forecast_views, views
 
 cluster_patterns = [
     path("edits/", views.show_menu, name="edits"),
-    path("edits/forecast/", forecast_views.show_bar, name="edit-forecast"),
-    path("edits/forecast/wait/", forecast_views.show_bar, {"waits": True}, name="edit-forecast-wait"),
     path("edits/forecast/rows.json", forecast_views.get_rows, name="edit-forecast-rows"),
     path("edits/forecast/lanes.json", forecast_views.get_lanes, name="edit-forecast-lanes"),
     path("edits/forecast/run/", forecast_views.start_run, name="edit-play"),

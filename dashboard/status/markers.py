@@ -22,8 +22,8 @@ def list_markers(outcome: EditOutcome | None, log: EditLog | None = None, skippe
     markers = []
     if outcome and outcome.is_cut_short:
         markers.append(CUT_SHORT)
-    elif outcome and outcome.verdict != "ok":
-        markers.append(_VERDICTS.get(outcome.verdict) or Marker(outcome.verdict.capitalize(), "warn"))
+    elif outcome and outcome.verdict in _VERDICTS:
+        markers.append(_VERDICTS[outcome.verdict])
     if log:
         skipped = max(skipped, sum(bool(entry.refusal) for entry in log.carried))
     if skipped:

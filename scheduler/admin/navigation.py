@@ -13,6 +13,7 @@ from scheduler.models import Cluster, KubeObject
 from scheduler.services.restrictions import get_visible_clusters
 
 GROUP = "group"
+_RECENT = "podium_admin_cluster"
 
 
 class _KindGroup(NamedTuple):
@@ -43,6 +44,21 @@ def find_current_cluster(request: HttpRequest) -> Cluster | None:
         set_current_cluster(request, _find_named_cluster(request))
     cluster: Cluster | None = request.__dict__["podium_cluster"]
     return cluster
+
+
+def remember_cluster(request: HttpRequest, cluster_id: int) -> None:
+    """Keep the cluster for the pages that name none."""
+    session = getattr(request, "session", None)
+    if session is not None and session.get(_RECENT) != cluster_id:
+        session[_RECENT] = cluster_id
+
+
+def recall_cluster(request: HttpRequest) -> Cluster | None:
+    """Return the current cluster, or else the one that this user had last, or else the first."""
+    visible = get_visible_clusters(request.user)
+    if current := find_current_cluster(request):
+        remember_cluster(request, current.pk)
+    return visible.filter(pk=request.session.get(_RECENT)).first() or visible.first()
 
 
 def _find_named_cluster(request: HttpRequest) -> Cluster | None:

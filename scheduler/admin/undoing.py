@@ -5,7 +5,9 @@ from django.urls import reverse
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
+from scheduler.admin.navigation import remember_cluster
 from scheduler.models import Cluster
+from scheduler.models.edit import Edit
 from scheduler.services.access import may_write
 from scheduler.services.commit import Committed
 from scheduler.services.requeued_pods import format_requeued_pods
@@ -20,6 +22,7 @@ def record_commit(request: HttpRequest, cluster_id: int, committed: Committed) -
     written = _written(request)
     if not committed.events:
         return
+    remember_cluster(request, cluster_id)
     first, last = written.get(cluster_id, (committed.first_seq, committed.first_seq - 1))
     written[cluster_id] = (first if last + 1 == committed.first_seq else 0, committed.last_seq)
 
@@ -27,6 +30,7 @@ def record_commit(request: HttpRequest, cluster_id: int, committed: Committed) -
 def render_undo_buttons(request: HttpRequest) -> SafeString:
     """Return HTML for each cluster that this request changed: requeued pods, the last event and an Undo button.
 
+    A single edit gets none of that, as the status line has it.
     This clears the recorded events, so that each button is offered only once.
     """
     written = _written(request) if may_write(request.user) else {}
@@ -47,13 +51,17 @@ def get_written_range(request: HttpRequest, cluster_id: int) -> Stretch:
 
 
 def _button(cluster: Cluster, stretch: Stretch, one_of_many: bool) -> SafeString:
+    is_one_edit = Edit.objects.filter(cluster=cluster, first_seq=stretch[0], last_seq=stretch[1]).exists()
+    if is_one_edit and not one_of_many:
+        return SafeString("")
     words = f"Undo in {cluster}" if one_of_many else "Undo"
     return format_html(
-        '{} (event {}) <button data-forecast="{}" '
+        '{} (event {}) <button data-edits-of="{}" data-since="{}" '
         'class="button" form="undo" formaction="{}" name="range" value="{}-{}">{}</button>',
         format_requeued_pods(cluster.pk, *stretch),
         stretch[1],
-        reverse("edit-forecast", args=(cluster.name,)),
+        cluster.get_absolute_url(),
+        stretch[0],
         reverse("undo", args=(cluster.name,)),
         *stretch,
         words,

@@ -203,6 +203,11 @@ class Ending:
             return f"Still to come: {list_some(remaining)}."
         return f"Only repeating: {list_some(list(map(_name_timer, timers)))}." if timers else ""
 
+    def name_next_timer(self, state: Simulation) -> str:
+        """Return a phrase for the timer that is due first, or "" if it is not a watched one."""
+        timer = min(self.iterate_timers(state), default=None)
+        return _name_timer(timer) if timer and timer.due_us == state.next_timer_us else ""
+
     def iterate_timers(self, state: Simulation) -> Iterator[Timer]:
         """Yield the watched timers, first those that are cheap to find, because one finite timer keeps a run going."""
         return filter(self._is_watched, self._iterate_all(state))

@@ -1,9 +1,11 @@
 """Says what the events of a step do. The present tense suits the last step and the next one alike."""
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
+from scheduler.analysis.lives.causes import EFFECT_KINDS, LoggedChange, describe_trigger
 from scheduler.analysis.lives.records import Stretch
 from scheduler.analysis.stepping import is_visible
 from scheduler.engine.clock import SECOND_US, to_rfc3339
@@ -26,7 +28,15 @@ from scheduler.engine.events import (
 )
 from scheduler.engine.explain.causes import describe_cause
 from scheduler.engine.explain.unknown import is_unsupported
-from scheduler.engine.formatting import capitalize, count, format_name, join_words, list_names, list_some
+from scheduler.engine.formatting import (
+    capitalize,
+    count,
+    format_name,
+    join_sentences,
+    join_words,
+    list_names,
+    list_some,
+)
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status, find_condition
@@ -56,13 +66,17 @@ _ObjectChange = ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted
 
 
 class _Clause(NamedTuple):
-    """`subject` does `verb`, an infinitive with any words that follow it, to `target`. `detail` and `cause` follow."""
+    """`subject` does `verb`, an infinitive with any words that follow it, to `target`. `detail` and `cause` follow.
+
+    `trigger` names the object whose change moved a pod between queues.
+    """
 
     subject: ObjectKey
     verb: str
     target: ObjectKey | None = None
     detail: str = ""
     cause: str = ""
+    trigger: str = ""
 
 
 def describe_events(
@@ -72,10 +86,17 @@ def describe_events(
 
     With `find_stretch`, a move or an eviction has the cause that the pod's life gives.
     """
-    sentences = ["Controllers are switched on."] if starts_controllers else []
-    cycles = [event.happening for event in events if isinstance(event.happening, CycleFinished)]
-    sentences += [_describe_cycle(cycle, events) for cycle in cycles]
-    sentences += describe_carried_edits(events)
+    return join_sentences(*split_description(events, starts_controllers=starts_controllers, find_stretch=find_stretch))
+
+
+def split_description(
+    events: Sequence[Event], *, starts_controllers: bool = False, find_stretch: FindStretch | None = None
+) -> tuple[str, str]:
+    """Return the sentences of `describe_events` in two parts: the one on the cycle, if any, and the others."""
+    cycles = [
+        _describe_cycle(event.happening, events) for event in events if isinstance(event.happening, CycleFinished)
+    ]
+    sentences = cycles + ["Controllers are switched on."] * starts_controllers + describe_carried_edits(events)
     earlier = [] if cycles else [event for event in events if events[-1].at_us - event.at_us >= NOTABLE_WAIT_US]
     latest = events[len(earlier) :]
     sentences += map(capitalize, _describe_changes(latest, find_stretch))
@@ -84,7 +105,9 @@ def describe_events(
     sentences += [f"Before that, {sentence}" for sentence in before]
     if len(sentences) > _MAX_SENTENCES + 1:
         sentences[_MAX_SENTENCES:] = [f"And {len(sentences) - _MAX_SENTENCES} other changes."]
-    return " ".join(sentences)
+    if cycles:
+        return sentences[0], " ".join(sentences[1:])
+    return "", " ".join(sentences)
 
 
 def _describe_changes(events: Sequence[Event], find_stretch: FindStretch | None) -> list[str]:
@@ -98,7 +121,20 @@ def _describe_changes(events: Sequence[Event], find_stretch: FindStretch | None)
         if clause.verb == "create" and clause.target and clause.target[0] in ("Node", "NodeClaim"):
             clause = clause._replace(detail=purposes.get(clause.subject, ""))
         groups[clause.subject[0], clause.verb, clause.target[0] if clause.target else "", clause.detail].append(clause)
-    return list(map(_join_clauses, groups.values()))
+    return _link_groups(list(groups.values()))
+
+
+def _link_groups(groups: list[list[_Clause]]) -> list[str]:
+    """Return a sentence for each group. Pods that move only because of the change before them share its sentence."""
+    sentences: list[str] = []
+    for previous, group in pairwise([[], *groups]):
+        is_one_change = len(previous) == 1 and not previous[0].cause
+        changed = format_name(previous[0].target or previous[0].subject) if is_one_change else None
+        if all(clause.trigger == changed for clause in group):
+            sentences[-1] += f", so {_join_clauses([clause._replace(cause='') for clause in group])}"
+        else:
+            sentences.append(_join_clauses(group))
+    return [f"{sentence}." for sentence in sentences]
 
 
 def _describe_scale_ups(events: Sequence[Event]) -> dict[ObjectKey, str]:
@@ -153,8 +189,11 @@ def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) 
     actor: ObjectKey | None = None
     played: ObjectKey | None = None
     at_us = None
+    recent: deque[LoggedChange] = deque(maxlen=2)
     for event in events:
         change = event.happening
+        if event.kind not in EFFECT_KINDS:
+            recent.appendleft(LoggedChange(event.kind, get_subject_key(change)))
         if event.at_us != at_us or isinstance(change, CycleFinished):
             actor, played, at_us = None, None, event.at_us
         if isinstance(change, Reconciled):
@@ -177,7 +216,8 @@ def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) 
             continue
         elif isinstance(change, PodMoved) and change.source in _QUEUES and change.target in _QUEUES:
             cause = _find_cause(event, find_stretch) or describe_cause(change.cause) or change.cause
-            yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}", cause=cause)
+            _, trigger = describe_trigger(change.cause, recent)
+            yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}", cause=cause, trigger=trigger)
         elif isinstance(change, EventRecorded):
             yield _Clause(_read_key(change), f"get the warning {change.reason}")
         elif isinstance(change, _ObjectChange) and _is_eviction(change):
@@ -267,7 +307,7 @@ def _join_clauses(clauses: Sequence[_Clause]) -> str:
     causes = list_some((clause.cause for clause in clauses if clause.cause), _MAX_CAUSES)
     if len(subjects) > 1:
         causes = causes.replace("its backoff", "their backoff").replace("holds it", "holds them")
-    return f"{text}: {causes}." if causes else f"{text}."
+    return f"{text}: {causes}" if causes else text
 
 
 def _name_objects(keys: Sequence[ObjectKey]) -> str:

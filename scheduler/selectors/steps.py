@@ -7,35 +7,34 @@ from functools import cache, partial
 from typing import NamedTuple
 
 import msgspec
-from django.db.models import Q, TextField
-from django.db.models.functions import Cast
 
 from scheduler import store
-from scheduler.analysis.autoscaling.removal_rules import RemovalRules
-from scheduler.analysis.blockers import describe_absent_nodes
-from scheduler.analysis.idle import describe_end
 from scheduler.analysis.lives.fold import Lives
-from scheduler.analysis.lives.progress import describe_outcome, describe_progress
+from scheduler.analysis.lives.progress import describe_progress
 from scheduler.analysis.lives.records import Stretch
-from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import preview_change
-from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.engine.events import CycleFinished, CycleStarted, Event, ProfileChanged, ScenarioStepPlayed
 from scheduler.engine.explain.queue_order import explain_first_place
-from scheduler.engine.formatting import age, count, format_name, join_sentences, list_names
-from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.formatting import age, join_sentences
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, KubeObject, Node, Pod
 from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
-from scheduler.selectors.history import History, Position, RecordedRun, Step, find_run
+from scheduler.selectors.history import History, Position, RecordedRun, Step
 from scheduler.selectors.launches import describe_launches
 from scheduler.selectors.lives import reading_lives
-from scheduler.selectors.step_wording import NOTABLE_WAIT_US, FindStretch, describe_carried_edits, describe_events
+from scheduler.selectors.run_end import RunEnd, describe_run_end
+from scheduler.selectors.step_wording import (
+    NOTABLE_WAIT_US,
+    FindStretch,
+    describe_carried_edits,
+    describe_events,
+    split_description,
+)
 from scheduler.services.cycles import find_next_phase
 from scheduler.services.steps import has_ended, load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
@@ -46,14 +45,32 @@ _UNTRIED = "No pod is in ActiveQ. Step to see whether a controller or a timer ha
 _MIRROR = "This cluster follows a live one. Step continues in a branch."
 
 
-class _Outlook(NamedTuple):
-    text: str
-    is_done: bool = False
-    has_problems: bool = False
-    has_timer: bool = False
+class Outlook(NamedTuple):
+    """What the next step does after `wait_us`, also in `brief`, or else the run's `end`."""
+
+    step: str = ""
+    wait_us: int = 0
+    brief: str = ""
+    end: RunEnd | None = None
+
+    @property
+    def text(self) -> str:
+        if self.end:
+            return self.end.text
+        return f"In {format_wait(self.wait_us)}: {self.step}" if self.wait_us else self.step
 
 
-_outlooks: LRUCache[tuple[int, datetime, int], _Outlook] = LRUCache(64)
+class Steps(NamedTuple):
+    """The steps on either side of a position. `last` is "" at the first event, and `cycle` is that step's, if any."""
+
+    last: str
+    outlook: Outlook
+    progress: str = ""
+    cycle: int | None = None
+    besides_cycle: str = ""
+
+
+_outlooks: LRUCache[tuple[int, datetime, int], Outlook] = LRUCache(64)
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,39 +98,66 @@ def summarize_step(
     with_progress: bool = False,
     is_thrifty: bool = False,
 ) -> _StepSummary:
-    """With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds.
+    """With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds."""
+    may_predict = not is_quick or not _is_large(cluster)
+    steps = describe_steps(
+        cluster,
+        position,
+        by_phase=by_phase,
+        may_predict=may_predict,
+        with_progress=with_progress,
+        is_thrifty=is_thrifty,
+    )
+    text, end = steps.outlook.text, steps.outlook.end
+    if end is None:
+        return _StepSummary(steps.last, text, False, False, False, steps.progress)
+    return _StepSummary(steps.last, text, True, end.has_problems, end.is_out_of_time or end.timer_us is not None)
 
-    With `is_thrifty`, that holds only if the prediction would have to try all its controllers.
-    """
+
+def describe_steps(
+    cluster: Cluster,
+    position: Position,
+    *,
+    by_phase: bool = False,
+    may_predict: bool = True,
+    with_progress: bool = False,
+    is_thrifty: bool = False,
+) -> Steps:
+    """With `is_thrifty`, a large cluster gets no prediction that would have to try all its controllers."""
     history = History(cluster, position, by_phase=by_phase)
     behind = history.find_last_step()
     ahead = next(history.iterate_next_steps(), None)
-    may_predict = not is_quick or not _is_large(cluster)
-    unpredicted = _Outlook(_MIRROR if hasattr(cluster, "mirror") else "Step to see.")
+    unpredicted = Outlook(_MIRROR if hasattr(cluster, "mirror") else "Step to see.")
     if not may_predict and behind is None and ahead is None:
-        return _StepSummary("", *unpredicted)  # without loading the state
+        return Steps("", unpredicted)  # without loading the state
     find_stretch = partial(_find_stretch, cluster, history.run)
     with store.reading(cluster.pk, position.seq) as state:
         phase = position.phase or _get_phase(state)
-        last = _describe_last(cluster, state, behind[1], phase, find_stretch) if behind else ""
+        cycle, others = _describe_last(cluster, state, behind[1], phase, find_stretch) if behind else ("", "")
         if behind:
-            last = join_sentences(last, describe_launches(cluster, history.run, behind[1].events))
+            others = join_sentences(others, describe_launches(cluster, history.run, behind[1].events))
         if behind and behind[1].end != history.here and state.open_cycle is None:
-            outlook = _Outlook("Finish this step.")
+            outlook = Outlook("Finish this step.")
         elif ahead is not None:
-            outlook = _Outlook(_describe_recorded(cluster, state, ahead, phase, by_phase, find_stretch))
+            outlook = _describe_recorded(cluster, state, ahead, phase, by_phase, find_stretch)
         elif history.is_undone:
-            outlook = _Outlook("These steps were undone. Step goes to the latest state.")
+            outlook = Outlook("These steps were undone. Step goes to the latest state.")
         elif hasattr(cluster, "mirror") or not may_predict:
             outlook = unpredicted
         elif is_thrifty and _needs_long_trial(state):
-            outlook = _Outlook(_UNTRIED)
+            outlook = Outlook(_UNTRIED)
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
-    if outlook.is_done or not (with_progress and may_predict) or behind is None:
-        return _StepSummary(last, *outlook)
+        number = state.open_cycle.number if state.open_cycle else _find_cycle(behind[1].events if behind else ())
+    steps = Steps(join_sentences(cycle, others), outlook, cycle=number if cycle else None, besides_cycle=others)
+    if outlook.end or not (with_progress and may_predict) or behind is None:
+        return steps
     with reading_lives(cluster, position.seq, history.run) as lives:
-        return _StepSummary(last, *outlook, describe_progress(lives, history.run.seq))
+        return steps._replace(progress=describe_progress(lives, history.run.seq))
+
+
+def _find_cycle(events: Sequence[Event]) -> int | None:
+    return next((event.happening.number for event in events if isinstance(event.happening, CycleFinished)), None)
 
 
 def _find_stretch(cluster: Cluster, run: RecordedRun, pod: str, seq: int) -> Stretch | None:
@@ -134,7 +178,7 @@ def describe_finished_run(cluster: Cluster) -> str:
     cluster = Cluster.objects.get(pk=cluster.pk)
     with store.reading(cluster.pk, cluster.seq) as state:
         outlook = _predict_step(cluster, state, _get_phase(state), by_phase=False)
-    return outlook.text if outlook.is_done else ""
+    return outlook.text if outlook.end else ""
 
 
 def load_refused_steps(cluster: Cluster, after_seq: int) -> list[ScenarioStepPlayed]:
@@ -149,18 +193,21 @@ def _get_phase(state: Simulation) -> str:
     return state.open_cycle.phase or "Pop"
 
 
-def _describe_last(cluster: Cluster, state: Simulation, step: Step, phase: str, find_stretch: FindStretch) -> str:
+def _describe_last(
+    cluster: Cluster, state: Simulation, step: Step, phase: str, find_stretch: FindStretch
+) -> tuple[str, str]:
+    """Return what the step's cycle did, if it has one, and what else happened."""
     if step.edit:
-        return _describe_edit(cluster, step.edit)
+        return "", _describe_edit(cluster, step.edit)
     if state.open_cycle is not None:
-        return " ".join([f"{phase} for `{state.open_cycle.pod.key}`.", *describe_carried_edits(step.events)])
+        return f"{phase} for `{state.open_cycle.pod.key}`.", " ".join(describe_carried_edits(step.events))
     starts_controllers = False
     if _sets_controllers(step.events):
         before = store.borrow(cluster.pk, step.events[0].seq - 1)[1]
         starts_controllers = not before.settings.controllers
     rewind = _describe_rewind(cluster, step.events[0].seq - 1) if step.events else ""
-    text = describe_events(step.events, starts_controllers=starts_controllers, find_stretch=find_stretch)
-    return join_sentences(text, rewind)
+    cycle, others = split_description(step.events, starts_controllers=starts_controllers, find_stretch=find_stretch)
+    return cycle, join_sentences(others, rewind)
 
 
 def _describe_edit(cluster: Cluster, events: store.EventRange) -> str:
@@ -191,34 +238,34 @@ def _sets_controllers(events: Sequence[Event]) -> bool:
 
 def _describe_recorded(
     cluster: Cluster, state: Simulation, step: Step, phase: str, by_phase: bool, find_stretch: FindStretch
-) -> str:
+) -> Outlook:
     if step.edit:
-        return _describe_edit(cluster, step.edit)
+        return Outlook(_describe_edit(cluster, step.edit))
     if state.open_cycle is not None:
-        return _describe_open_cycle(state, phase, by_phase)
+        return Outlook(_describe_open_cycle(state, phase, by_phase))
     if not step.events:
-        return "The rest of the cluster is loaded."
+        return Outlook("The rest of the cluster is loaded.")
     first = step.events[0].happening
     if isinstance(first, CycleStarted | CycleFinished):
         return _describe_pop(state, first.pod, by_phase)
     return _describe_wait(state, step.events, find_stretch)
 
 
-def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: bool) -> _Outlook:
+def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: bool) -> Outlook:
     if state.open_cycle is not None:
-        return _Outlook(_describe_open_cycle(state, phase, by_phase))
+        return Outlook(_describe_open_cycle(state, phase, by_phase))
     if (head := state.queue.head()) is not None:
-        return _Outlook(_describe_pop(state, head.key, by_phase))
+        return _describe_pop(state, head.key, by_phase)
     return _outlooks.get_or_create((cluster.pk, cluster.created, state.seq), lambda: _predict_wait(cluster, state))
 
 
-def _predict_wait(cluster: Cluster, state: Simulation) -> _Outlook:
+def _predict_wait(cluster: Cluster, state: Simulation) -> Outlook:
     load_facts = partial(load_snapshot_facts, cluster.pk)
     failures = recall_failures(cluster.pk, state.seq)
     if not has_ended(cluster, state.seq) and (events := preview_change(state, failures, load_facts)):
         fold = cache(lambda: Lives(state, events))
-        return _Outlook(_describe_wait(state, events, lambda pod, seq: fold().find_stretch(pod, seq)))
-    return _describe_ending(cluster, state, failures)
+        return _describe_wait(state, events, lambda pod, seq: fold().find_stretch(pod, seq))
+    return Outlook(end=describe_run_end(cluster, state, failures))
 
 
 def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
@@ -230,72 +277,27 @@ def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
     return f"{coming or last} for `{cycle.pod.key}`."
 
 
-def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> str:
+def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> Outlook:
     action = f"{'Pop' if by_phase else 'Schedule'} `{pod}`"
     head = state.queue.head()
     if head is None or head.key != pod:  # a real scheduler's choice
-        return f"{action}."
+        return Outlook(f"{action}.", brief=f"`{pod}`.")
     if head.place != ACTIVE:
-        return f"{action} before its backoff ends, because ActiveQ is empty."
+        early = "before its backoff ends, because ActiveQ is empty"
+        return Outlook(f"{action} {early}.", brief=f"`{pod}`, {early}.")
     if len(state.queue.active) == 1:
-        return f"{action}."
-    return f"{action}, because {explain_first_place(state)}."
+        return Outlook(f"{action}.", brief=f"`{pod}`, the only pod in ActiveQ.")
+    second = state.queue.list_queue(ACTIVE, 2)[1]
+    reason = "has the highest priority" if head.pod.priority > second.pod.priority else "is first in the queue"
+    return Outlook(f"{action}, because {explain_first_place(state)}.", brief=f"`{pod}`, which {reason}.")
 
 
-def _describe_wait(state: Simulation, events: Sequence[Event], find_stretch: FindStretch) -> str:
+def _describe_wait(state: Simulation, events: Sequence[Event], find_stretch: FindStretch) -> Outlook:
     starts_controllers = not state.settings.controllers and _sets_controllers(events)
     text = describe_events(events, starts_controllers=starts_controllers, find_stretch=find_stretch)
     wait_us = events[-1].at_us - state.now_us
-    return f"In {_format_wait(wait_us)}: {text}" if wait_us >= NOTABLE_WAIT_US else text
+    return Outlook(text, wait_us if wait_us >= NOTABLE_WAIT_US else 0)
 
 
-def _format_wait(wait_us: int) -> str:
+def format_wait(wait_us: int) -> str:
     return f"{round(wait_us / SECOND_US, 1):g}s" if wait_us < 60 * SECOND_US else age(wait_us)
-
-
-def _list_refused_objects(cluster: Cluster, state: Simulation) -> list[str]:
-    """Name the objects that the import or a scenario could not create in this run, and that still do not exist."""
-    by_import = Q(kind="ObjectDeleted", text__contains='"forbidden"')
-    by_scenario = Q(kind="ScenarioStepPlayed", text__contains='"refused"')
-    rows = EventRow.objects.filter(cluster=cluster, seq__lte=state.seq).alias(text=Cast("payload", TextField()))
-    refusals = {
-        seq: (payload["object_kind"], payload["namespace"], payload["name"])
-        for seq, payload in rows.filter(by_import | by_scenario).values_list("seq", "payload")
-        if payload.get("cause") == "forbidden" or (payload.get("refused") and payload["action"] == "add")
-    }
-    ranges = find_run(cluster, state.seq).ranges if refusals else ()
-    keys = {key for seq, key in refusals.items() if any(after < seq <= last for after, last in ranges)}
-    return sorted(format_name(key) for key in keys if state.cluster.get(*key) is None)
-
-
-def _describe_ending(cluster: Cluster, state: Simulation, failures: Failures) -> _Outlook:
-    pods = [pod for pod in state.pods.values() if not pod.is_finished]
-    pending = sorted(pod.key for pod in pods if not pod.node_name)
-    summaries = summarize_workloads(state)
-    short = sorted(format_name(key) for key, summary in summaries.items() if summary.missing)
-    if failures.get_ending(state).is_out_of_time:
-        return _Outlook(describe_end(state, failures), is_done=True, has_timer=True)
-    nodes = {node.name for node in state.objects("Node")}
-    placed = sum(pod.node_name in nodes for pod in pods)
-    sentences = [f"{count(placed, 'pod')} on nodes." if pods else "The cluster has no pods."]
-    if not nodes:
-        sentences = ["The cluster has no nodes."]
-    with reading_lives(cluster, state.seq) as lives:
-        sentences.append(describe_outcome(lives, min(state.seq, lives.seq), summaries))
-    if pending:
-        sentences.append(f"Still Pending: {list_names(pending)}.")
-    if short:
-        sentences.append(f"Short of pods: {list_names(short)}.")
-    sentences.append(describe_absent_nodes(state, pods))
-    if refused := _list_refused_objects(cluster, state):
-        sentences.append(f"Refused, and so not created: {list_names(refused)}.")
-    occupied = {pod.node_name for pod in pods if not is_node_bound(pod)}
-    if empty := RemovalRules(state).owners.keys() - occupied:
-        staying = count(len(empty), "empty node stays", "empty nodes stay")
-        sentences.append(f"{staying}: Run does not simulate routine scale-down. See Remove nodes in What-if.")
-    return _Outlook(
-        join_sentences("Nothing is left to step.", *sentences, describe_end(state, failures)),
-        True,
-        bool(pending or short or state.node_timers.drains.blocked),
-        state.next_timer_us is not None,
-    )

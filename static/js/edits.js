@@ -1,7 +1,5 @@
 // @ts-check
-// Keeps the header's list of edits and the latest edit's forecast current.
-import { ForecastBar } from './forecast.js';
-import { refreshPage } from './page-refresh.js';
+// Keeps the header's list of edits current.
 import { then } from './past.js';
 import { fetched, fill, follow } from './swap.js';
 
@@ -25,19 +23,6 @@ export function startEditMenu(store) {
   if (!menu) return;
   /** @param {{seq: number, wanted?: string}} cluster */
   const getVersion = ({ seq, wanted }) => (wanted === 'running' ? 0 : seq);
-  const slot = document.getElementById('forecast');
-  const bar = slot && new ForecastBar(slot, (path) => locatePart(`${slot.dataset.url}${path}`));
-  const refresh = async () => {
-    await refreshMenu(menu);
-    if (slot?.firstElementChild || !menu.querySelector('.edit-chip-empty')) await bar?.refresh();
-  };
-  slot?.addEventListener('forecast', () => document.querySelector('[data-reads-forecast]') && refreshPage());
-  const offerPicture = () => {
-    const forecastSeq = Number(slot?.querySelector('[data-drawn-at]')?.getAttribute('data-drawn-at') ?? 0);
-    if (forecastSeq !== (store.state.forecastSeq ?? 0)) store.dispatch({ type: 'part', part: { forecastSeq } });
-  };
-  slot?.addEventListener('shown', offerPicture);
-  offerPicture();
-  bar?.complete();
-  follow(store, refresh, getVersion);
+  store.addEventListener('forecast', () => refreshMenu(menu));
+  follow(store, () => refreshMenu(menu), getVersion);
 }

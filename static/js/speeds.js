@@ -1,4 +1,4 @@
-// The paces at which Run may go, in steps a second, as options of a select. Each tab remembers its choice.
+// The paces at which Run may go, in steps a second, as radio buttons. Each tab remembers its choice.
 import { h } from './dom.js';
 import { plural } from './format.js';
 
@@ -26,11 +26,9 @@ export function describeSpeed({ cluster, past, pace = DEFAULT_PACE }) {
   return cluster.speed ? `${cluster.speed}×` : describePace(AT_ONCE);
 }
 
-// Shows the text `shown`, also one that is none of the usual. `why`: the reason for which it cannot be chosen, "" if it can.
-export function offerSpeeds(select, shown, why) {
-  const options = PACES.map((value) => h('option', { value, selected: describePace(value) === shown }, describePace(value)));
-  if (!options.some((option) => option.selected)) options.push(h('option', { selected: true, disabled: true }, shown));
-  select.replaceChildren(...options);
-  select.disabled = Boolean(why);
-  select.title = why || SPEED_TITLE;
+// The choices, with the text `shown` checked, also one that is none of the usual. `name`: that of the radio group.
+export function buildSpeedChoices(name, shown) {
+  const choice = (value, text) => h('label', {}, h('input', { type: 'radio', name, value, checked: text === shown, disabled: value === null }), text);
+  const others = PACES.some((pace) => describePace(pace) === shown) ? [] : [choice(null, shown)];
+  return [...PACES.map((pace) => choice(pace, describePace(pace))), ...others];
 }

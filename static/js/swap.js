@@ -44,7 +44,7 @@ export function fill(held, fresh) {
   restoreFields();
   held.querySelectorAll('[role=region]').forEach((region, index) => region.scrollTo(offsets[index]));
   if (held.matches('select')) held.value = value;
-  if (focus && !held.contains(document.activeElement)) (held.querySelector(focus) ?? document.getElementById('page')).focus({ preventScroll: true });
+  if (focus && !held.contains(document.activeElement)) (held.querySelector(focus) ?? document.querySelector('main')).focus({ preventScroll: true });
 }
 
 // Returns a function that puts what was typed or chosen in `part` into the fields that have replaced those.

@@ -17,8 +17,7 @@ import { Stepper, wasByPhase } from './stepper.js';
 import './elements/cluster-clock.js';
 import './elements/connection-chip.js';
 import './elements/run-controls.js';
-import './elements/run-note.js';
-import './elements/step-bar.js';
+import './elements/status-line.js';
 import './lanes/run-lanes.js';
 
 let begun;
@@ -27,7 +26,7 @@ export const running = new Promise((resolve) => {
   begun = resolve;
 });
 
-const FRAME = 'cluster-clock, connection-chip, run-controls, run-note, step-bar, run-lanes';
+const FRAME = 'cluster-clock, connection-chip, run-controls, status-line, run-lanes';
 
 // `server`: a BoardState or a part with `cluster`; without it the figures that the frame's HTML carries.
 // `isScripted`: whether the page follows its store without page-refresh.js.
@@ -70,24 +69,12 @@ export function startTransport(
   order('run until', 'bound, idle, cycle=+10, time=+30s, active=0 …', (until) => send(store, base, { command: 'run', until, ...encodePace(store.state.pace) }));
   bind('End', 'go to the latest state', () => stepper.goTo(null), () => store.state.past);
   offer('create a branch from here', () => branch(store, base));
-  document.addEventListener('click', (event) => store.state.past && handlePastClick(event, store, room), true);
-  document.addEventListener('click', ({ target }) => target.closest?.('button[data-run-to-end]') && stepper.runToEnd());
   for (const command of ['cordon', 'uncordon'])
     order(command, 'node', (node) => send(store, base, { command, node }));
   for (const verb of ['drain', 'edit', 'clone', 'delete'])
     order(verb, 'node', (node) => { location.href = then(`${base}nodes/${node}/${verb === 'edit' ? '#edit' : `${verb}/`}`); });
   begun({ store, live, base });
   return { store, live, base };
-}
-
-function handlePastClick(event, store, { base, stepper }) {
-  const control = event.target.closest?.('a, button');
-  if (control?.matches('[data-branch]')) branch(store, base);
-  else if (control?.matches('step-bar [data-now]')) stepper.goTo(null);
-  else return;
-  control.closest('details.menu')?.removeAttribute('open');
-  event.preventDefault();
-  event.stopPropagation();
 }
 
 function fromHtml() {

@@ -1,11 +1,10 @@
 // What every page of the admin site has: the theme's button, and a menu that closes again.
 import { startTheme } from '../theme.js';
-import { startAdminForecasts } from '../forecast.js';
 import { startMessages } from '../messages.js';
+import './status-line.js';
 
 startTheme();
 startMessages();
-startAdminForecasts();
 const menu = document.querySelector('.head-menu');
 const close = (event) => {
   const outside = event.key === 'Escape' || (event.type === 'click' && !menu?.contains(event.target));

@@ -53,7 +53,7 @@ function findChanges({ page, node, facts }) {
   }
   const tiles = node ? `, main ${TILE}[data-node="${CSS.escape(node)}"]` : '';
   return [...document.querySelectorAll(`main a[href="${CSS.escape(page)}"]${tiles}`)]
-    .filter((link) => !link.closest('[data-message], #forecast'))
+    .filter((link) => !link.closest('[data-message], status-line'))
     .map((link) => link.closest(`${TILE}, tr`) ?? link);
 }
 

@@ -1,13 +1,16 @@
 // @ts-check
-// Restart, Back, Step and Run, the "by phase" switch and the speed. A control that cannot be used says why.
+// Restart, Back, Step, Run with its menu, and the By phase switch. A control that cannot be used says why.
 import { blocked, runs } from '../commands.js';
 import { h, icon, setProps } from '../dom.js';
 import { shortcut, withKey } from '../keyboard.js';
 import { morph } from '../morph.js';
-import { SPEED_TITLE, describeSpeed, offerSpeeds } from '../speeds.js';
+import { SPEED_TITLE, buildSpeedChoices, describeSpeed } from '../speeds.js';
 
 const PHASE_TITLE = 'Step and Back move by one phase of a cycle';
-const RUN_KEY = document.documentElement.dataset.timeline ? 'Space' : '';
+const HAS_LANES = Boolean(document.documentElement.dataset.timeline);
+const RUN_KEY = HAS_LANES ? 'Space' : '';
+const [AT_START, AT_FIRST, AT_END] = ['This is the start', 'Nothing came before this', 'Nothing is left to step'];
+let groups = 0;
 
 /** @param {HTMLElement} button @param {string} sign @param {string} text @param {string} key @param {string} obstacle */
 function labelButton(button, sign, text, key, obstacle) {
@@ -19,46 +22,54 @@ function labelButton(button, sign, text, key, obstacle) {
 class RunControls extends HTMLElement {
   buttons = ['', '', ' button-primary', ''].map((look) => h('button', { class: `button${look}`, type: 'button' }));
   byPhase = h('input', { type: 'checkbox', role: 'switch' });
-  speed = h('select', { class: 'select select-quiet run-speed', 'aria-label': 'Speed', title: SPEED_TITLE });
+  phaseLabel = h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'By phase');
+  speeds = h('fieldset', { class: 'theme-choice run-speed', title: SPEED_TITLE });
+  toEnd = h('button', { type: 'button' }, 'Run to the end');
+  menu = h('details', { class: 'menu menu-right run-menu' });
+  group = `speed-${++groups}`;
   drawn = '';
 
   /** @param {import('../store.js').Store} _store @param {{stepper: import('../stepper.js').Stepper}} room */
   start(_store, { stepper }) {
-    const [restart, back, step, run] = this.buttons;
-    restart.onclick = () => stepper.restart();
-    back.onclick = () => stepper.back();
-    step.onclick = () => stepper.step();
-    run.onclick = () => stepper.toggleRun();
+    const actions = [() => stepper.restart(), () => stepper.back(), () => stepper.step(), () => stepper.toggleRun()];
+    this.buttons.forEach((button, index) => {
+      button.onclick = () => button.title === AT_END || actions[index]();
+    });
     this.byPhase.onchange = () => stepper.setByPhase(this.byPhase.checked);
-    this.speed.onchange = () => stepper.setPace(Number(this.speed.value));
-    this.speed.onkeydown = (/** @type {KeyboardEvent} */ event) => {
-      if (event.key !== ' ') return;
-      event.preventDefault(); // Space runs here too; the arrow keys choose a speed
-      stepper.toggleRun();
+    this.speeds.onchange = (/** @type {any} */ { target }) => stepper.setPace(Number(target.value));
+    this.toEnd.onclick = () => {
+      this.menu.open = false;
+      this.buttons[3].focus();
+      stepper.runToEnd();
     };
-    this.replaceChildren(
-      h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons),
-      h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'by phase'),
-      this.speed,
-    );
+    const summary = h('summary', { class: 'button', 'aria-label': 'Speed and more', title: 'Speed and more' }, icon('down'));
+    this.menu.replaceChildren(summary, h('div', { class: 'menu-list' }, this.toEnd, h('hr'), this.speeds));
+    this.replaceChildren(h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons, this.menu), this.phaseLabel);
   }
 
   /** @param {any} state */
   update(state) {
     const { cluster, past, byPhase } = state;
     const isRunning = past ? state.isReplaying : runs(state);
-    const atStart = state.step?.last === '' && !isRunning ? 'This is the start' : '';
+    const isCurrent = !isRunning && state.status?.seq === cluster.seq && !state.upto;
+    const { isAtStart, isFirst, isDone } = isCurrent ? state.status : { isAtStart: false, isFirst: false, isDone: false };
     const speed = describeSpeed(state);
-    const key = [isRunning, atStart, past, byPhase, speed, cluster.can_write].join('|');
+    const key = [isRunning, isAtStart, isFirst, isDone, past, byPhase, speed, cluster.can_write].join('|');
     if (key === this.drawn) return;
     this.drawn = key;
+    /** @param {string} command */
+    const findObstacle = (command) => (past ? '' : blocked(state, command) || (isDone ? AT_END : ''));
     const [restart, back, step, run] = this.buttons;
-    labelButton(restart, 'undo', 'Restart', '⇧R', atStart);
-    labelButton(back, 'back', 'Back', 'B', atStart);
-    labelButton(step, 'step', 'Step', 'S', past ? '' : blocked(state, 'next'));
-    labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', RUN_KEY, past ? '' : blocked(state, 'run'));
+    labelButton(restart, 'undo', 'Restart', '⇧R', isAtStart ? AT_START : '');
+    labelButton(back, 'back', 'Back', 'B', isFirst ? AT_FIRST : '');
+    labelButton(step, 'step', 'Step', 'S', findObstacle('next'));
+    labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', RUN_KEY, findObstacle('run'));
+    this.toEnd.disabled = Boolean(findObstacle('run'));
     this.byPhase.checked = byPhase;
-    offerSpeeds(this.speed, speed, past ? '' : blocked(state, 'speed'));
+    this.phaseLabel.hidden = !HAS_LANES && !byPhase && !this.phaseLabel.contains(document.activeElement);
+    this.speeds.disabled = !past && Boolean(blocked(state, 'speed'));
+    morph(this.speeds, h('legend', {}, 'Speed'), ...buildSpeedChoices(this.group, speed));
+    for (const choice of this.speeds.querySelectorAll('input')) choice.checked = choice.defaultChecked;
   }
 }
 

@@ -94,7 +94,7 @@ class RunLanes extends HTMLElement {
     queueMicrotask(() => this.shareProgress());
   }
 
-  /** During a run, the step bar loads nothing itself. Otherwise this would only repaint the page. */
+  /** During a run, the status line loads nothing itself. Otherwise this would only repaint the page. */
   shareProgress() {
     const { state } = this.store;
     const run = isPlaying(state) && !this.hasFailed ? this.run : null;
@@ -156,7 +156,7 @@ class RunLanes extends HTMLElement {
       const { state } = this.store;
       if (this.hasFailed) return RETRY_MS;
       if (this.run && (isPlaying(state) || (isMirror() && !state.past))) return this.restMs;
-      return document.querySelector('step-bar')?.ariaBusy === 'true' ? SENTENCE_MS : 0;
+      return document.querySelector('status-line')?.ariaBusy === 'true' ? SENTENCE_MS : 0;
     };
     do await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     while (performance.now() - began < findDelay());

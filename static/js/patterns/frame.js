@@ -1,6 +1,5 @@
 // Specimens of the frame: transport, connection, clock.
 import '../elements/run-controls.js';
-import '../elements/run-note.js';
 import '../elements/connection-chip.js';
 import '../elements/cluster-clock.js';
 
@@ -21,17 +20,10 @@ export function frameSections({ board }) {
       ],
     },
     {
-      title: 'run-note',
-      note: 'dismissible errors and run results',
-      specimens: [
-        { text: 'error', tag: 'run-note', still: true, state: { command: { pending: '', error: 'The server did not respond.' } } },
-      ],
-    },
-    {
       title: 'connection-chip',
-      note: 'connection and simulation state',
+      note: 'a lost connection',
       columns: 'narrow',
-      specimens: ['connecting', 'live', 'reconnecting', 'behind', 'past'].map((state) => link(state, state)),
+      specimens: ['reconnecting', 'behind'].map((state) => link(state, state)),
     },
     { title: 'cluster-clock', note: 'virtual time', columns: 'narrow', specimens: [{ text: 'event and time', tag: 'cluster-clock' }] },
   ];

@@ -1,0 +1,251 @@
+"""Decides what the status line says: the first that applies of past, running, forecast, end and last step."""
+
+from urllib.parse import urlsplit
+
+from django.urls import reverse
+
+from dashboard.common.forecasts import ForecastBar
+from dashboard.common.links import get_object_url
+from dashboard.cycles.presenters.loading import load_latest_cycle
+from dashboard.status.markers import CUT_SHORT, PAST, list_markers
+from dashboard.status.schemas import State, StatusLine, StatusPage
+from scheduler import store
+from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_names
+from scheduler.engine.objects import ObjectKey
+from scheduler.models import Cluster, Pod
+from scheduler.selectors.cycle_numbers import count_in_run
+from scheduler.selectors.edits import EditLog, ListedEdit
+from scheduler.selectors.history import Position
+from scheduler.selectors.run_end import RunEnd
+from scheduler.selectors.steps import Outlook, Steps, format_wait
+from scheduler.services.purposes import describe_assumptions, describe_purpose
+from scheduler.services.withholding import screen_outcome
+from scheduler.store.visibility import reveal_values
+from scheduler.what_if.edit_outcome import EditOutcome
+
+_NAMED_OBJECTS = 2
+
+
+def present_status(
+    cluster: Cluster,
+    page: StatusPage,
+    log: EditLog,
+    bar: ForecastBar | None,
+    past: Position | None = None,
+    steps: Steps | None = None,
+) -> StatusLine:
+    """Return the line at the `past` position, or else at the latest. Without `steps`, it may be incomplete."""
+    end = steps.outlook.end if steps and not past else None
+    line = StatusLine(page, log, _choose_state(cluster, log, bar, past, steps), is_done=end is not None)
+    line.is_first = not steps.last if steps else not log.is_changed and not hasattr(cluster, "mirror")
+    line.is_at_start = log.state_seq == log.start_seq
+    line.is_complete = steps is not None or not _needs_steps(line)
+    if past:
+        line.markers.append(PAST)
+    if steps:
+        _add_steps(line, cluster, past, steps)
+    _add_edit(line, cluster, bar)
+    if end:
+        _add_end(line, cluster, bar, end)
+    elif cluster.wanted_reason and not past:
+        line.details["Run"] = cluster.wanted_reason
+    if line.state == "running":
+        line.sentence, line.note = "Running.", ""
+    elif line.state == "stopped":
+        line.sentence = cluster.wanted_reason
+    elif line.state == "reversal" and log.reversal:
+        line.sentence = log.reversal.text
+    if page.kind == "admin":
+        _add_pending_count(line, cluster)
+    return line
+
+
+def present_forecast(cluster: Cluster, page: StatusPage, log: EditLog, bar: ForecastBar) -> StatusLine:
+    """Return the line with the latest edit's forecast, whatever has happened since."""
+    line = StatusLine(page, log, "forecast")
+    _add_edit(line, cluster, bar)
+    return line
+
+
+def _needs_steps(line: StatusLine) -> bool:
+    """Return whether the line depends on the last or the next step, which can take seconds to find."""
+    if line.state == "running":
+        return False
+    return line.page.kind == "lanes" or line.state not in ("forecast", "reversal", "unchanged")
+
+
+def _choose_state(
+    cluster: Cluster, log: EditLog, bar: ForecastBar | None, past: Position | None, steps: Steps | None
+) -> State:
+    is_done = steps is not None and steps.outlook.end is not None
+    if past:
+        return "past"
+    if cluster.wanted == Cluster.Wanted.RUNNING:
+        return "running"
+    if cluster.wanted_reason and not is_done:
+        return "stopped"
+    if log.reversal:
+        return "reversal"
+    if bar and not log.is_stepped:
+        return "forecast"
+    if is_done:
+        return "end"
+    return "step" if log.is_changed else "unchanged"
+
+
+def _add_steps(line: StatusLine, cluster: Cluster, past: Position | None, steps: Steps) -> None:
+    position = past or Position(cluster.seq)
+    last = _describe_last_step(cluster, position, steps)
+    is_start = not last or (line.is_at_start and steps.cycle is None)
+    line.sentence = _describe_start(cluster, position) if is_start else last
+    line.details["Last step"] = last
+    if steps.cycle and (number := count_in_run(cluster.pk, position.seq, steps.cycle)) != steps.cycle:
+        line.details["Cycle"] = f"Cycle {number:,} of this run is cycle {steps.cycle} in commands and addresses."
+    line.details["Now"] = steps.progress
+    if not steps.outlook.end:
+        line.note, line.details["Next"] = _describe_next(steps.outlook), steps.outlook.text
+
+
+def _describe_last_step(cluster: Cluster, position: Position, steps: Steps) -> str:
+    """A cycle gets the sentence that the board's picture comes with."""
+    if steps.cycle is None:
+        return steps.last
+    with reveal_values():  # as the board does: no cycle reads a sensitive value
+        cycle = load_latest_cycle(cluster, position.seq, position.phase)
+    if cycle is None:
+        return steps.last
+    return join_sentences(cycle.view.get("headline") or cycle.view["sentence"], steps.besides_cycle)
+
+
+def _describe_start(cluster: Cluster, position: Position) -> str:
+    with store.reading(cluster.pk, position.seq) as state:
+        queued = len(state.queue)
+    return f"{count(queued, 'pod is', 'pods are')} in the queue." if queued else "The queue is empty."
+
+
+def _describe_next(outlook: Outlook) -> str:
+    lead = f"Next, in {format_wait(outlook.wait_us)}" if outlook.wait_us else "Next"
+    return f"{lead}: {outlook.brief or outlook.step}"
+
+
+def _add_edit(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:
+    """Add the latest edit's outcome. After the next step it is in the edits menu, where the page has one."""
+    log, edit = line.log, line.log.last
+    if edit is None:
+        return
+    forecast = bar.forecast if bar else None
+    is_saved = bar is None or bar.edits[-1].forecast is not None
+    is_in_menu = log.is_stepped and is_saved and line.page.kind != "admin" and line.state != "forecast"
+    if is_in_menu:
+        return
+    outcome = _find_outcome(cluster, edit, bar)
+    line.markers += list_markers(outcome, log, len(forecast.skipped) if forecast else 0)
+    line.awaits_forecast = bar is not None and forecast is None and not bar.failure
+    if bar is None:
+        line.details[f"Edit {edit.number}"] = outcome.text if outcome else ""
+        return
+    _add_forecast(line, cluster, edit, bar)
+
+
+def _find_outcome(cluster: Cluster, edit: ListedEdit, bar: ForecastBar | None) -> EditOutcome | None:
+    if bar is None:
+        return edit.outcome
+    if bar.forecast:
+        return bar.forecast.outcome
+    return screen_outcome(cluster, bar.edits[-1]) if bar.edits[-1].forecast else None
+
+
+def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: ForecastBar) -> None:
+    forecast, (label, action) = bar.forecast, _name_edits(edit, len(bar.edits))
+    title = f"{label}, {action}" if action else label
+    compare_url = reverse("edit-compare", args=(cluster.name,))
+    is_compared = urlsplit(line.page.address).path == compare_url
+    if not is_compared:
+        line.compare_url = f"{compare_url}?since={bar.edits[0].first_seq}"
+    if line.state == "forecast":
+        reason = forecast.outcome.reason if forecast and not bar.has_ended else ""
+        line.sentence = f"{title}." if is_compared else bar.heading
+        line.note = f"{title}: {reason}." if reason else f"{title}."
+    elif line.state == "reversal":
+        line.note = f"{title}: {bar.heading}"
+    line.details[label] = join_sentences(f"{action}." if action else "", bar.heading, bar.details)
+    line.requeued = bar.requeued
+    if forecast is None:
+        return
+    line.details["Skipped"] = join_sentences(*forecast.skipped)
+    line.details["What-if"] = describe_assumptions(bar.edits[-1], forecast.outcome.verdict)
+    line.details["Not checked"] = "; ".join(forecast.outcome.not_checked)
+    line.offers_keyed_draws = forecast.has_work and not forecast.has_keyed_draws
+    line.details["Ties"] = "Each edit redraws this cluster's ties." if line.offers_keyed_draws else ""
+    if line.state in ("forecast", "reversal") and not line.log.is_stepped:
+        line.is_done |= not forecast.has_work
+        line.drawn_seq = cluster.seq if forecast.is_drawable else 0
+
+
+def _name_edits(last: ListedEdit, edits: int) -> tuple[str, str]:
+    """Return the numbers of the latest edits and, if there is one, what it does."""
+    if edits > 1:
+        return f"Edits {last.number - edits + 1} to {last.number}", ""
+    return f"Edit {last.number}", f"{last.action} `{last.subject}`" if last.subject else last.action
+
+
+def _add_end(line: StatusLine, cluster: Cluster, bar: ForecastBar | None, end: RunEnd) -> None:
+    line.details["Now"] = end.standing
+    line.details["Run"] = cluster.wanted_reason
+    if end.is_cut_short and CUT_SHORT not in line.markers:
+        line.markers.append(CUT_SHORT)
+    if end.timer_us is not None:
+        line.skip = format_wait(end.timer_us)
+    if line.state != "end":
+        return
+    lead = "The run has ended." if line.log.is_stepped else "There is nothing to step."
+    purpose = describe_purpose(cluster, bar.edits[-1], cluster.seq) if bar else ""
+    timer = f"In {line.skip}: {end.timer_name}." if end.timer_name else ""
+    problem = _describe_problem(line, cluster, end, purpose)
+    line.sentence = join_sentences(lead, purpose, problem)
+    line.note = (end.cause if problem else "") or timer or ("" if _list_troubled(end)[0] else end.standing)
+
+
+def _list_troubled(end: RunEnd) -> tuple[tuple[ObjectKey, ...], tuple[str, str]]:
+    """Return the objects with the run's worst problem, and what to say of one and of several."""
+    if end.pending:
+        return end.pending, ("is Pending", "are Pending")
+    if end.short:
+        return end.short, ("is short of pods", "are short of pods")
+    if end.refused:
+        return end.refused, ("was refused", "were refused")
+    return end.unready, ("has pods that are not Ready", "have pods that are not Ready")
+
+
+def _describe_problem(line: StatusLine, cluster: Cluster, end: RunEnd, purpose: str) -> str:
+    """Return the run's worst problem unless the page's heading or the `purpose` has it, and link to its reasons."""
+    keys, verbs = _list_troubled(end)
+    path, problems_url = urlsplit(line.page.address).path, reverse("problems", args=(cluster.name,))
+    if path == problems_url:
+        return ""
+    if not keys:
+        line.why_url = problems_url if end.drains else ""
+        return end.drains
+    only_url = get_object_url(cluster, keys[0]) if len(keys) == 1 else ""
+    if path == only_url:
+        return ""
+    if keys != end.refused:
+        line.why_url = only_url or problems_url
+    names = [format_name(key) for key in keys]
+    if all(f"`{name}`" in purpose for name in names):
+        return ""
+    if len(keys) > _NAMED_OBJECTS:
+        subject = count(len(keys), {end.pending: "pod", end.refused: "object"}.get(keys, "workload"))
+    else:
+        subject = list_names(names)
+    if line.why_url and line.page.kind != "lanes":
+        line.links[subject] = line.why_url
+    return join_sentences(f"{subject} {verbs[len(keys) > 1]}.", end.drains)
+
+
+def _add_pending_count(line: StatusLine, cluster: Cluster) -> None:
+    pods = Pod.objects.filter(cluster=cluster, node_name="").exclude(phase__in=("Succeeded", "Failed")).count()
+    name = f"`{cluster.name}`"
+    line.links = {name: cluster.get_absolute_url()} | line.links
+    standing = f"{name} has {count(pods, 'Pending pod') if pods else 'no Pending pods'}."
+    line.sentence = join_sentences(standing, "" if line.state == "unchanged" else capitalize(line.sentence))

@@ -1,0 +1,47 @@
+"""What the status line says, and the page for which it says that."""
+
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple
+
+from dashboard.status.markers import Marker
+from scheduler.selectors.edits import EditLog
+
+PageKind = Literal["lanes", "quiet", "admin"]
+State = Literal["past", "running", "stopped", "reversal", "forecast", "end", "step", "unchanged"]
+
+
+class StatusPage(NamedTuple):
+    """`address` is the page's own. The forecast of an admin's page covers all edits from event `since` on."""
+
+    kind: PageKind
+    address: str
+    since: int = 0
+
+
+@dataclass
+class StatusLine:
+    """Its sentences have markup. `links` has the addresses of names in `sentence`, and `details` is the disclosure.
+
+    `requeued` is HTML. It is not `is_complete` until the steps have been read, and `awaits_forecast` until that has
+    been computed. The board may draw the forecast at event `drawn_seq`. `skip` is the time to the next timer.
+    """
+
+    page: StatusPage
+    log: EditLog
+    state: State = "step"
+    sentence: str = ""
+    note: str = ""
+    markers: list[Marker] = field(default_factory=list)
+    links: dict[str, str] = field(default_factory=dict)
+    details: dict[str, str] = field(default_factory=dict)
+    requeued: str = ""
+    compare_url: str = ""
+    why_url: str = ""
+    skip: str = ""
+    drawn_seq: int = 0
+    is_complete: bool = True
+    is_done: bool = False
+    is_at_start: bool = False
+    is_first: bool = False
+    awaits_forecast: bool = False
+    offers_keyed_draws: bool = False

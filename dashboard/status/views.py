@@ -1,0 +1,82 @@
+"""Renders the status line for a page that follows its cluster, and computes the forecast that the line awaits."""
+
+from typing import cast, get_args
+
+from django.http import Http404, HttpRequest, HttpResponse
+
+from dashboard.board.steps import read_phase
+from dashboard.common.forecasts import ForecastBar, build_forecast_bar
+from dashboard.common.views import cluster_view, read_at_seq, read_number, show
+from dashboard.edits.forecast_progress import ForecastProgress, get_played_steps
+from dashboard.edits.views import get_next_url
+from dashboard.status.presenters import present_forecast, present_status
+from dashboard.status.schemas import PageKind, StatusLine, StatusPage
+from scheduler.engine.errors import PodiumError
+from scheduler.models import Cluster
+from scheduler.selectors.edits import load_edits
+from scheduler.selectors.history import Position
+from scheduler.selectors.past import as_of
+from scheduler.selectors.steps import describe_steps
+from scheduler.services import forecasts
+from scheduler.services.access import may_write
+
+
+@cluster_view
+def show_status(request: HttpRequest, cluster: Cluster, waits: bool = False) -> HttpResponse:
+    """Take the position as `step.json` does. `?ended=1` says that a Step or a Run has found nothing left to do."""
+    page, at = _read_page(request, cluster), read_at_seq(request, cluster)
+    past = Position(at, read_phase(request)) if at else None
+    log = load_edits(cluster.pk, at or cluster.seq)
+    bar = build_forecast_bar(cluster, log, page.since)
+    if bar:
+        _complete_forecast(request, as_of(cluster, at) if at else cluster, bar, waits)
+    line = present_status(cluster, page, log, bar, past)
+    has_ended = "ended" in request.GET
+    if not line.is_complete or has_ended:
+        steps = describe_steps(
+            cluster,
+            past or Position(cluster.seq),
+            by_phase=request.GET.get("by") == "phase",
+            with_progress=True,
+            is_thrifty=not (has_ended or cluster.wanted_reason),
+        )
+        line = present_status(cluster, page, log, bar, past, steps)
+    return _render_line(request, cluster, line, at)
+
+
+@cluster_view
+def show_forecast(request: HttpRequest, cluster: Cluster, waits: bool = False) -> HttpResponse:
+    """Render the latest edit's forecast, also after later steps. Only with `waits` is it computed."""
+    page, at = _read_page(request, cluster), read_at_seq(request, cluster)
+    log = load_edits(cluster.pk, at or cluster.seq)
+    bar = build_forecast_bar(cluster, log, page.since)
+    if bar is None:
+        return HttpResponse()
+    _complete_forecast(request, as_of(cluster, at) if at else cluster, bar, waits)
+    return _render_line(request, cluster, present_forecast(cluster, page, log, bar), at)
+
+
+def _read_page(request: HttpRequest, cluster: Cluster) -> StatusPage:
+    kind = request.GET.get("page", "lanes")
+    if kind not in get_args(PageKind):
+        raise Http404(f"`page` must be one of {', '.join(get_args(PageKind))}.")
+    address = get_next_url(request, cluster) if "next" in request.GET else cluster.get_absolute_url()
+    return StatusPage(cast(PageKind, kind), address, read_number(request, "since", 0))
+
+
+def _complete_forecast(request: HttpRequest, cluster: Cluster, bar: ForecastBar, waits: bool) -> None:
+    if not waits:
+        bar.played_steps = get_played_steps(cluster, bar.edits[-1])
+        return
+    try:
+        bar.forecast = forecasts.get_forecast(cluster, bar.edits, ForecastProgress(cluster, bar.edits[-1]))
+    except PodiumError as error:
+        bar.failure = f"No forecast: {error}"
+        return
+    if may_write(request.user):
+        forecasts.save_forecast(bar.edits[-1], bar.forecast)
+        bar.edits[-1].refresh_from_db(fields=["forecast"])
+
+
+def _render_line(request: HttpRequest, cluster: Cluster, line: StatusLine, at: int | None) -> HttpResponse:
+    return show(request, "status/_line.html", "", cluster, line=line, at=at)

@@ -1,0 +1,131 @@
+"""Says how things stand when a run has nothing left to step."""
+
+from typing import NamedTuple
+
+from django.db.models import Q, TextField
+from django.db.models.functions import Cast
+
+from scheduler.analysis.autoscaling.removal_rules import RemovalRules
+from scheduler.analysis.blockers import describe_absent_nodes
+from scheduler.analysis.idle import describe_blocked_drains, describe_end
+from scheduler.analysis.lives.progress import describe_outcome
+from scheduler.analysis.settling import End, Failures
+from scheduler.analysis.workloads import summarize_workloads
+from scheduler.engine.explain.pending.text import describe_pending
+from scheduler.engine.formatting import count, format_name, join_sentences, list_names
+from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.queue.entry import GATED
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster, Event
+from scheduler.selectors.history import find_run
+from scheduler.selectors.lives import reading_lives
+
+
+class RunEnd(NamedTuple):
+    """`standing` says all of it, and the other fields have its parts. Names are in backticks.
+
+    `short` workloads lack pods, `unready` ones have pods on nodes that are not Ready, and `refused` objects were not
+    created. `cause` is why the only Pending pod is. The clock can still skip `timer_us` to the timer `timer_name`.
+    """
+
+    standing: str
+    is_cut_short: bool
+    timer_us: int | None
+    timer_name: str
+    pending: tuple[ObjectKey, ...] = ()
+    short: tuple[ObjectKey, ...] = ()
+    unready: tuple[ObjectKey, ...] = ()
+    refused: tuple[ObjectKey, ...] = ()
+    drains: str = ""
+    cause: str = ""
+    is_out_of_time: bool = False
+
+    @property
+    def text(self) -> str:
+        return self.standing if self.is_out_of_time else join_sentences("Nothing is left to step.", self.standing)
+
+    @property
+    def has_problems(self) -> bool:
+        return not self.is_out_of_time and bool(self.pending or self.short or self.drains)
+
+
+def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) -> RunEnd:
+    ending, summaries = failures.get_ending(state), summarize_workloads(state)
+    pods = [pod for pod in state.pods.values() if not pod.is_finished]
+    pending = sorted((pod for pod in pods if not pod.node_name), key=lambda pod: pod.key)
+    due_us = state.next_timer_us
+    end = RunEnd(
+        describe_end(state, failures),
+        is_cut_short=ending.judge(state) is End.CUT_SHORT,
+        timer_us=None if due_us is None else due_us - state.now_us,
+        timer_name=ending.name_next_timer(state),
+        pending=tuple(get_key("Pod", pod) for pod in pending),
+        short=tuple(sorted((key for key, summary in summaries.items() if summary.missing), key=format_name)),
+        unready=tuple(sorted(key for key, summary in summaries.items() if summary.ready < summary.scheduled)),
+        refused=_list_refused_objects(cluster, state),
+        drains=describe_blocked_drains(state),
+        cause=_describe_cause(state, pending[0]) if len(pending) == 1 else "",
+        is_out_of_time=ending.is_out_of_time,
+    )
+    if end.is_out_of_time:
+        return end
+    with reading_lives(cluster, state.seq) as lives:
+        outcome = describe_outcome(lives, min(state.seq, lives.seq), summaries)
+    standing = join_sentences(
+        _count_placed_pods(state, pods),
+        outcome,
+        _list_objects("Still Pending", end.pending),
+        _list_objects("Short of pods", end.short),
+        describe_absent_nodes(state, pods),
+        _list_objects("Refused, and so not created", end.refused),
+        _describe_empty_nodes(state, pods),
+        end.standing,
+    )
+    return end._replace(standing=standing)
+
+
+def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:
+    return f"{label}: {list_names(map(format_name, keys))}." if keys else ""
+
+
+def _count_placed_pods(state: Simulation, pods: list[Pod]) -> str:
+    nodes = {node.name for node in state.objects("Node")}
+    if not nodes:
+        return "The cluster has no nodes."
+    if not pods:
+        return "The cluster has no pods."
+    return f"{count(sum(pod.node_name in nodes for pod in pods), 'pod is', 'pods are')} on nodes."
+
+
+def _describe_empty_nodes(state: Simulation, pods: list[Pod]) -> str:
+    occupied = {pod.node_name for pod in pods if not is_node_bound(pod)}
+    empty = RemovalRules(state).owners.keys() - occupied
+    if not empty:
+        return ""
+    staying = count(len(empty), "empty node stays", "empty nodes stay")
+    return f"{staying}: Run does not simulate routine scale-down. See Remove nodes in What-if."
+
+
+def _describe_cause(state: Simulation, pod: Pod) -> str:
+    queued = state.queued(pod.key)
+    if queued is None or queued.place == GATED:
+        return ""
+    cycle = state.new_cycle(queued.pod, all_nodes=True).run_filters()
+    return "" if cycle.error or len(cycle.feasible) else describe_pending(cycle)
+
+
+def _list_refused_objects(cluster: Cluster, state: Simulation) -> tuple[ObjectKey, ...]:
+    """Return the objects that the import or a scenario could not create in this run, and that still do not exist."""
+    by_import = Q(kind="ObjectDeleted", text__contains='"forbidden"')
+    by_scenario = Q(kind="ScenarioStepPlayed", text__contains='"refused"')
+    rows = Event.objects.filter(cluster=cluster, seq__lte=state.seq).alias(text=Cast("payload", TextField()))
+    refusals = {
+        seq: (payload["object_kind"], payload["namespace"], payload["name"])
+        for seq, payload in rows.filter(by_import | by_scenario).values_list("seq", "payload")
+        if payload.get("cause") == "forbidden" or (payload.get("refused") and payload["action"] == "add")
+    }
+    ranges = find_run(cluster, state.seq).ranges if refusals else ()
+    keys = {key for seq, key in refusals.items() if any(after < seq <= last for after, last in ranges)}
+    return tuple(sorted((key for key in keys if state.cluster.get(*key) is None), key=format_name))
