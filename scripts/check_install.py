@@ -88,7 +88,7 @@ def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None
         page = context.new_page()
         page.goto(link)
         page.get_by_role("button", name="Step", exact=True).click()
-        expect(page.locator("#step-last")).to_contain_text("shop/checkout goes to node-a1", timeout=TIMEOUT_MS)
+        expect(page.locator("#status-sentence")).to_contain_text("shop/checkout goes to node-a1", timeout=TIMEOUT_MS)
         page.goto("/import/")
         page.get_by_label("Cluster file").set_input_files(DUMP)
         page.get_by_label("Name of the new cluster").fill("real")

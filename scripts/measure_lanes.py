@@ -27,7 +27,7 @@ _CYCLES, _WORKLOADS = (300, 3_000), 10
 _STEPS, _WARM_UP = 40, 5
 _PASSWORD = "only-to-measure-1"
 _STEP = """async (hasLanes) => {
-  const [lanes, bar] = ['run-lanes', 'step-bar'].map((name) => document.querySelector(name));
+  const [lanes, bar] = ['run-lanes', 'status-line, step-bar'].map((name) => document.querySelector(name));
   const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
   const seq = lanes.store.state.cluster.seq;
   const settle = (element) => new Promise((done) => {
@@ -110,7 +110,11 @@ def _serve() -> Iterator[tuple[str, psutil.Process]]:
 def _measure(page: Page, board: str, server: psutil.Process) -> tuple[int, float, float]:
     """Print the figures, and return the lanes' bytes, a Step's CPU, and the larger of the two ratios."""
     page.goto(board)
-    for selector in ("connection-chip [data-state=live]", "run-lanes[aria-busy=false]", "step-bar[aria-busy=false]"):
+    for selector in (
+        "connection-chip [data-state=live]",
+        "run-lanes[aria-busy=false]",
+        ":is(status-line, step-bar)[aria-busy=false]",
+    ):
         page.wait_for_selector(selector)
     size = len(page.request.get(f"{board}run.json").body())
     turns = [[_step(page, server, has_lanes) for has_lanes in (False, True)] for _ in range(_WARM_UP + _STEPS)]

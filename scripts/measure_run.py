@@ -193,7 +193,7 @@ def watch(browser: Any, site: str, script: str = "") -> Any:
     page = browser.new_context(viewport={"width": 1440, "height": 900}).new_page()
     page.add_init_script(COUNT_FRAMES + script)
     page.goto(f"{site}/c/{CLUSTER}/")
-    page.wait_for_selector("connection-chip [data-state=live]")
+    page.wait_for_selector("connection-chip [data-state=live]", state="attached")
     page.wait_for_timeout(1_000)
     return page
 

@@ -285,7 +285,7 @@ def open_board(browser: Any, address: str, nodes: int) -> Any:
     page.fill("[name=username]", "admin")
     page.fill("[name=password]", PASSWORD)
     page.locator("form").get_by_role("button", name="Log in").click()
-    page.wait_for_selector("connection-chip [data-state=live]")
+    page.wait_for_selector("connection-chip [data-state=live]", state="attached")
     return page
 
 

@@ -28,7 +28,21 @@ def press_and_wait(page: Page, *keys: str) -> None:
     for key in keys:
         page.keyboard.press(key)
     page.evaluate("() => new Promise(requestAnimationFrame)")
-    page.wait_for_function("() => document.querySelector('step-bar').ariaBusy === 'false'")
+    page.wait_for_function("() => document.querySelector('status-line').ariaBusy === 'false'")
+
+
+def choose_speed(page: Page, label: str) -> None:
+    menu = page.locator(".topbar .run-menu")
+    menu.locator("summary").click()
+    menu.get_by_role("radio", name=label, exact=True).check()
+    page.keyboard.press("Escape")
+    page.locator("#page").focus()
+
+
+def run_to_end(page: Page) -> None:
+    page.locator(".topbar .run-menu summary").click()
+    page.locator(".topbar").get_by_role("button", name="Run to the end").click()
+    page.locator("#status[data-state=end]").wait_for(timeout=4 * PATIENCE_MS)
 
 
 def _await_scripts(act, find_page):

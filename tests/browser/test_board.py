@@ -34,7 +34,7 @@ def lane(page: Page, name: str) -> Any:
 
 
 def step_phase(page: Page) -> None:
-    page.get_by_role("switch", name="by phase").check()
+    page.get_by_role("switch", name="By phase").check()
     press_and_wait(page, "s")
 
 
@@ -44,7 +44,7 @@ def test_an_open_board_follows_writes_through_the_models(visit, writer):
     elsewhere(lambda: cluster.node_set.create(name="a"))
     elsewhere(lambda: cluster.pod_set.create(name="web"))
     elsewhere(services.take_step, cluster.pk)
-    expect(page.locator("#step-last")).to_contain_text("default/web goes to a")
+    expect(page.locator("#status-sentence")).to_contain_text("default/web goes to a")
     elsewhere(lambda: cluster.node_set.update(unschedulable=True))
     expect(page.locator(".rows-flag")).to_have_text("cordoned")
 
@@ -53,10 +53,10 @@ def test_step_and_see(visit, cluster, writer):
     page = board(visit().log_in())
     expect(lane(page, "active")).to_have_text("4")
     page.get_by_role("button", name="Step", exact=True).click()
-    expect(page.locator("#step-last")).to_contain_text("default/web-0 goes to node-")
+    expect(page.locator("#status-sentence")).to_contain_text("default/web-0 goes to node-")
     expect(page.locator(PAINTED).first).to_be_visible()
     expect(lane(page, "active")).to_have_text("3")
-    expect(page.locator("#step-next")).to_contain_text("Schedule default/web-1")
+    expect(page.locator("#status-note")).to_contain_text("Schedule default/web-1")
 
 
 @pytest.mark.quick
@@ -98,7 +98,7 @@ def test_two_browsers_stay_in_step(visit, cluster, writer):
         first.get_by_role("button", name="Step", exact=True).click()
         for page in (first, second):
             expect(lane(page, "active")).to_have_text(pods)
-    expect(second.locator("#step-last")).to_have_text(first.locator("#step-last").text_content())
+    expect(second.locator("#status-sentence")).to_have_text(first.locator("#status-sentence").text_content())
 
 
 def test_a_cut_connection_is_told_and_made_good(visit, cluster):
@@ -117,7 +117,7 @@ def test_a_cut_connection_is_told_and_made_good(visit, cluster):
         elsewhere(services.cycle_step, cluster.pk)  # nobody tells this page
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     expect(lane(page, "active")).to_have_text("1")
-    expect(page.locator("#step-last")).to_contain_text("default/web-2")
+    expect(page.locator("#status-sentence")).to_contain_text("default/web-2")
     elsewhere(services.cycle_step, cluster.pk)
     expect(lane(page, "active")).to_have_text("0")
 

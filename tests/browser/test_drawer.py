@@ -45,7 +45,7 @@ def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_eight_clicks_and_step
     page = visit().log_in("operator").open("/")
     click_and_load(page.get_by_role("link", name="New cluster"))
     click_and_load(find_save(page))
-    page.locator("step-bar").get_by_text("Add a pod").click()
+    page.locator("status-line").get_by_text("Add a pod").click()
     find_field(page, "count").click()
     find_field(page, "count").fill("5")
     click_and_load(find_save(page))
@@ -82,7 +82,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     find_field(page, "zone").fill("zz-last")
     click_and_load(find_save(page))
     expect(page.locator("[data-node=zz-new][data-edited]")).to_be_in_viewport()
-    expect(page.locator(".forecast-note")).to_contain_text("Add zz-new")
+    expect(page.locator("status-line")).to_contain_text("Add zz-new")
     expect(page.locator("#board-edit > summary")).to_be_focused()
 
     choose_on_board(page, "Add a pod")

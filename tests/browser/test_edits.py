@@ -13,7 +13,7 @@ from tests.browser.test_admin_looks import WCAG
 from tests.browser.test_drawer import PRODUCTION
 from tests.scheduler.builders import a_cluster
 
-FORECAST = ".forecast-heading"
+FORECAST = "#status-sentence"
 NODE = "ip-10-0-4-155.ec2.internal"
 
 
@@ -70,7 +70,7 @@ def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):
     expect(page.locator(FORECAST)).to_contain_text("fails")
     assert looks.violations(page, WCAG) == []
     click_and_load(page.locator("#forecast-run"))
-    expect(page.locator(".forecast-note")).to_contain_text("has run to its end")
+    expect(page.locator("status-line")).to_contain_text("has run to its end")
 
 
 def test_the_page_of_a_long_run_settles_its_edit(visit, writer):

@@ -123,7 +123,7 @@ def test_back_one_event_and_to_now_again(visit, cluster, writer):
     page = opened(visit().log_in(), "/c/demo/")
     page.keyboard.press("b")
     page.wait_for_url("**/c/demo/?at=*")
-    expect(page.locator("connection-chip")).to_contain_text("History")
+    expect(page.locator("#status .marker")).to_have_text("Past")
     page.keyboard.press("End")
     page.wait_for_url("**/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()

@@ -40,7 +40,7 @@ def test_a_run_ends_with_a_summary_and_can_keep_retrying(visit, writer, runner):
     page = visit().log_in().open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("Space")
-    bar = page.locator("step-bar")
+    bar = page.locator("status-line")
     expect(bar).to_contain_text("Nothing is left to step. 4 pods on nodes. Still Pending: default/huge.")
     expect(bar.get_by_role("link", name="See why")).to_have_attribute("href", "/c/demo/problems/")
     assert violations(page) == []

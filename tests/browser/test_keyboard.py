@@ -35,8 +35,8 @@ def test_a_step_and_its_arithmetic_by_keys_alone(visit, cluster):
     page = visit().log_in().open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("s")
-    expect(page.locator("#step-last")).to_contain_text("goes to")
-    words = page.locator("#step-last").inner_text()
+    expect(page.locator("#status-sentence")).to_contain_text("goes to")
+    words = page.locator("#status-sentence").inner_text()
     expect(page.locator("#live")).to_contain_text(words)
     assert page.evaluate(TOLD).count(words) == 1
 

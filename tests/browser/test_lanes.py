@@ -9,6 +9,7 @@ from scheduler import services
 from scheduler.services.imports import DEMOS
 from tests.browser import looks
 from tests.browser.conftest import elsewhere
+from tests.browser.pages import choose_speed
 from tests.scheduler.run_stories import begin_rollout, change, finish, lose_zone
 
 TRACES = "plot => plot.data.map((trace) => trace.name)"
@@ -54,7 +55,7 @@ def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
     expect(note).to_have_text("Unschedulable")
     page.keyboard.press("s")
     expect(note).to_have_text("in BackoffQ")
-    expect(page.locator("#step-last")).to_contain_text("a scheduled pod was deleted (shop/batch-1)")
+    expect(page.locator("#status-sentence")).to_contain_text("a scheduled pod was deleted (shop/batch-1)")
     elsewhere(finish, cluster)
     backoffs = lane.get_by_title("in BackoffQ: a scheduled pod was deleted")
     expect(backoffs).to_have_text(["1s", "2s", "4s", "8s"])
@@ -63,7 +64,7 @@ def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
     assert page.locator(".lanes-flags").get_by_text("batch-1 deleted").bounding_box()["y"] >= edit["y"] + edit["height"]
     assert page.locator("run-lanes pod-lanes").evaluate("lanes => lanes.scrollHeight === lanes.clientHeight")
     page.locator(".lanes-flags").get_by_text("batch-3 deleted").click()
-    expect(page.locator("#step-last")).to_contain_text("batch-3")
+    expect(page.locator("#status-sentence")).to_contain_text("batch-3")
     expect(note).to_have_text("in BackoffQ")
     expect(page.locator(".lanes-now")).to_have_attribute("data-future", "")
     lane.get_by_role("link").focus()
@@ -82,7 +83,7 @@ def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
             page.keyboard.press("Escape")
             expect(page.locator(".lanes-guide")).to_be_hidden()
         page.mouse.up()
-    expect(page.locator("#step-last")).to_contain_text("batch-1")
+    expect(page.locator("#status-sentence")).to_contain_text("batch-1")
 
     page.set_viewport_size({"width": 390, "height": 720})
     expect(page.locator(".lanes-row")).to_have_count(1)
@@ -94,15 +95,15 @@ def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
 def test_a_rollout_of_200_replicas_shows_its_versions_its_progress_and_its_end(visit, writer, runner):
     take_steps(elsewhere(begin_rollout, 200), 3)
     page = open_lanes(visit, "/c/front/")
-    note, progress = get_note(page, "front ×200"), page.locator("#step-notes")
+    note, progress = get_note(page, "front ×200"), page.locator("#status-details")
     expect(note).to_contain_text(" old, 1 new")
     expect(progress).to_contain_text("Rollout of default/front: 1 of 200 new pods placed")
     expect(page.locator(".lanes-flags")).to_have_text("Change containers: default/front")
     page.keyboard.press("Space")
     expect(progress).to_contain_text(re.compile(r"Running.*: (?!1 )\d+ of 200 new pods placed"), timeout=30_000)
-    page.locator(".topbar .run-speed").select_option(label="at once")
+    choose_speed(page, "at once")
     ending = "The rollout of default/front finished: 200 of 200 pods Ready."
-    expect(page.locator("#step-next")).to_contain_text(ending, timeout=60_000)
+    expect(page.locator("#status-note")).to_contain_text(ending, timeout=60_000)
     expect(note).to_have_text("200 new")
     assert {"on a node", "new version", "Terminating"} < set(page.locator(".lanes-plot").evaluate(TRACES))
 
@@ -114,7 +115,7 @@ def test_a_lost_zone_is_followed_by_subset_across_a_shortened_wait(visit, writer
     page.get_by_role("button", name="The run", expanded=False).click()
     expect(get_note(page, "spot-pool")).to_have_text("3 on an unready node")
     page.keyboard.press("s")
-    expect(page.locator("#step-last")).to_contain_text("2 pods are evicted: b-1 was unreachable for 5m.")
+    expect(page.locator("#status-sentence")).to_contain_text("2 pods are evicted: b-1 was unreachable for 5m.")
     expect(page.locator(".lanes-ticks [data-cut]").last).to_have_text("5m")
     elsewhere(finish, cluster)
     expect(page.locator(".lanes-note")).to_have_text(["4 placed", "4 placed", "3 Terminating"])

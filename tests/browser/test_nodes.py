@@ -74,7 +74,7 @@ def test_the_map_is_walked_by_keys_and_a_node_is_cordoned_and_opened_again(visit
     expect(side.get_by_role("row", name="Insufficient cpu 3 3")).to_be_visible()
     expect(page).to_have_url(f"{visit_url(page)}?view=map&group=pool&node=spot-0")
     side.get_by_role("button", name="Cordon").press("Enter")
-    expect(page.locator(".forecast:not([aria-busy])")).to_contain_text("Cordon spot-0")
+    expect(page.locator("#status:not([aria-busy])")).to_contain_text("Cordon spot-0")
     expect(side.get_by_text("Ready,SchedulingDisabled")).to_be_visible()
     expect(side.get_by_role("button", name="Uncordon")).to_be_focused()
     page.get_by_role("button", name="Undo").click()

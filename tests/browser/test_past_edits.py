@@ -31,10 +31,10 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     assert visitor.complaints.pop().startswith("409")
     click_and_load(find_save(page))
     assert page.url.endswith("/c/tour/")
-    expect(other.locator("#step-last")).to_contain_text("Add: early. operator went back to make it.")
+    expect(other.locator("#status-sentence")).to_contain_text("Add: early. operator went back to make it.")
     assert list_cordoned() == []
     press_and_wait(page, "s")
-    expect(page.locator("#step-notes")).to_contain_text("The edit “Cordon: node-a3” is repeated.")
+    expect(page.locator("#status-details")).to_contain_text("The edit “Cordon: node-a3” is repeated.")
 
     visitor.open("/c/tour/nodes/node-a1/")
     press_and_wait(page, "b")
@@ -43,7 +43,7 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     click_and_load(drain)
     click_and_load(page.get_by_role("button", name="Drain node-a1"))
     assert list_cordoned() == ["node-a1"]
-    click_and_load(page.locator("#forecast-undo"))
+    click_and_load(page.locator("#status-undo"))
     assert list_cordoned() == ["node-a3"]
 
 
@@ -55,17 +55,17 @@ def step_to_preemption(tour):
 def test_a_node_that_is_added_after_back_saves_preview(visit, writer):
     elsewhere(step_to_preemption, elsewhere(DEMOS["tour"]))
     page = visit().log_in().open("/c/tour/")
-    expect(page.locator("#step-last")).to_contain_text("preview")
+    expect(page.locator("#status-sentence")).to_contain_text("preview")
     press_and_wait(page, "b")
     choose_on_board(page, "Add a node")
     find_field(page, "name").fill("node-c3")
     click_and_load(find_save(page))
-    expect(page.locator(".forecast-heading")).to_have_text("With node-c3, shop/preview is no longer preempted.")
+    expect(page.locator("#status-sentence")).to_have_text("With node-c3, shop/preview is no longer preempted.")
     page.set_viewport_size({"width": 1440, "height": 900})
     expect(page.locator("[data-node=node-c2] .rows-difference")).to_have_text("+preview, −payments")
     expect(page.locator("run-lanes [data-paired] .lanes-note").first).to_have_text("preempted")
     assert looks.violations_in_both(page) == []
     press_and_wait(page, "s")
-    expect(page.locator("#step-last")).to_contain_text(re.compile("payments.*node-c3"))
+    expect(page.locator("#status-sentence")).to_contain_text(re.compile("payments.*node-c3"))
     expect(page.locator(".rows-difference, [data-paired]")).to_have_count(0)
     assert "deletionTimestamp" not in elsewhere(lambda: Pod.objects.get(name="preview").manifest["metadata"])

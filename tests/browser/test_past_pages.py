@@ -19,7 +19,7 @@ def cluster(site: Any) -> Any:
 def test_links_keep_to_the_past_and_end_leaves_it(visit, cluster, writer):
     elsewhere(services.take_step, cluster.pk)
     page = visit().log_in().open(f"/c/demo/pods/?at={cluster.seq}")
-    expect(page.locator("connection-chip")).to_contain_text("History")
+    expect(page.locator("#status .marker")).to_have_text("Past")
     page.locator("td a").first.click()
     expect(page).to_have_url(re.compile(rf"/pods/default/web-0/\?at={cluster.seq}$"))
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="Queue"))

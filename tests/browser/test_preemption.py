@@ -47,7 +47,7 @@ def test_the_board_shows_whom_the_preemptor_waits_for_until_that_pod_has_stopped
     page = visit().open("/c/demo/")
     expect(page.locator("leaving-pods")).to_have_text("1 pod is Terminating. default/run-1 on right stops in 30s.")
     expect(page.locator("#queues")).to_contain_text("waits for run-1 to stop")
-    expect(page.locator("#step-last")).to_contain_text("It preempts default/run-1 on right.")
+    expect(page.locator("#status-sentence")).to_contain_text("It preempts default/run-1 on right.")
     expect(page.get_by_text("See suggested fixes")).to_have_count(0)
     elsewhere(lambda: services.clock_advance(Cluster.objects.get().pk))
     expect(page.locator("leaving-pods")).to_be_hidden()

@@ -47,7 +47,7 @@ def test_long_queues_and_many_nodes_stay_in_view(visit, site):
 
     page.set_viewport_size(PHONE)
     page.goto(f"{page.url}cycles/1/")
-    expect(page.locator("#step-last")).to_contain_text("default/huge is unschedulable")
+    expect(page.locator("#status-sentence")).to_contain_text("default/huge is unschedulable")
     expect(page).to_have_url(re.compile(r"/c/demo/\?at=\d+$"))
     expect(page.locator("#queues h2")).to_have_text(["ActiveQ 24", "BackoffQ 0", "Unschedulable 1"])
     expect(page.locator("#queues h2").last).to_be_in_viewport()

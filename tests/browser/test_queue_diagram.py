@@ -97,7 +97,7 @@ def test_a_pod_is_followed_through_all_three_queues(visit, site, version, flush,
     )
     act(services.undo)
     assert places[-1] == "active"
-    expect(page.locator("#step-last")).to_contain_text("to ActiveQ")
+    expect(page.locator("#status-sentence")).to_contain_text("to ActiveQ")
 
 
 def test_the_diagram_catches_up_after_a_reconnect_and_steps_back_without_motion(visit, site):

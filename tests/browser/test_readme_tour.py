@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from scheduler.execution import alive
 from scheduler.management.bootstrap import create_demo
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.pages import choose_speed
 from tests.scheduler.running import Started
 from tests.services import wait_until
 
@@ -82,13 +83,13 @@ def test_the_tour(demo, visit):
     expect(find_card("backoff")).to_contain_text("Attempt 1: 1s")
     expect(countdown).to_be_in_viewport()
     before = countdown.get_attribute("width")
-    page.locator(".topbar .run-speed").select_option(label="1 step/s")
+    choose_speed(page, "1 step/s")
     page.keyboard.press("Space")
     expect(countdown).not_to_have_attribute("width", before)
-    page.locator(".topbar .run-speed").select_option(label="at once")  # only to save the test's time
+    choose_speed(page, "at once")  # only to save the test's time
     expect(active).to_have_text("0")
     expect(find_card("backoff")).to_have_count(0)
-    expect(page.locator("#step-next")).to_contain_text("Nothing is left to step")
+    expect(page.locator("#status-note")).to_contain_text("Nothing is left to step")
 
     # 6. The queue's moves and the pod's history name the event.
     open_section(page, "Queue")
@@ -106,7 +107,7 @@ def test_the_tour(demo, visit):
     expect(page.locator("[data-subset=spot-pool] > .num")).to_have_text("1")
     click_and_load(page.get_by_role("button", name="Apply plan").first)
     wait_until_live(page)
-    expect(page.locator("#step-last")).to_contain_text("Edit 1")
-    page.locator(".topbar .run-speed").select_option("10")
+    expect(page.locator("#status-sentence")).to_contain_text("Edit 1")
+    choose_speed(page, "10 steps/s")
     page.locator(".topbar").get_by_role("button", name="Run").first.click()
     expect(page.locator("#u-facts")).to_contain_text("5 of 5 ready")

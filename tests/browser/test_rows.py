@@ -88,7 +88,7 @@ def test_every_number_equals_its_explanation_and_every_step_fits(visit, writer, 
 def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, shared_worker):
     elsewhere(DEMOS["classic"])
     page = open_board(visit, "classic")
-    page.get_by_role("switch", name="by phase").check()
+    page.get_by_role("switch", name="By phase").check()
     rows, last_bar = page.locator("node-rows"), page.locator("[data-node=node-c2] .pod-bar")
     parts = (".rows-verdict", ".rows-score:not(:empty)", ".rows-total > b", CHOSEN, "[data-state=placed]")
     place, texts = last_bar.bounding_box(), {}

@@ -13,7 +13,7 @@ from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import settle, violations
-from tests.browser.pages import press_and_wait
+from tests.browser.pages import choose_speed, press_and_wait
 from tests.sampling import IS_FULL, sample_cases
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.running import Started
@@ -63,14 +63,14 @@ def test_s_alone_writes_the_log_that_run_writes(visit, writer, runner, name):
     page = visitor.open(f"/c/{stepped.name}/")
     press_and_wait(page)
     for _ in range(200):
-        if page.inner_text("#step-next b") == "End":
+        if page.inner_text("#status-note b") == "End":
             break
         press_and_wait(page, "s")
-    ending = page.inner_text("step-bar")
+    ending = page.inner_text("status-line")
     visitor.open(f"/c/{twin.name}/")
-    page.locator(".topbar .run-speed").select_option(label="50 steps/s")
+    choose_speed(page, "50 steps/s")
     page.get_by_role("button", name="Run", exact=True).click()
-    expect(page.locator("step-bar")).to_have_text(ending, use_inner_text=True)
+    expect(page.locator("status-line")).to_have_text(ending, use_inner_text=True)
     assert elsewhere(read_log, twin) == elsewhere(read_log, stepped)
 
 
@@ -110,16 +110,16 @@ def test_restart_deletes_nothing_and_run_goes_on_from_the_end_of_the_history(vis
     log = elsewhere(read_log, cluster)
     page.get_by_role("button", name="Restart").click()
     expect(page.get_by_text("No step yet")).to_be_visible()
-    page.get_by_role("switch", name="by phase").check()
+    page.get_by_role("switch", name="By phase").check()
     press_and_wait(page, "s", "s")
     expect(page.locator(".rows-phases")).to_contain_text("3 pass")
     expect(page.locator(".rows-cell")).to_have_count(0)
     assert settle(page) + violations(page) == []
     assert elsewhere(read_log, cluster) == log
-    page.get_by_role("switch", name="by phase").uncheck()
+    page.get_by_role("switch", name="By phase").uncheck()
     page.get_by_role("button", name="Run", exact=True).click()
-    expect(page.locator("#step-next")).to_contain_text("Nothing is left to step. 3 pods on nodes.")
-    expect(page.locator("step-bar").get_by_role("link", name="Add a pod")).to_be_visible()
+    expect(page.locator("#status-note")).to_contain_text("Nothing is left to step. 3 pods on nodes.")
+    expect(page.locator("status-line").get_by_role("link", name="Add a pod")).to_be_visible()
     assert elsewhere(read_log, cluster)[: len(log)] == log
 
 
@@ -134,5 +134,5 @@ def test_the_past_can_be_branched(visit, writer):
     assert page.url == address
     click_and_load(page.get_by_role("button", name="Branch from here"))
     expect(page).to_have_url(re.compile(r"/c/demo-at-\d+/queue/$"))
-    expect(page.locator("#step-next")).to_contain_text("Schedule default/web-1")
+    expect(page.locator("#status-note")).to_contain_text("Schedule default/web-1")
     assert elsewhere(lambda: Cluster.objects.get(pk=cluster.pk).cycle) == 2

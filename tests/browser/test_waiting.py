@@ -58,7 +58,7 @@ def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, 
 def test_a_run_that_waits_says_for_what_and_counts_down(visit, refused):
     elsewhere(services.run_start, refused.pk, 1)
     page = visit().open("/c/demo/")
-    wait = page.locator("#step-next")
+    wait = page.locator("#status-note")
     expect(wait).to_contain_text("Idle until the flush of unschedulable pods at 00:05:")
     flush = page.locator("[data-lane=unschedulable] [data-key] .pod-card-why").first
     expect(flush).to_contain_text("tried 1×, retry in ≤ ")
@@ -73,13 +73,13 @@ def test_a_visitor_without_the_permission_is_told_which_one_is_missing(visit, re
     page = visit().log_in("lea").open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("s")
-    error = page.locator("main run-note")
+    error = page.locator(".status-refusal")
     expect(error).to_contain_text("you need the “Can change cluster” permission")
     expect(error.locator("a")).to_have_count(0)
 
 
 def test_why_a_run_stopped_is_said_once_and_not_in_the_past(visit, refused, writer):
-    note = "main run-note"
+    note = ".status-refusal"
     visitor = visit().log_in()
     page = visitor.open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
@@ -96,5 +96,5 @@ def test_why_a_run_stopped_is_said_once_and_not_in_the_past(visit, refused, writ
     expect(page.locator(note)).to_be_hidden()
     page.evaluate("localStorage.removeItem('podium-told /c/demo/')")
     visitor.open("/c/demo/?at=1")
-    expect(page.locator("connection-chip")).to_contain_text("History")
+    expect(page.locator("#status .marker")).to_have_text("Past")
     expect(page.locator(note)).to_be_hidden()

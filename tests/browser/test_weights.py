@@ -41,15 +41,15 @@ def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, wri
     assert load_cluster("tour").seq == seq
     page.keyboard.press("Enter")
     expect(page.locator(".rows-line[data-state=win] .rows-name")).to_have_text("node-b1")
-    expect(page.locator("step-bar")).to_contain_text("went back to just before this step")
+    expect(page.locator("status-line")).to_contain_text("went back to just before this step")
 
     visitor.open(f"/c/tour/?at={seq}")  # the old run
-    expect(page.locator("#step-last")).to_contain_text("shop/checkout goes to node-a1")
+    expect(page.locator("#status-sentence")).to_contain_text("shop/checkout goes to node-a1")
     expect(line).to_contain_text("was changed to resource fit ×12")
     field.fill("3")
     expect(line).to_have_attribute("data-state", "preview")
     line.get_by_role("button", name="Rerun").click()
-    expect(page.locator("#step-last")).to_contain_text("shop/checkout goes to node-b1")
+    expect(page.locator("#status-sentence")).to_contain_text("shop/checkout goes to node-b1")
     assert page.url.endswith("/c/tour/")
     field.fill("7")
     page.keyboard.press("s")  # the next cycle has the saved weight, and the preview ends
