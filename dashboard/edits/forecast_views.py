@@ -94,7 +94,7 @@ def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     if not all(forecasts.is_forecastable(cluster, edit) for edit in edits):
         query = f"base={cluster.name}&base_event={max(since - 1, log.snapshot_seq)}&event={cluster.seq}"
         return redirect(f"{reverse('what-if-compare', args=(cluster.name,))}?{query}")
-    pair = forecasts.play_edits(cluster, edits, shares_later=bool(since))
+    pair = forecasts.play_edits(cluster, edits, shares_later=bool(since) and "all" not in request.GET)
     forecast, effects = forecasts.summarize_pair(pair, edits[-1]), list_effects(pair)
     return show(
         request,

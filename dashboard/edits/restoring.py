@@ -1,13 +1,16 @@
-"""Does what the edits menu's Undo and Reset ask for, and says what that took back."""
+"""Does what the edits menu's Undo, Reset and Make this the start ask for, and says what happened."""
 
 from django.db import transaction
 
 from scheduler.engine.errors import Refused
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import capitalize, count
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog, load_edits
+from scheduler.selectors.history import History, Position
+from scheduler.services.commit import check_writable
+from scheduler.services.edit_removal import remove_edit
 from scheduler.services.reversals import apply_reversal, save_reversal
-from scheduler.services.undo import undo_to
+from scheduler.services.undo import check_paused, undo_to
 
 
 @transaction.atomic
@@ -22,19 +25,53 @@ def restore(cluster_id: int, target: str, seen_edit: int, actor: str) -> str:
     if target == "undone" and log.restorable:
         undo_to(cluster_id, cluster.seq - 1, actor, cluster.seq)
         return f"Restored {count(log.restorable, 'edit')}."
-    if target == "last" and log.last:
-        steps = ", with the steps after it" if log.is_stepped else ""
-        seq, text, label = log.last.undo_seq, f"Edit {log.total:,} is undone{steps}.", "Redo"
+    if target in ("snapshot", "start"):
+        text, label = _reset(cluster, log, log.start_seq if target == "start" else log.snapshot_seq, actor), "Undo"
     else:
-        seq = {"snapshot": log.snapshot_seq, "start": log.start_seq}.get(target, log.state_seq)
-        if seq >= log.state_seq:
-            raise Refused("Nothing to undo.")
-        text, label = _describe_reset(log, load_edits(cluster_id, seq)), "Undo"
-    undo_to(cluster_id, seq, actor, cluster.seq)
+        text, label = _undo_edit(cluster, log, target, actor), "Redo"
     save_reversal(cluster_id, text, label, to_seq=cluster.seq)
     return text
 
 
-def _describe_reset(before: EditLog, after: EditLog) -> str:
-    removed = before.standing - after.standing
+@transaction.atomic
+def move_start(cluster_id: int, seq: int | None) -> str:
+    """Make event `seq`, or else the latest, the start. Return a sentence about it. Raises `Refused`."""
+    check_writable(cluster_id)
+    cluster = Cluster.objects.lock().get(pk=cluster_id)
+    check_paused(cluster_id)
+    history = History(cluster, Position(seq or cluster.seq))
+    if history.is_undone:
+        raise Refused("This moment was undone, so it cannot be the start.")
+    if history.here.seq < history.start.seq:
+        raise Refused("This moment precedes the snapshot, so it cannot be the start.")
+    start_seq = history.finish_edit()
+    has_moved = start_seq != history.find_restart().seq
+    if not has_moved and start_seq in (cluster.start_seqs or ()):
+        return "This is the start already."
+    Cluster.objects.filter(pk=cluster_id).update(start_seqs=[*(cluster.start_seqs or ()), start_seq])
+    text = "The start has moved." if has_moved else "The start stays here, and later edits follow it."
+    save_reversal(cluster_id, text, "Undo")
+    return text
+
+
+def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
+    scope, _, first_seq = target.partition("-")
+    edit = log.last if target == "last" else next((one for one in log.edits if str(one.first_seq) == first_seq), None)
+    if edit is None or scope not in ("last", "only", "from"):
+        raise Refused("Nothing to undo.")
+    steps = ", with the steps after it" if log.is_stepped else ""
+    if scope == "only":
+        remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
+        return f"“{' '.join(filter(None, (edit.action, edit.subject)))}” is undone{steps}."
+    undo_to(cluster.pk, edit.undo_seq, actor, cluster.seq)
+    if edit is log.last:
+        return f"Edit {edit.number:,} is undone{steps}."
+    return f"{capitalize(log.name_edits_from(edit))} are undone."
+
+
+def _reset(cluster: Cluster, log: EditLog, seq: int, actor: str) -> str:
+    if seq >= log.state_seq:
+        raise Refused("Nothing to undo.")
+    removed = log.standing - load_edits(cluster.pk, seq).standing
+    undo_to(cluster.pk, seq, actor, cluster.seq)
     return f"Reset removed {count(removed, 'edit')}." if removed > 0 else "Reset took back the steps."

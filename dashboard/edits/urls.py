@@ -17,5 +17,6 @@ cluster_patterns = [
     path("edits/run/<int:number>/progress.json", views.get_progress, name="edit-progress"),
     path("edits/run/<int:number>/cancel/", views.cancel_run, name="edit-cancel"),
     path("edits/restore/", views.restore_state, name="edit-restore"),
+    path("edits/start/", views.make_start, name="edit-move-start"),
     path("edits/branch/", views.offer_branch, name="edit-offer"),
 ]

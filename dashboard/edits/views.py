@@ -18,7 +18,7 @@ from dashboard.common.edits import (
 )
 from dashboard.common.links import find_surviving_url
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, read_at_seq, show
-from dashboard.edits.restoring import restore
+from dashboard.edits.restoring import move_start, restore
 from scheduler import services
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.values.integers import parse_whole_number
@@ -130,7 +130,8 @@ def cancel_run(request: HttpRequest, cluster: str, number: int) -> HttpResponseB
 def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
     """Go back `to` the "snapshot", the "start", the state before the "last" edit, or the one that was just "undone".
 
-    "reversal" takes back any of these, or a move of the start.
+    "from-SEQ" takes back the edit that begins at that event with all later ones, and "only-SEQ" repeats those.
+    "reversal" takes back the latest of these requests, or a move of the start.
     `edit` is the first event of the last edit that the user saw, so that nobody's newer edit is lost unseen.
     """
     require_write_access(request)
@@ -142,6 +143,21 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
     except Refused as error:
         messages.error(request, str(error))
     return redirect(find_surviving_url(row, get_next_url(request, row)))
+
+
+@require_POST
+def make_start(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Make the event `at`, or else the latest, the one to which Restart and Reset return."""
+    require_write_access(request)
+    row, given = cluster_or_404(cluster), request.POST.get("at", "")
+    seq = parse_whole_number(given)
+    if given and not 0 < (seq or 0) <= row.seq:
+        raise PageNotFound(f"No such event in `{row.name}`. The latest event is {row.seq}.")
+    try:
+        messages.success(request, move_start(row.pk, seq), extra_tags="spoken")
+    except Refused as error:
+        messages.error(request, str(error))
+    return redirect(get_next_url(request, row))
 
 
 @cluster_view

@@ -61,11 +61,15 @@ def run_number(context: template.Context, number: int) -> int:
 
 @register.filter
 def describe_snapshot(cluster: Cluster) -> str:
-    if taken := _get_snapshot_time(cluster):
-        return f"Snapshot of {taken.day} {taken:%b}" + (
-            f" {taken.year}" if taken.year != datetime.now(UTC).year else ""
-        )
-    return "Snapshot"
+    return f"Snapshot of {day}" if (day := describe_snapshot_day(cluster)) else "Snapshot"
+
+
+@register.filter
+def describe_snapshot_day(cluster: Cluster) -> str:
+    taken = _get_snapshot_time(cluster)
+    if taken is None:
+        return ""
+    return f"{taken.day} {taken:%b}" if taken.year == datetime.now(UTC).year else f"{taken.day} {taken:%b %Y}"
 
 
 @register.filter

@@ -92,6 +92,15 @@ class EditLog:
         return [entry for entry in self.carried if entry.status == "repeated"]
 
     @property
+    def listed_carried(self) -> list[_CarriedEntry]:
+        """The first carried edits, and all that are skipped."""
+        return [entry for place, entry in enumerate(self.carried) if place < _LISTED or entry.refusal]
+
+    @property
+    def unlisted_carried(self) -> int:
+        return len(self.carried) - len(self.listed_carried)
+
+    @property
     def applied(self) -> int:
         """The number of edits that the state has, with the repeated ones."""
         return self.total + len(self.repeated)
@@ -123,6 +132,9 @@ class EditLog:
     def warned(self) -> list[ListedEdit]:
         return select_warned((*self.earlier, *self.edits))
 
+    def name_edits_from(self, first: ListedEdit) -> str:
+        return f"edits {first.number:,} {'and' if self.total == first.number + 1 else 'to'} {self.total:,}"
+
     def find_latest(self, key: ObjectKey) -> ListedEdit | None:
         return next((edit for edit in reversed(self.edits) if key in edit.keys), None)
 
@@ -132,11 +144,14 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
     cluster = Cluster.objects.select_related("mirror").get(pk=cluster_id)
     if hasattr(cluster, "mirror"):
         return EditLog(seq, seq, start_seq=get_snapshot_seq(cluster))
-    start_seq = History(cluster, Position(min(seq, cluster.seq))).find_restart().seq
+    log = _list_edits(cluster, seq)
+    start_seq = log.snapshot_seq
+    if log.total or cluster.start_seqs or seq < cluster.seq:
+        start_seq = History(cluster, Position(min(seq, cluster.seq))).find_restart().seq
     reversal = find_reversal(cluster)
     if reversal and seq != cluster.seq and (reversal.to_seq or seq != start_seq):
         reversal = None
-    return replace(_list_edits(cluster, seq), start_seq=start_seq, reversal=reversal)
+    return replace(log, start_seq=start_seq, reversal=reversal)
 
 
 def _list_edits(cluster: Cluster, seq: int) -> EditLog:

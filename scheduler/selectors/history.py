@@ -81,6 +81,12 @@ class History:
         """Return where Restart goes. Back goes on from there to `start`."""
         return Position(find_start_seq(self._cluster, self._ranges, self.start.seq, self._edits))
 
+    def finish_edit(self) -> int:
+        """Return the last event of the edit that is under way here, or else this event."""
+        seq = self.here.seq
+        range_end = next(last for _, last in self._ranges if seq <= last)
+        return next((min(last, range_end) for first, last in self._edits.items() if first <= seq < last), seq)
+
     def find_last_step(self) -> tuple[Position, Step] | None:
         """Return the position that Back goes to and the step from there, with its events up to here, or None."""
         if self.here.seq <= self.start.seq:

@@ -81,6 +81,7 @@ def save_forecast(edit: Edit, forecast: Forecast) -> None:
     if edit.forecast is None or not are_values_hidden():
         with suppress(DatabaseError):  # the user still gets the answer
             stored = msgspec.to_builtins(forecast.outcome) | {"affected": forecast.affected[:_MAX_SAVED_OWNERS]}
+            stored |= {"end_us": forecast.end_us, "skipped": len(forecast.skipped)}
             Edit.objects.filter(pk=edit.pk).update(forecast=stored)
 
 

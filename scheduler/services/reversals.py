@@ -43,6 +43,6 @@ def apply_reversal(cluster: Cluster, actor: str) -> str:
         raise Refused("Nothing to undo.")
     if reversal.to_seq is None:
         Cluster.objects.filter(pk=cluster.pk).update(start_seqs=cluster.start_seqs[:-1], reversal=None)
-        return "The start has moved back."
+        return "Undone."
     undo_to(cluster.pk, reversal.to_seq, actor, reversal.head)
     return "Redone." if reversal.label == "Redo" else "Undone."

@@ -24,6 +24,15 @@ def format_duration(duration_us: int) -> str:
     return f"{round(duration_us / SECOND_US, 3):g}s" if duration_us < _MINUTE_US else age(duration_us)
 
 
+def format_time(at_us: int, start_us: int) -> str:
+    """Format a time as the top bar's clock does, without needless digits."""
+    elapsed_us = at_us - start_us
+    if elapsed_us < _MINUTE_US:
+        return f"{elapsed_us // _MILLISECOND_US / 1000:g}s"
+    text = format_clock(at_us, start_us).rstrip("0").rstrip(".")
+    return text if elapsed_us > WALL_CLOCK_US else text.removeprefix("00:")
+
+
 class Axis:
     """Spans these moments, which ascend. `stop_us` has all of them, or of many a selection that is evenly spread."""
 
@@ -78,12 +87,7 @@ class Axis:
             yield from range(earliest + (self._start_us - earliest) % step_us, last + 1, step_us) or [first]
 
     def format_time(self, at_us: int) -> str:
-        """Format a time as the top bar's clock does, without needless digits."""
-        elapsed_us = at_us - self._start_us
-        if elapsed_us < _MINUTE_US:
-            return f"{elapsed_us // _MILLISECOND_US / 1000:g}s"
-        text = format_clock(at_us, self._start_us).rstrip("0").rstrip(".")
-        return text if elapsed_us > WALL_CLOCK_US else text.removeprefix("00:")
+        return format_time(at_us, self._start_us)
 
 
 def _shorten_waits(waits: NDArray[np.int64]) -> NDArray[np.int64]:

@@ -1,6 +1,7 @@
 """Plays the edits that an edit in the past has carried over from the old run. Each plays whole or not at all."""
 
 from collections.abc import Callable
+from typing import cast
 
 import msgspec
 
@@ -9,7 +10,7 @@ from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.updates import find_update_errors, keep_identity
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
+from scheduler.engine.events import Event, ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import KubernetesObject, api_kind, get_kind, key_of
 from scheduler.engine.objects.base import Manifest
@@ -39,6 +40,15 @@ def play_edits(state: SimulationState, separate_arrival: _SeparateArrival) -> No
             _play_commands(state, number, edit, separate_arrival)
 
 
+def repeat_edit(
+    state: SimulationState, edit: CarriedEdit, separate_arrival: _SeparateArrival
+) -> list[tuple[commands.Command, list[Event]]]:
+    """Play an edit that is in no plan, and return each command with its events. Raises `Refused`."""
+    if refusal := edit.refusal or _find_refusal(state, 0, edit):
+        raise Refused(refusal)
+    return [(_play_command(state, 0, carried, separate_arrival), state.take_emitted()) for carried in edit.commands]
+
+
 def _is_due(state: SimulationState, step: ScenarioStep) -> bool:
     """Time alone does not order an edit and a Pop, which takes no time, so the number of Pops decides that."""
     edit = step.get_edit()
@@ -65,26 +75,33 @@ def _find_refusal(state: SimulationState, number: int, edit: CarriedEdit) -> str
 
 def _play_commands(state: SimulationState, number: int, edit: CarriedEdit, separate_arrival: _SeparateArrival) -> None:
     for carried in edit.commands:
-        if carried.arrives_later:
-            separate_arrival(state)
-        command = msgspec.convert({**carried.fields, "manifest": carried.manifest, "steps": ()}, commands.Command)
-        match command:
-            case commands.UpdateObject():
-                _repeat_update(state, command, carried.base or {})
-            case commands.LoadScenario():
-                _repeat_loading(state, command.name, carried)
-            case commands.CancelScenario():
-                state.emit(ScenarioCancelled(len(state.agenda) - len(state.agenda.list_edits_after(number)), number))
-            case commands.CreateObject() if carried.is_unapplied:
-                OBJECT_HANDLERS[type(command)](state, _admit_again(state, command))
-            case commands.CreateObject() if command.kind != "Pod":
-                check_creation(state, command.kind, command.manifest)
-                OBJECT_HANDLERS[type(command)](state, command)
-            case commands.DeleteObject() | commands.DeleteNodes():
-                _check_deletions(state, command)
-                OBJECT_HANDLERS[type(command)](state, command)
-            case _:
-                OBJECT_HANDLERS[type(command)](state, command)
+        _play_command(state, number, carried, separate_arrival)
+
+
+def _play_command(
+    state: SimulationState, number: int, carried: CarriedCommand, separate_arrival: _SeparateArrival
+) -> commands.Command:
+    if carried.arrives_later:
+        separate_arrival(state)
+    command = msgspec.convert({**carried.fields, "manifest": carried.manifest, "steps": ()}, commands.Command)
+    match command:
+        case commands.UpdateObject():
+            _repeat_update(state, command, carried.base or {})
+        case commands.LoadScenario():
+            _repeat_loading(state, command.name, carried)
+        case commands.CancelScenario():
+            state.emit(ScenarioCancelled(len(state.agenda) - len(state.agenda.list_edits_after(number)), number))
+        case commands.CreateObject() if carried.is_unapplied:
+            OBJECT_HANDLERS[type(command)](state, _admit_again(state, command))
+        case commands.CreateObject() if command.kind != "Pod":
+            check_creation(state, command.kind, command.manifest)
+            OBJECT_HANDLERS[type(command)](state, command)
+        case commands.DeleteObject() | commands.DeleteNodes():
+            _check_deletions(state, command)
+            OBJECT_HANDLERS[type(command)](state, command)
+        case _:
+            OBJECT_HANDLERS[type(command)](state, command)
+    return cast(commands.Command, command)
 
 
 def _check_deletions(state: SimulationState, command: commands.DeleteObject | commands.DeleteNodes) -> None:

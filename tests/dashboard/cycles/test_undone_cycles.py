@@ -88,7 +88,7 @@ def test_pages_count_cycles_within_their_run_and_addresses_keep_the_numbers_of_t
     assert 'cycles/3/" title="Cycle 2"' in admin_client.get(f"{base}pods/default/web-1/").text
     cycle = admin_client.get(f"{base}state.json").json()["cycle"]
     assert (cycle["number"], cycle["run_number"], cycle["node_rows"]["attempt"]["run_number"]) == (3, 2, 2)
-    lanes = admin_client.get(f"{base}lanes.json").json()
+    lanes = admin_client.get(f"{base}run.json").json()
     assert (lanes["cycle"], lanes["run_cycle"]) == (3, 2)
     assert admin_client.get(f"{base}cycles/1/?of=run").url == f"{base}cycles/2/"
 

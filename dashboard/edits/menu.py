@@ -1,0 +1,137 @@
+"""Builds the top bar's menu of edits from stored data. Nothing is simulated."""
+
+from dataclasses import dataclass
+from hashlib import sha256
+from itertools import pairwise
+from typing import NamedTuple
+
+from dashboard.lanes.presenters.axis import format_time
+from dashboard.status.markers import Marker, list_markers
+from scheduler import store
+from scheduler.models import Cluster, Event
+from scheduler.models.edit import Edit
+from scheduler.selectors.edits import EditLog, ListedEdit
+from scheduler.services.edit_removal import find_removable
+from scheduler.services.forecasts import is_forecastable, peek_forecast
+from scheduler.services.history import is_in_lineage
+from scheduler.services.withholding import screen_outcome
+from scheduler.what_if.edit_outcome import EditOutcome
+
+
+class _Result(NamedTuple):
+    """What came or would come of an edit. `skipped` counts the later edits that its forecast skips."""
+
+    outcome: EditOutcome | None = None
+    sentence: str = ""
+    skipped: int = 0
+
+
+class _Entry(NamedTuple):
+    """`undo_target` is the value of `to` that the button `undo_label` posts, and `undo_note` what else it takes."""
+
+    edit: ListedEdit
+    time: str
+    sentence: str
+    markers: list[Marker]
+    undo_label: str
+    undo_target: str
+    undo_note: str
+
+
+@dataclass(frozen=True)
+class EditMenu:
+    """The start's mark follows the first `before_start` entries. That is None if the start is not among them.
+
+    `markers` are those of the button. Reset and Compare all go by the snapshot if nothing follows the start for them.
+    """
+
+    entries: list[_Entry]
+    markers: list[Marker]
+    before_start: int | None
+    is_chosen_start: bool
+    reset_target: str
+    compared_since: int
+    is_imported: bool
+
+    @property
+    def key(self) -> str:
+        return sha256(repr(self).encode()).hexdigest()[:16]
+
+
+def build_edit_menu(cluster: Cluster, log: EditLog, *, is_past: bool) -> EditMenu:
+    entries, results = _list_entries(cluster, log) if log.edits else ([], [_Result()])
+    is_running = cluster.wanted == Cluster.Wanted.RUNNING
+    has_forecast = log.last is not None and log.last.outcome is None and not log.is_stepped
+    is_on_status_line = has_forecast and not (is_past or is_running or log.reversal)
+    before_start = sum(edit.first_seq <= log.start_seq for edit in log.edits)
+    is_start_listed = log.start_seq <= log.state_seq and (before_start > 0 or log.total == len(log.edits))
+    reset_target = "start" if log.state_seq > log.start_seq else "snapshot"
+    return EditMenu(
+        entries,
+        markers=[] if is_on_status_line else list_markers(results[-1].outcome, log, results[-1].skipped),
+        before_start=before_start if is_start_listed else None,
+        is_chosen_start=log.state_seq == log.start_seq and log.start_seq in (cluster.start_seqs or ()),
+        reset_target=reset_target if log.is_changed else "",
+        compared_since=log.start_seq + 1 if before_start < len(log.edits) else 0,
+        is_imported=_is_imported(cluster),
+    )
+
+
+def _is_imported(cluster: Cluster) -> bool:
+    """Return whether the snapshot is that of an import or a mirror, and not of a demo or a new cluster."""
+    if cluster.parent is not None:
+        return hasattr(cluster.parent, "mirror") or _is_imported(cluster.parent)
+    return cluster.snapshot_seq is not None
+
+
+def _list_entries(cluster: Cluster, log: EditLog) -> tuple[list[_Entry], list[_Result]]:
+    firsts = [edit.first_seq for edit in log.edits]
+    rows = list(Edit.objects.filter(cluster_id=cluster.pk, first_seq__in=firsts))
+    lineage = store.lineage(cluster.pk, log.state_seq)
+    # The last event at which each edit was the latest.
+    ends = [*(_find_previous_seq(lineage, later) for _, later in pairwise(firsts)), log.state_seq]
+    events = Event.objects.filter(cluster_id=cluster.pk, seq__in=[*firsts, *ends])
+    times = dict(events.values_list("seq", "at_us"))
+    removable = find_removable(rows, lineage)
+    entries, results = [], []
+    for edit, row, end_seq in zip(log.edits, rows, ends, strict=True):
+        played_us = times[end_seq] if end_seq > edit.end_seq else None
+        result = _read_result(cluster, edit, row, played_us) if is_in_lineage(lineage, edit.end_seq) else _Result()
+        time = format_time(times[edit.first_seq], cluster.start_us)
+        undo = _describe_undo(log, edit, is_removable=edit.first_seq in removable)
+        entries.append(_Entry(edit, time, result.sentence, list_markers(result.outcome, None, result.skipped), *undo))
+        results.append(result)
+    return entries, results
+
+
+def _find_previous_seq(lineage: list[store.EventRange], seq: int) -> int:
+    return max(min(last, seq - 1) for after, last in lineage if after < seq - 1)
+
+
+def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played_us: int | None) -> _Result:
+    """`played_us` is how far the run went while the edit was the latest, or None if it took no step."""
+    if edit.outcome:
+        return _Result(edit.outcome, edit.outcome.heading)
+    if not is_forecastable(cluster, row):
+        return _Result()
+    if row.forecast is not None:
+        outcome = screen_outcome(cluster, row)
+        if "end_us" not in row.forecast:  # an earlier release worded forecasts as facts
+            return _Result(outcome, f"Forecast: {outcome.heading}")
+        end_us, skipped = row.forecast["end_us"], row.forecast["skipped"]
+    elif forecast := peek_forecast(cluster, [row]):  # a viewer's is not stored
+        outcome, end_us, skipped = forecast.outcome, forecast.end_us, len(forecast.skipped)
+    else:
+        return _Result()
+    has_ended = played_us is not None and end_us is not None and played_us >= end_us
+    return _Result(outcome, (has_ended and outcome.played_heading) or outcome.heading, skipped)
+
+
+def _describe_undo(log: EditLog, edit: ListedEdit, *, is_removable: bool) -> tuple[str, str, str]:
+    steps = "Also takes back the steps after it." if log.is_stepped else ""
+    if is_removable:
+        return "Undo", f"only-{edit.first_seq}", steps
+    note = "Returns to the old run." if edit.replaced_seq else steps
+    if edit is log.last:
+        return "Undo", "last", note
+    return f"Undo {log.name_edits_from(edit)}", f"from-{edit.first_seq}", note

@@ -1,0 +1,196 @@
+"""A cluster's start, and the edits menu: what it lists, and what its Undo, Reset and Make this the start do."""
+
+import html
+import re
+
+import pytest
+from django.contrib.auth.models import User
+from django.utils.html import strip_tags
+
+from scheduler import services, store
+from scheduler.manifests.export import cluster_objects
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.services import forecasts
+from scheduler.services.reruns import edit_at
+from tests.dashboard.edits.test_edits import list_actions, list_messages, read_log, restore
+from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.mirror.feed import Feed
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+BUILT = ["Add a", "Add b", "Add default/one", "Add default/two"]
+
+
+@pytest.fixture
+def cluster(browser):
+    browser.force_login(User.objects.create_superuser("mira"))
+    cluster = a_cluster(0, 0, 0, "test")
+    for manifest in (a_node("a"), a_node("b"), a_pod("one"), a_pod("two")):
+        services.objects_apply(cluster.pk, [manifest])
+    cluster.refresh_from_db()
+    return cluster
+
+
+def run_to_end(cluster):
+    while services.take_step(cluster.pk):
+        pass
+
+
+def find_restart(browser, name="test", **query):
+    return browser.get(f"/c/{name}/position.json", {"to": "restart", **query}).json()["at"]
+
+
+def move_start(browser, at=""):
+    return browser.post("/c/test/edits/start/", {"at": at}, follow=True)
+
+
+def read_menu(browser, **query):
+    return " ".join(html.unescape(strip_tags(browser.get("/c/test/edits/", query).text)).split())
+
+
+def save_forecast(cluster):
+    edit = Edit.objects.filter(cluster=cluster).last()
+    forecasts.save_forecast(edit, forecasts.get_forecast(cluster, [edit]))
+    forecasts._forecasts.clear()
+
+
+def test_restart_keeps_what_was_built_and_the_released_start_stays_the_snapshot(cluster, browser):
+    built, snapshot = cluster.seq, read_log(cluster).snapshot_seq
+    assert find_restart(browser) is None
+    run_to_end(cluster)
+    services.nodes_cordon(cluster.pk, ["a"])
+    assert find_restart(browser) == find_restart(browser, at=snapshot) == read_log(cluster).start_seq == built
+    assert browser.get("/c/test/position.json?to=start").json()["at"] == snapshot
+    assert snapshot < browser.get(f"/c/test/position.json?to=back&at={built}").json()["at"] < built
+
+
+def test_reset_goes_to_the_start_and_offers_undo_until_the_next_step(cluster, browser):
+    built = list(cluster_objects(cluster))
+    run_to_end(cluster)
+    services.nodes_cordon(cluster.pk, ["a"])
+    restore(browser, cluster, "start")
+    assert (list(cluster_objects(cluster)), list_actions(cluster)) == (built, BUILT)
+    assert (read_log(cluster).reversal.text, read_log(cluster).reversal.label) == ("Reset removed 1 edit.", "Undo")
+    restore(browser, cluster, "reversal")
+    assert (list_actions(cluster), read_log(cluster).reversal) == ([*BUILT, "Cordon a"], None)
+    restore(browser, cluster, "start")
+    services.take_step(cluster.pk)
+    assert read_log(cluster).reversal is None
+    assert list_messages(restore(browser, cluster, "reversal")) == ["Nothing to undo."]
+
+
+def test_before_the_first_step_reset_and_compare_name_the_snapshot(cluster, browser):
+    assert read_menu(browser).endswith("Make this the start Compare with snapshot Reset to snapshot")
+    assert list_messages(restore(browser, cluster, "start")) == ["Nothing to undo."]
+    restore(browser, cluster, "snapshot")
+    assert read_log(cluster).reversal.text == "Reset removed 4 edits."
+    assert read_menu(browser).startswith("No edits")
+
+
+def test_a_chosen_start_deletes_nothing_and_can_be_undone(cluster, browser):
+    built, middle = cluster.seq, services.take_step(cluster.pk)
+    run_to_end(cluster)
+    head = read_log(cluster).state_seq
+    move_start(browser, middle)
+    log = read_log(cluster)
+    assert (log.start_seq, log.reversal.text, cluster.seq, log.total) == (middle, "The start has moved.", head, 4)
+    move_start(browser, middle)
+    restore(browser, cluster, "reversal")
+    assert (find_restart(browser), read_log(cluster).reversal) == (built, None)
+
+
+def test_a_chosen_start_keeps_later_edits_out_of_it(cluster, browser):
+    move_start(browser)
+    services.nodes_cordon(cluster.pk, ["a"])
+    assert re.search(r"Start · Restart returns here 5 Cordon a .* Compare all Reset$", read_menu(browser))
+    compared = browser.get(f"/c/test/edits/compare/?all=1&since={cluster.seq + 1}").context["compared_edits"]
+    assert [edit.number for edit in compared] == [5]
+    restore(browser, cluster, "start")
+    assert list_actions(cluster) == BUILT
+
+
+def test_a_start_holds_only_in_the_runs_and_branches_that_have_it(cluster, browser):
+    built, first = cluster.seq, services.take_step(cluster.pk)
+    second = services.take_step(cluster.pk)
+    move_start(browser)
+    head = services.nodes_cordon(cluster.pk, ["a"]).last_seq
+    services.cluster_branch(cluster.pk, head, "late")
+    services.cluster_branch(cluster.pk, first, "early")
+    assert (find_restart(browser, "late"), find_restart(browser, "early")) == (second, built)
+    edit_at(cluster.pk, first, head, lambda: services.nodes_cordon(cluster.pk, ["b"]))
+    assert (find_restart(browser), find_restart(browser, at=head)) == (built, second)
+    assert "was undone" in list_messages(move_start(browser, head))[-1]
+    restore(browser, cluster, "last")
+    assert find_restart(browser) == second
+
+
+def test_a_start_is_not_moved_by_bad_input_a_viewer_or_during_a_run(cluster, browser):
+    assert [move_start(browser, at).status_code for at in ("x", "0", cluster.seq + 1)] == [404] * 3
+    Cluster.objects.update(wanted="running")
+    assert browser.post("/c/test/edits/start/").status_code == 302
+    Cluster.objects.update(wanted="paused")
+    browser.force_login(User.objects.create_user("viewer"))
+    assert browser.post("/c/test/edits/start/").status_code == 403
+    assert not re.search("Undo|Reset|Make this", read_menu(browser))
+    assert not Cluster.objects.get().start_seqs
+
+
+def test_a_mirror_has_no_start_to_move(browser):
+    browser.force_login(User.objects.create_superuser("mira"))
+    Feed("test")
+    assert "read-only" in list_messages(move_start(browser))[0]
+
+
+def test_undo_of_an_earlier_edit_repeats_the_later_ones_as_edits(cluster, browser):
+    built, edits = list(cluster_objects(cluster)), read_log(cluster).edits
+    run_to_end(cluster)
+    assert f'value="only-{edits[1].first_seq}"' in browser.get("/c/test/edits/").text
+    restore(browser, cluster, f"only-{edits[1].first_seq}")
+    log = read_log(cluster)
+    assert list_actions(cluster) == ["Add a", "Add default/one", "Add default/two"]
+    assert (log.start_seq, log.reversal.text) == (cluster.seq, "“Add b” is undone, with the steps after it.")
+    restore(browser, cluster, f"only-{log.edits[1].first_seq}")
+    assert list(store.state_at(cluster.pk).pods) == ["default/two"]
+    restore(browser, cluster, "reversal")
+    assert list(cluster_objects(cluster)) == [manifest for manifest in built if manifest["metadata"]["name"] != "b"]
+
+
+def test_an_edit_that_a_later_one_needs_is_not_undone(cluster, browser):
+    head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
+    [message] = list_messages(restore(browser, cluster, f"only-{read_log(cluster).edits[1].first_seq}"))
+    assert message == "“Cordon: b” could not be repeated without it, so nothing was undone: Node b does not exist."
+    assert (read_log(cluster).total, cluster.seq) == (5, head)
+
+
+def test_undo_of_an_edit_before_a_step_names_the_edits_that_it_takes_back(cluster, browser):
+    services.take_step(cluster.pk)
+    services.nodes_cordon(cluster.pk, ["b"])
+    first_seq = read_log(cluster).edits[2].first_seq
+    assert re.findall(r"Undo(?: edits \d \w+ \d)?", read_menu(browser))[2:] == [
+        *("Undo edits 3 to 5", "Undo edits 4 and 5", "Undo")
+    ]
+    assert list_messages(restore(browser, cluster, f"only-{first_seq}")) == ["This edit cannot be undone alone."]
+    restore(browser, cluster, f"from-{first_seq}")
+    assert (list_actions(cluster), read_log(cluster).reversal.text) == (BUILT[:2], "Edits 3 to 5 are undone.")
+
+
+def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_button(cluster, browser):
+    services.objects_apply(cluster.pk, [a_pod("large", cpu="600")])
+    save_forecast(cluster)
+    assert re.match(r"5 edits .* Fails default/large would stay Pending", read_menu(browser))
+    middle = services.take_step(cluster.pk)
+    assert re.match(r"Fails 5 edits .* Fails default/large would stay Pending", read_menu(browser))
+    run_to_end(cluster)
+    ended = read_menu(browser)
+    assert ended.startswith("Fails 5 edits") and "would" not in ended
+    assert "would stay Pending" in read_menu(browser, at=middle)
+    services.nodes_cordon(cluster.pk, ["a"])
+    assert re.match(r"6 edits .* Fails default/large", read_menu(browser)) and "would" not in read_menu(browser)
+
+
+def test_a_skipped_edit_is_listed_with_its_reason_and_marks_the_button(cluster, browser):
+    moment = services.take_step(cluster.pk)
+    head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
+    edit_at(cluster.pk, moment, head, lambda: services.nodes_delete(cluster.pk, ["b"]))
+    run_to_end(cluster)
+    assert re.match(r"1 edit skipped .* Cordon: b from the old run, skipped: Node b does not exist", read_menu(browser))
