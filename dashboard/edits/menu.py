@@ -48,7 +48,7 @@ class EditMenu:
     entries: list[_Entry]
     markers: list[Marker]
     before_start: int | None
-    is_chosen_start: bool
+    can_be_start: bool
     reset_target: str
     compared_since: int
     is_imported: bool
@@ -65,12 +65,13 @@ def build_edit_menu(cluster: Cluster, log: EditLog, *, is_past: bool) -> EditMen
     is_on_status_line = has_forecast and not (is_past or is_running or log.reversal)
     before_start = sum(edit.first_seq <= log.start_seq for edit in log.edits)
     is_start_listed = log.start_seq <= log.state_seq and (before_start > 0 or log.total == len(log.edits))
+    is_start_chosen = log.start_seq in (cluster.start_seqs or ())  # otherwise the next edit may join it
     reset_target = "start" if log.state_seq > log.start_seq else "snapshot"
     return EditMenu(
         entries,
         markers=[] if is_on_status_line else list_markers(results[-1].outcome, log, results[-1].skipped),
         before_start=before_start if is_start_listed else None,
-        is_chosen_start=log.state_seq == log.start_seq and log.start_seq in (cluster.start_seqs or ()),
+        can_be_start=log.state_seq != log.start_seq or (log.is_changed and not is_start_chosen),
         reset_target=reset_target if log.is_changed else "",
         compared_since=log.start_seq + 1 if before_start < len(log.edits) else 0,
         is_imported=_is_imported(cluster),

@@ -26,7 +26,7 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     cluster = elsewhere(cluster_import, "prod", [Source(PRODUCTION.name, PRODUCTION)]).cluster
     imported, visitor = elsewhere(read_state, cluster), visit().log_in()
     page = visitor.open(f"/c/prod/nodes/{NODE}/")
-    header, message, heading = page.locator(".topbar"), page.locator("[data-message]"), page.locator("h1")
+    header, heading = page.locator(".topbar"), page.locator("h1")
 
     page.get_by_role("button", name="Cordon").click()
     expect(page.locator(FORECAST)).to_have_text("No pod is affected.")
@@ -46,19 +46,19 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     expect(page.locator(f"[data-node='{NODE}'] .map-tile-note")).to_have_text("cordoned (edit 1)")
     expect(header.locator("connection-chip")).to_contain_text("Paused")
     header.get_by_text("2 edits").click()
-    expect(header.get_by_role("listitem")).to_contain_text(["14 Sep", "Cordon", "Scale from 5 to 12"])
+    expect(header.get_by_role("listitem")).to_contain_text(["14 Sep", "Cordon", "Scale from 5 to 12", "Start"])
     assert looks.violations(page) == []
 
-    click_and_load(header.get_by_role("link", name="Compare"))
+    click_and_load(header.get_by_role("link", name="Compare with snapshot"))
     expect(heading).to_contain_text("at 12 replicas")
     expect(page.locator(".result-edits li")).to_contain_text(["Cordon", "Scale"])
     header.get_by_text("2 edits").click()
     click_and_load(header.get_by_role("button", name="Reset"))
+    header.get_by_text("2 edits").click()
+    click_and_load(header.get_by_role("button", name="Reset to snapshot"))
     expect(heading).to_contain_text("No problems")
-    expect(header.locator(".edit-chip")).to_contain_text("0 edits")
+    expect(header.locator(".edit-chip")).to_contain_text("No edits")
     assert elsewhere(read_state, cluster) == imported
-    click_and_load(message.get_by_role("button", name="Undo"))
-    expect(header).to_contain_text("+ 2 edits")
 
 
 def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):

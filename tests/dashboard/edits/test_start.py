@@ -191,6 +191,6 @@ def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_bu
 def test_a_skipped_edit_is_listed_with_its_reason_and_marks_the_button(cluster, browser):
     moment = services.take_step(cluster.pk)
     head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
-    edit_at(cluster.pk, moment, head, lambda: services.nodes_delete(cluster.pk, ["b"]))
+    edit_at(cluster.pk, moment, head, lambda: services.node_delete(cluster.pk, "b"))
     run_to_end(cluster)
     assert re.match(r"1 edit skipped .* Cordon: b from the old run, skipped: Node b does not exist", read_menu(browser))
