@@ -3,7 +3,7 @@
 from django.db import transaction
 
 from scheduler.engine.errors import Refused
-from scheduler.engine.formatting import capitalize, count
+from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.history import History, Position
@@ -66,7 +66,7 @@ def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
     undo_to(cluster.pk, edit.undo_seq, actor, cluster.seq)
     if edit is log.last:
         return f"Edit {edit.number:,} is undone{steps}."
-    return f"{capitalize(log.name_edits_from(edit))} are undone."
+    return f"Undo took back {log.name_edits_from(edit)}."
 
 
 def _reset(cluster: Cluster, log: EditLog, seq: int, actor: str) -> str:

@@ -171,7 +171,7 @@ def test_undo_of_an_edit_before_a_step_names_the_edits_that_it_takes_back(cluste
     ]
     assert list_messages(restore(browser, cluster, f"only-{first_seq}")) == ["This edit cannot be undone alone."]
     restore(browser, cluster, f"from-{first_seq}")
-    assert (list_actions(cluster), read_log(cluster).reversal.text) == (BUILT[:2], "Edits 3 to 5 are undone.")
+    assert (list_actions(cluster), read_log(cluster).reversal.text) == (BUILT[:2], "Undo took back edits 3 to 5.")
 
 
 def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_button(cluster, browser):
@@ -182,10 +182,12 @@ def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_bu
     assert re.match(r"Fails 5 edits .* Fails default/large would stay Pending", read_menu(browser))
     run_to_end(cluster)
     ended = read_menu(browser)
-    assert ended.startswith("Fails 5 edits") and "would" not in ended
+    assert ended.startswith("Fails 5 edits")
+    assert "would" not in ended
     assert "would stay Pending" in read_menu(browser, at=middle)
     services.nodes_cordon(cluster.pk, ["a"])
-    assert re.match(r"6 edits .* Fails default/large", read_menu(browser)) and "would" not in read_menu(browser)
+    assert re.match(r"6 edits .* Fails default/large", read_menu(browser))
+    assert "would" not in read_menu(browser)
 
 
 def test_a_skipped_edit_is_listed_with_its_reason_and_marks_the_button(cluster, browser):
