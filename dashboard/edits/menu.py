@@ -2,7 +2,6 @@
 
 from dataclasses import dataclass
 from hashlib import sha256
-from itertools import pairwise
 from typing import NamedTuple
 
 from dashboard.lanes.presenters.axis import format_time
@@ -12,7 +11,6 @@ from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.services.edit_removal import find_removable
-from scheduler.services.forecasts import is_forecastable, peek_forecast
 from scheduler.services.history import is_in_lineage
 from scheduler.services.withholding import screen_outcome
 from scheduler.what_if.edit_outcome import EditOutcome
@@ -42,7 +40,8 @@ class _Entry(NamedTuple):
 class EditMenu:
     """The start's mark follows the first `before_start` entries. That is None if the start is not among them.
 
-    `markers` are those of the button. Reset and Compare all go by the snapshot if nothing follows the start for them.
+    `markers` are the button's; until the next step, the status line has them.
+    Reset and Compare all go by the snapshot if they have nothing after the start.
     """
 
     entries: list[_Entry]
@@ -58,18 +57,15 @@ class EditMenu:
         return sha256(repr(self).encode()).hexdigest()[:16]
 
 
-def build_edit_menu(cluster: Cluster, log: EditLog, *, is_past: bool) -> EditMenu:
+def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
     entries, results = _list_entries(cluster, log) if log.edits else ([], [_Result()])
-    is_running = cluster.wanted == Cluster.Wanted.RUNNING
-    has_forecast = log.last is not None and log.last.outcome is None and not log.is_stepped
-    is_on_status_line = has_forecast and not (is_past or is_running or log.reversal)
     before_start = sum(edit.first_seq <= log.start_seq for edit in log.edits)
     is_start_listed = log.start_seq <= log.state_seq and (before_start > 0 or log.total == len(log.edits))
     is_start_chosen = log.start_seq in (cluster.start_seqs or ())  # otherwise the next edit may join it
     reset_target = "start" if log.state_seq > log.start_seq else "snapshot"
     return EditMenu(
         entries,
-        markers=[] if is_on_status_line else list_markers(results[-1].outcome, log, results[-1].skipped),
+        markers=list_markers(results[-1].outcome, log, results[-1].skipped) if log.is_stepped else [],
         before_start=before_start if is_start_listed else None,
         can_be_start=log.state_seq != log.start_seq or (log.is_changed and not is_start_chosen),
         reset_target=reset_target if log.is_changed else "",
@@ -90,7 +86,7 @@ def _list_entries(cluster: Cluster, log: EditLog) -> tuple[list[_Entry], list[_R
     rows = list(Edit.objects.filter(cluster_id=cluster.pk, first_seq__in=firsts))
     lineage = store.lineage(cluster.pk, log.state_seq)
     # The last event at which each edit was the latest.
-    ends = [*(_find_previous_seq(lineage, later) for _, later in pairwise(firsts)), log.state_seq]
+    ends = [*(_find_previous_seq(lineage, later) for later in firsts[1:]), log.state_seq]
     events = Event.objects.filter(cluster_id=cluster.pk, seq__in=[*firsts, *ends])
     times = dict(events.values_list("seq", "at_us"))
     removable = find_removable(rows, lineage)
@@ -113,19 +109,15 @@ def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played_us: int |
     """`played_us` is how far the run went while the edit was the latest, or None if it took no step."""
     if edit.outcome:
         return _Result(edit.outcome, edit.outcome.heading)
-    if not is_forecastable(cluster, row):
+    if row.forecast is None:
         return _Result()
-    if row.forecast is not None:
-        outcome = screen_outcome(cluster, row)
-        if "end_us" not in row.forecast:  # an earlier release worded forecasts as facts
-            return _Result(outcome, f"Forecast: {outcome.heading}")
-        end_us, skipped = row.forecast["end_us"], row.forecast["skipped"]
-    elif forecast := peek_forecast(cluster, [row]):  # a viewer's is not stored
-        outcome, end_us, skipped = forecast.outcome, forecast.end_us, len(forecast.skipped)
-    else:
-        return _Result()
+    outcome = screen_outcome(cluster, row)
+    if "end_us" not in row.forecast:  # an earlier release worded forecasts as facts
+        return _Result(outcome, f"Forecast: {outcome.heading}")
+    end_us = row.forecast["end_us"]
     has_ended = played_us is not None and end_us is not None and played_us >= end_us
-    return _Result(outcome, (has_ended and outcome.played_heading) or outcome.heading, skipped)
+    sentence = outcome.played_heading if has_ended and outcome.played_heading else outcome.heading
+    return _Result(outcome, sentence, row.forecast["skipped"])
 
 
 def _describe_undo(log: EditLog, edit: ListedEdit, *, is_removable: bool) -> tuple[str, str, str]:

@@ -9,4 +9,4 @@ register = template.Library()
 
 @register.simple_tag(takes_context=True)
 def get_edit_menu(context: template.Context) -> EditMenu:
-    return build_edit_menu(context["cluster"], context["edit_log"], is_past=bool(context.get("at")))
+    return build_edit_menu(context["cluster"], context["edit_log"])

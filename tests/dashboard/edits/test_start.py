@@ -190,6 +190,11 @@ def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_bu
     assert "would" not in read_menu(browser)
 
 
+def test_a_forecast_of_an_earlier_release_does_not_read_as_a_fact(cluster, browser):
+    Edit.objects.update(forecast={"verdict": "ok", "heading": "`default/two` is scheduled to `a`."})
+    assert "Forecast: default/two is scheduled to a." in read_menu(browser)
+
+
 def test_a_skipped_edit_is_listed_with_its_reason_and_marks_the_button(cluster, browser):
     moment = services.take_step(cluster.pk)
     head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
