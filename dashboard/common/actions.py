@@ -77,7 +77,7 @@ def _build_not_found(cluster: Cluster, name: str) -> PageNotFound:
 
 def get_return_url(request: HttpRequest, cluster: Cluster, name: str = "") -> str:
     """Return the URL to redirect to: the form's `next` if it is on this site, else the node's page or the node list."""
-    if address := sanitize_redirect(request.POST.get("next", "")):
+    if address := sanitize_redirect(request.POST.get("next") or request.GET.get("next", "")):
         return address
     return reverse("node", args=(cluster.name, name)) if name else reverse("nodes", args=(cluster.name,))
 

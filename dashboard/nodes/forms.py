@@ -7,6 +7,7 @@ from django.http import QueryDict
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.values.quantity import sign
+from scheduler.manifests.form_wording import explain_bad_quantity
 
 EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 MAX_ROWS = 200
@@ -92,8 +93,8 @@ def _validate_quantity(name: str, text: str) -> str:
     try:
         negative = sign(text) < 0
     except Invalid:
-        return f'Invalid quantity "{text}" for {name}. Examples: 4 or 500m for cpu, 16Gi for memory, 110 for pods.'
-    return f"Invalid quantity {text} for {name}: must not be negative." if negative else ""
+        return f"{name}: {explain_bad_quantity(name, text)}"
+    return f"{name}: {text} must not be negative." if negative else ""
 
 
 def _read_rows(form: QueryDict, *names: str) -> list[Any]:

@@ -14,6 +14,7 @@ from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDU
 from scheduler.engine.uniteddeployment.defaulting import apply_defaults
 from scheduler.engine.uniteddeployment.validation import validate
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.form_wording import locate_fault
 
 STRATEGIES = ("Fixed", "Adaptive", "Reserve")
 SUBSET_FIELDS = {"replicas": "replicas", "min": "minReplicas", "max": "maxReplicas"}
@@ -97,9 +98,9 @@ def attach_errors(made: DesiredSpec, faults: Iterable[Invalid]) -> None:
     for error in faults:
         name = _find_form_field(error.path, made.manifest)
         if name in made.fields:
-            made.fields[name].error = made.fields[name].error or str(error)
-        elif str(error) not in made.faults:
-            made.faults.append(str(error))
+            made.fields[name].error = made.fields[name].error or locate_fault(error)
+        elif (text := locate_fault(error)) not in made.faults:
+            made.faults.append(text)
 
 
 def _find_form_field(path: str, manifest: Manifest) -> str:

@@ -9,6 +9,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.validation import validate
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.volumes.zones import ZONE
+from scheduler.manifests.form_wording import describe_fault, locate_fault
 
 MAX_REPLICAS = 1_000_000
 _POD = "spec.template.spec"
@@ -90,6 +91,6 @@ class DeploymentForm(forms.Form):
         for error in errors:
             name = next((name for path, name in _FIELDS_BY_PATH.items() if error.path.startswith(path)), None)
             if name is None:
-                self.add_error(None, str(error))
+                self.add_error(None, locate_fault(error))
             elif name not in self.errors:
-                self.add_error(name, error.message)
+                self.add_error(name, describe_fault(error))

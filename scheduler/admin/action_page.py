@@ -10,6 +10,7 @@ from django.http import HttpRequest
 from django.template.response import TemplateResponse
 
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.manifests.form_wording import locate_fault
 
 CONFIRMED = "_confirmed"
 MAX_LISTED = 100
@@ -57,7 +58,10 @@ class ActionPage:
         return dict(self.form.cleaned_data) if is_confirmed and self.form.is_valid() else None
 
     def refuse(self, fault: Refused | Invalid) -> None:
-        self.form.add_error(None, str(fault))
+        if isinstance(fault, Refused):
+            self.form.add_error(None, str(fault))
+        else:
+            self.form.add_error(None, [locate_fault(part) for part in getattr(fault, "faults", (fault,))])
 
     def shown(self, preview: Preview, danger: bool = False) -> TemplateResponse:
         context = {

@@ -9,7 +9,7 @@ from django.core.exceptions import ValidationError
 from scheduler.admin.rows import Row, Rows, RowsWidget
 from scheduler.engine.errors import Invalid
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.manifests.check import format_validation_error
+from scheduler.manifests.form_wording import describe_fault, locate_fault, name_last_field
 from scheduler.manifests.locate import find_field_lines
 from scheduler.manifests.paths import Path, dotted
 
@@ -18,7 +18,7 @@ MAX_PATHS = 8
 
 
 def format_error_with_line(fault: Invalid, text: str) -> str:
-    """Format a validation error as the API server does, prefixed with its line in the YAML `text` if that is given."""
+    """Format a validation error with its path, and with its line in the YAML `text` if that is given."""
     return format_errors_with_lines([fault], text)[0]
 
 
@@ -28,7 +28,7 @@ def format_errors_with_lines(faults: list[Invalid], text: str) -> list[str]:
     messages = []
     for fault in faults:
         prefix = f"Line {lines[fault.path] + 1}: " if text and fault.path else ""
-        messages.append(prefix + format_validation_error(fault))
+        messages.append(prefix + locate_fault(fault))
     return messages
 
 
@@ -42,13 +42,19 @@ def mark(widget: Any, fault: ValidationError) -> None:
         widget.faults.setdefault(fault.params["row"], []).append(str(fault.message) % fault.params)
 
 
-def mark_path(widget: Any, rows: Any, place: Path, fault: Invalid) -> None:
-    """Attach a manifest validation error to a widget row, matched by index, key or the value quoted in the message."""
+def mark_path(widget: Any, rows: Any, place: Path, fault: Invalid) -> str:
+    """Attach a manifest validation error to a widget row, matched by index, key or the value quoted in the message.
+
+    Return the text to show beside the field, which edits the manifest at `place`.
+    """
+    rest = fault.path.removeprefix(dotted(place))
+    text = ": ".join(filter(None, (name_last_field(rest), describe_fault(fault))))
     if not isinstance(widget, RowsWidget) or not isinstance(rows, Rows):
-        return
-    at = _row_of(rows, fault.path.removeprefix(dotted(place)), fault.message)
-    if at is not None:
-        widget.faults.setdefault(at, []).append(fault.message)
+        return text
+    if (at := _row_of(rows, rest, fault.message)) is None:
+        return text
+    widget.faults.setdefault(at, []).append(text)
+    return f"Row {at + 1}: {text}"
 
 
 def _row_of(rows: Sequence[Row], rest: str, message: str) -> int | None:

@@ -374,18 +374,22 @@ class ManifestForm(ModelForm):
 
     def _check(self, cluster: Cluster) -> None:
         """Validate the result as the API server would, and attach each error to the matching field."""
-        text = self.data.get("manifest") or to_yaml(self.result)
+        source = self.data.get("manifest") or to_yaml(self.result)
         unknown = [] if self.paste.is_imported else refused_fields(self.result, self.stored)  # an import only warns
         errors = [*unknown, *self.list_admission_errors(cluster)]
         if any(error.path == "metadata.name" for error in errors):  # labels that repeat the name would repeat its error
             quoted = f'"{found(self.result, _NAME)}"'
             errors = [error for error in errors if error.path == "metadata.name" or quoted not in error.message]
-        for one, located in zip(errors, form_errors.format_errors_with_lines(errors, text), strict=True):
+        for one, located in zip(errors, form_errors.format_errors_with_lines(errors, source), strict=True):
             name = self.field_of(one.path)
-            if name != "manifest":
-                form_errors.mark_path(self.fields[name].widget, self[name].value(), self.parts[name], one)
             self.in_yaml.append(located)
-            self.add_error(name, located if name == "manifest" else form_errors.format_error_with_line(one, ""))
+            text = located if name == "manifest" else self.mark_fault(name, one)
+            if text not in self.errors.get(name, ()):
+                self.add_error(name, text)
+
+    def mark_fault(self, name: str, fault: Invalid) -> str:
+        """Mark the rows of a field that a validation error is about, and return the text to show beside it."""
+        return form_errors.mark_path(self.fields[name].widget, self[name].value(), self.parts[name], fault)
 
     def _check_replicas(self, cluster: Cluster) -> None:
         """Refuse a new number of replicas that the workload's autoscaler would undo, as Scale does."""

@@ -7,6 +7,7 @@ from scheduler.admin.rows import Column, Row, Rows, build_row_error
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.form_wording import locate_fault
 from scheduler.manifests.starter import build_starter_node, read_node_size
 from scheduler.services.node_changes import MAX_CLONES
 
@@ -30,7 +31,7 @@ def build_nodes(rows: Rows, is_classic: bool) -> list[Manifest]:
             for zone in zones:
                 nodes.append(build_starter_node(f"node-{len(nodes) + 1}", size, zone, is_classic))
         except Invalid as error:
-            raise build_row_error(index, f"Row {index + 1}: {error}") from None
+            raise build_row_error(index, f"Row {index + 1}: {locate_fault(error)}") from None
     return nodes
 
 

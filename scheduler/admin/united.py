@@ -15,7 +15,8 @@ from scheduler.admin.filters import NamedValues
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
 from scheduler.admin.rows import WAS, Rows
 from scheduler.admin.scale_action import ScaleAction
-from scheduler.admin.subsets import SubsetRows
+from scheduler.admin.subsets import SubsetRows, mark_count_conflict
+from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDULABLE_SECONDS, WorkloadKind
 from scheduler.engine.state.state import SimulationState
@@ -119,6 +120,10 @@ class UnitedDeploymentForm(PlacementForm):
             templates = found(manifest, TEMPLATE)
             templates[chosen_kind.field] = templates.pop(self.template.field)
         return manifest
+
+    def mark_fault(self, name: str, fault: Invalid) -> str:
+        conflict = name == "subsets" and mark_count_conflict(self.fields[name].widget, self[name].value(), fault)
+        return conflict or super().mark_fault(name, fault)
 
     def show(self, manifest: dict[str, Any]) -> None:
         super().show(manifest)

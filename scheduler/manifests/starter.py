@@ -15,6 +15,7 @@ from scheduler.engine.values import quantity
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.drafts import choose_name
+from scheduler.manifests.form_wording import explain_bad_quantity
 from scheduler.manifests.reading import Reader
 
 STARTER_SIZE = {"cpu": "4", "memory": "16Gi"}
@@ -62,7 +63,7 @@ def read_node_size(row: Mapping[str, str]) -> dict[str, str]:
         try:
             is_usable = quantity.compare(size[resource], smallest) >= 0
         except Invalid:
-            is_usable = False
+            raise Invalid(explain_bad_quantity(resource, size[resource]), resource) from None
         if not is_usable:
             expected = f"must be a quantity of at least {smallest}, such as {example}"
             raise Invalid(f'Invalid value: "{size[resource]}": {expected}', resource)

@@ -97,7 +97,7 @@ def _instant(at_us: int, row: Event) -> Iterator[TraceEvent]:
         name = f"{value['reason']} {value['object_kind']} {value['namespace']}/{value['name']}"
         details |= {"type": value["type"], "message": value["message"]}
     elif row.kind == "ProfileChanged":
-        name = "Profiles changed"
+        name = "Profiles changed" if row.payload.get("settings") is None else "Profiles or settings changed"
     elif row.kind == "ScenarioStepPlayed":
         name = f"Scenario: {row.payload['action']} {row.payload['object_kind']} {row.payload['name']}"
     if name:

@@ -52,6 +52,10 @@ class ActorFinder:
         """Return whether a user's command wrote the event. Unlike `find`, this needs no query for each event."""
         return self._find_edit(row) is not None
 
+    def starts_edit(self, row: Event) -> bool:
+        edit = self._find_edit(row)
+        return edit is not None and edit.first_seq == row.seq
+
     @cached_property
     def _creation_seq(self) -> int:
         return store.find_creation_seq(self._cluster_id)

@@ -21,6 +21,7 @@ from scheduler.services.merge import changed_paths
 from scheduler.services.purposes import read_purpose
 from scheduler.store.cache import LRUCache
 
+CHANGE_PROFILES = "Change profiles"
 KEEP_SETTINGS, RETRY = "Keep the settings", "Retry"
 _VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
 _COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a workload, node or pod
@@ -115,9 +116,14 @@ def _describe_settings(rows: QuerySet[Event]) -> Change:
         return Change("Change")
     if row.kind != "ProfileChanged":
         return Change("Load scenario", row.payload["name"]) if "name" in row.payload else Change("Cancel scenario")
+    return describe_configuration_change(row)
+
+
+def describe_configuration_change(row: Event) -> Change:
+    """Say what a `ProfileChanged` event changed. It also records settings, such as the start of the controllers."""
     events = Event.objects.filter(kind__in=("ClusterCreated", "ProfileChanged"))
     if next(_list_earlier(row, events)).payload.get("configuration", {}) != row.payload["configuration"]:
-        return Change("Change profiles")
+        return Change(CHANGE_PROFILES)
     old: dict[str, Any] = next(
         filter(None, (event.payload.get("settings") for event in _list_earlier(row, events))), {}
     )

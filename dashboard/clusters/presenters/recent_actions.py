@@ -11,6 +11,7 @@ from scheduler import store
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
 from scheduler.services.actors import ActorFinder
+from scheduler.services.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_configuration_change
 from scheduler.services.restrictions import Reader, get_visible_clusters
 
 KINDS = (*OBJECT_KINDS, *SCENARIO_KINDS, "ProfileChanged", "Reset")
@@ -59,8 +60,18 @@ def _summarize_run(cluster: Cluster, run: Iterator[Event], actors: ActorFinder) 
         yield _build_action(cluster, newest, actor, f"{many} {DONE[newest.kind]}")
         return
     for row in chain(rows, run):
-        title = build_mark(row, {} if row.kind in DONE else row.payload)["title"]
-        yield _build_action(cluster, row, actors.find(row), title)
+        if title := _describe_event(row, actors):
+            yield _build_action(cluster, row, actors.find(row), title)
+
+
+def _describe_event(row: Event, actors: ActorFinder) -> str:
+    """Return "" for a setting that nobody asked for, as when a step or a scale starts the controllers."""
+    if row.kind != "ProfileChanged":
+        return build_mark(row, {} if row.kind in DONE else row.payload)["title"]
+    action = describe_configuration_change(row).action
+    if action == CHANGE_PROFILES:
+        return "Profiles changed"
+    return "Settings changed" if actors.starts_edit(row) and action != KEEP_SETTINGS else ""
 
 
 def _build_action(cluster: Cluster, row: Event, actor: str, text: str) -> RecentAction:

@@ -127,7 +127,7 @@ def build_mark(row: Event | store.EventRow, payload: dict[str, Any]) -> Mark:
         made["sign"] = "node" if kind == "Node" else "object"
         made["title"] = f"{kind} {name.removeprefix('/')} {DONE[row.kind]}"
     elif row.kind == "ProfileChanged":
-        made["sign"], made["title"] = "profile", "Profiles changed"
+        made["sign"], made["title"] = "profile", "Profiles or settings changed"
     elif row.kind in SCENARIO_KINDS:
         made["sign"], made["title"] = "scenario", _describe_scenario_event(row.kind, payload)
     elif row.kind == "Reconciled" and payload["object_kind"] == AUTOSCALER:

@@ -14,6 +14,7 @@ from scheduler.engine.formatting import count
 from scheduler.engine.objects import Pod, decode
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values import quantity
+from scheduler.manifests.form_wording import check_quantity
 
 LONGEST = 300
 
@@ -74,7 +75,7 @@ def _build_sized_pod(simulation: Simulation, text: str) -> Pod:
     requests = {}
     for part in filter(None, text.replace(" ", ",").split(",")):
         name, _, amount = part.partition("=")
-        quantity.parse(amount)
+        check_quantity(name, amount)
         if quantity.sign(amount) < 0:
             raise Invalid(f"{part} is negative")
         requests[name] = amount

@@ -70,7 +70,7 @@ def _check_capacity(simulation: Simulation, all_nodes: Fleet, asked: NodeQuery) 
     try:
         return capacity.compute_capacity(simulation, all_nodes, asked.fit), ""
     except Invalid as error:
-        return None, f"{error}."
+        return None, f"{str(error).removesuffix('.')}."
 
 
 def _build_view(

@@ -13,6 +13,7 @@ from dashboard.nodes.presenters.labels import find_label_key
 from scheduler.engine.errors import Invalid
 from scheduler.engine.values import quantity
 from scheduler.engine.values.requests import CPU
+from scheduler.manifests.form_wording import check_quantity
 
 Mask = NDArray[np.bool_]
 _STATE_WORDS = {"ready": "ready", "cordoned": "cordoned", "schedulingdisabled": "cordoned"}
@@ -109,6 +110,7 @@ def _match_amount(fleet: Fleet, free: str | None, name: str, sign: str, text: st
     compare = _COMPARE[sign]
     if text.endswith("%"):
         return _match_percentage(fleet, free, resource, compare, text)
+    check_quantity(resource, text)
     column = fleet.free(resource) if free else fleet.used.requested[resource]
     return compare(column, quantity.milli_value(text) if resource == CPU else quantity.value(text))
 

@@ -22,6 +22,7 @@ from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.state.node_copies import list_taken_node_names
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.form_wording import locate_fault
 from scheduler.models import Cluster, Node
 from scheduler.selectors.past import read_state
 from scheduler.services.node_changes import MAX_CLONES, describe_over_capacity, new_names
@@ -77,7 +78,7 @@ def node_edit(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase
         actor, amounts = request.user.get_username(), rows.as_allocatable
         committed = services.node_edit(row.pk, name, rows.as_labels, rows.as_taints, actor, allocatable=amounts)
     except Invalid as error:
-        rows.faults.extend(map(str, getattr(error, "faults", (error,))))
+        rows.faults.extend(map(locate_fault, getattr(error, "faults", (error,))))
         return _render_edit_form(request, row, node, rows, status=400)
     except Refused as error:
         messages.error(request, str(error))

@@ -3,6 +3,7 @@ import { NOT_ONE, parsedAmount } from './amount.js';
 import { startHints } from './hints.js';
 import { startLines } from './lines.js';
 import { startOver } from './over.js';
+import { startSubsets } from './subsets.js';
 import { openTab, redraft, startTabs } from './tabs.js';
 
 const content = document.getElementById('content-main');
@@ -64,6 +65,7 @@ export const start = () => {
   const form = document.querySelector('#content-main form');
   if (form) startLines(form);
   if (form) startHints(form);
+  if (form) startSubsets(form);
 };
 
 content.addEventListener('click', (event) => {
@@ -104,7 +106,7 @@ content.addEventListener('keydown', (event) => {
 const meant = (form) => {
   const told = [...(form?.querySelectorAll('[data-panel=rows] .errorlist') ?? [])].map((one) => one.textContent).join(' ');
   const cells = [...(form?.querySelectorAll('[data-row][data-fault] [aria-invalid=true]') ?? [])].filter((one) => one.offsetWidth);
-  return cells.find((one) => one.value && told.includes(`"${one.value}"`)) ?? cells.find((one) => told.includes(`.${one.name.split('-').pop()}:`));
+  return cells.find((one) => one.value && told.includes(`"${one.value}"`)) ?? cells.find((one) => told.includes(` ${one.name.split('-').pop()}:`));
 };
 
 start();

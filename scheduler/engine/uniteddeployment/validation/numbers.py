@@ -10,6 +10,7 @@ from scheduler.engine.uniteddeployment.numbers import parse_replicas
 from scheduler.engine.uniteddeployment.validation.subsets import SUBSETS
 from scheduler.engine.validation.rules import invalid_value
 
+MIXED_COUNTS = "subset.replicas and subset.minReplicas/subset.maxReplicas are mutually exclusive in a topology"
 _NO_MAXIMUM = 1_000_000
 
 
@@ -22,9 +23,7 @@ def validate_replicas(ud: UnitedDeployment) -> Iterator[Invalid]:
     given = [number for number in fixed if number is not None]
     bounded = any(one.min_replicas is not None or one.max_replicas is not None for one in ud.subsets)
     if given and bounded:
-        yield _build_subsets_error(
-            "subset.replicas and subset.minReplicas/subset.maxReplicas are mutually exclusive in a topology"
-        )
+        yield _build_subsets_error(MIXED_COUNTS)
     elif bounded:
         yield from _validate_bounds(ud, bounds)
     else:

@@ -14,6 +14,7 @@ from scheduler.engine.validation.rules import forbidden, invalid_value, required
 from scheduler.engine.values import syntax
 
 SUBSETS = "spec.topology.subsets"
+ADAPTIVE_REPLICAS = "subset.replicas can not be used with the Adaptive strategy"
 
 
 def validate_subsets(ud: UnitedDeployment) -> Iterator[Invalid]:
@@ -25,7 +26,7 @@ def validate_subsets(ud: UnitedDeployment) -> Iterator[Invalid]:
         seen.add(subset.name)
         yield from _validate_placement(path, subset)
         if ud.adaptive and subset.replicas is not None:
-            yield forbidden(f"{path}.replicas", "subset.replicas can not be used with the Adaptive strategy")
+            yield forbidden(f"{path}.replicas", ADAPTIVE_REPLICAS)
 
 
 def _validate_name(path: str, name: str, seen: set[str]) -> Iterator[Invalid]:

@@ -1,0 +1,70 @@
+"""Words the API server's validation errors for someone who fills in a form."""
+
+import re
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import capitalize, is_bytes
+from scheduler.engine.values import quantity
+
+_INVALID_VALUE = re.compile(r'(?:Invalid|Unsupported) value: (?:("(?:[^"\\]|\\.)*"|-?[\d.]+): )?(.*)', re.DOTALL)
+_SIZE = re.compile(r"(\d+(?:\.\d+)?) ?([kmgtp])(i?)b?", re.IGNORECASE)
+_LAST_STEP = re.compile(r"(?:\[([^\]]*[^\]\d][^\]]*)\]|(\w+))(?:\[\d+\])*$")
+_NOT_QUANTITIES = (quantity.BAD_SHAPE, quantity.BAD_SUFFIX, quantity.BAD_NUMBER)
+_ENDS = "with a letter or digit at both ends"
+_SYNTAX_RULES = {
+    "RFC 1123 subdomain": f"Use lower-case letters, digits, “-” and “.”, {_ENDS}.",
+    "RFC 1123 label": f"Use lower-case letters, digits and “-”, {_ENDS}.",
+    "a qualified name must": f"Use a name such as tier or example.com/tier, {_ENDS}.",
+    "must consist of alphanumeric": f"Use letters, digits, “-”, “_” and “.”, {_ENDS}.",
+    "a valid label must": f"Use letters, digits, “-”, “_” and “.”, {_ENDS}.",
+}
+
+
+def explain_bad_quantity(resource: str, text: str) -> str:
+    """Say that `text` is no quantity, and how to write what it seems to mean."""
+    advice = "a number, such as 2"
+    if resource.endswith("cpu"):
+        advice = "cores or millicores, such as 2 or 500m"
+    elif size := _SIZE.fullmatch(text.strip()):
+        number, unit = size[1], size[2].upper()
+        decimal = "" if size[3] else f"{number}{'k' if unit == 'K' else unit} or "
+        advice = f"{decimal}{number}{unit}i"
+    elif resource.endswith(("memory", "storage")) or is_bytes(resource):
+        advice = "a size, such as 512Mi or 16Gi"
+    return f'"{text}" is not a quantity. Use {advice}.'
+
+
+def check_quantity(resource: str, text: str) -> None:
+    """Raise `Invalid` with `explain_bad_quantity` unless `text` is a quantity."""
+    try:
+        quantity.parse(text)
+    except Invalid as error:
+        raise Invalid(explain_bad_quantity(resource, text)) if error.message in _NOT_QUANTITIES else error from None
+
+
+def name_last_field(path: str) -> str:
+    """Return the last name or key of a field path: `memory` for `spec.containers[0].resources.requests[memory]`."""
+    step = _LAST_STEP.search(path)
+    return step[1] or step[2] if step else ""
+
+
+def describe_fault(fault: Invalid) -> str:
+    """Return the error without its path, its API prefix and its regular expressions."""
+    if fault.message.startswith("Required value"):
+        return capitalize(fault.message.removeprefix("Required value").removeprefix(": ")) or "A value is required."
+    if not (invalid := _INVALID_VALUE.fullmatch(fault.message)):
+        return capitalize(fault.message.removeprefix("Forbidden: "))
+    value, complaint = invalid[1] or "", invalid[2]
+    if complaint in _NOT_QUANTITIES:
+        return explain_bad_quantity(name_last_field(fault.path), value.removeprefix('"').removesuffix('"'))
+    if "regex used for validation" in complaint:
+        rule = next((rule for text, rule in _SYNTAX_RULES.items() if text in complaint), complaint)
+        return f"{value} is not allowed. {rule}"
+    if not value:
+        return capitalize(complaint)
+    return f"{value} {complaint}" if complaint.startswith(("must ", "is ", "may ")) else f"{value}: {complaint}"
+
+
+def locate_fault(fault: Invalid) -> str:
+    """Return `describe_fault` after the field's path, for an error that stands beside no field."""
+    return f"{fault.path}: {describe_fault(fault)}" if fault.path else fault.message
