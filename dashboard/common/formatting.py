@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 
 from scheduler.engine.clock import parse_time
-from scheduler.engine.formatting import age, count, join_words
+from scheduler.engine.formatting import age, compute_percent, count, join_words
 from scheduler.engine.formatting import format_amount as quantity
 from scheduler.reports.short_names import common_prefix_length
 
@@ -33,7 +33,7 @@ def format_cores(milli: int) -> str:
 
 def format_percent(part: float, whole: float) -> str:
     """Format a percentage, rounded down as in `kubectl describe node`. Return "" if `whole` is 0."""
-    return f"{int(part * 100 / whole)}%" if whole else ""
+    return f"{compute_percent(part, whole)}%" if whole else ""
 
 
 def format_clock(now_us: int, start_us: int) -> str:

@@ -18,7 +18,7 @@ class Card(TypedDict):
     wakes: NotRequired[str]  # unschedulable: the events that it waits for, e.g. "Pod/Delete and 6 more"
     backoff_start_us: NotRequired[int]
     backoff_end_us: NotRequired[int]
-    backoff: NotRequired[str]  # "Attempt 3: 4s (1, 2, 4), released at 12.0s"
+    backoff: NotRequired[str]  # "Third backoff: 4s"
     release_us: NotRequired[int]  # the flush that moves it from BackoffQ to ActiveQ, if there will be one
     may_pop_early: NotRequired[bool]
     flush_us: NotRequired[int]  # when the five-minute flush takes it

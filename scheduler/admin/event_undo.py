@@ -11,8 +11,6 @@ from django.utils.safestring import SafeString
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
-from scheduler.selectors.edits import load_edits
-from scheduler.services.edit_wording import describe_edit
 from scheduler.services.forecasts import list_edits_since
 
 
@@ -30,12 +28,12 @@ def _render_buttons(cluster: Cluster, events: list[Event], next_url: str) -> Ite
     for index, edit in enumerate(edits):
         if event := next((event for event in events if edit.first_seq <= event.seq <= edit.last_seq), None):
             button = format_html(
-                '<button class="button" formaction="{}" name="range" value="{}-{}">Undo “{}”</button>'
+                '<button class="button" formaction="{}" name="range" value="{}-{}">Undo edit {}</button>'
                 '<span class="quiet">{}</span>',
                 address,
                 edit.first_seq,
                 cluster.seq,
-                describe_edit(cluster, edit).title,
+                index + 1,
                 _describe_losses(cluster, edit, later_edits=len(edits) - index - 1),
             )
             yield event.pk, button
@@ -46,4 +44,4 @@ def _describe_losses(cluster: Cluster, edit: Edit, later_edits: int) -> str:
         return "Returns to the old run."
     if later_edits:
         return f"Also takes back {count(later_edits, 'later edit')}, and any steps since."
-    return "Also takes back the steps since." if load_edits(cluster.pk, cluster.seq).is_stepped else ""
+    return "Also takes back any steps since." if cluster.seq > edit.end_seq else ""

@@ -6,6 +6,7 @@ from typing import Literal, get_args
 from msgspec import Struct
 
 from scheduler.engine.cluster.node_tree import zone_of
+from scheduler.engine.formatting import compute_percent
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.pool_labels import get_pool_name
@@ -30,7 +31,7 @@ class PodGroup(Struct, frozen=True, omit_defaults=True):
 
 
 class NodeTile(Struct, omit_defaults=True):
-    """A node on a map. `cpu` and `memory` are requested percentages, and `pods` excludes DaemonSet pods.
+    """A node on a map. `cpu` and `memory` are requested percentages. `pods` are drawn, and `node_bound_pods` are not.
 
     An answer sets the rest. Of the pods, `moved` are drawn as ones that move or are new, and `stuck` as ones in
     trouble. If `groups` is set, only those pods are drawn. `label` replaces the shortened name, `note` is a few words
@@ -55,6 +56,7 @@ class NodeTile(Struct, omit_defaults=True):
     groups: list[PodGroup] | None = None
     label: str = ""
     is_dimmed: bool = False
+    node_bound_pods: int = 0
 
     def list_groups(self) -> list[PodGroup]:
         """Return the pods to draw. Those that matter come first, because not all may fit."""
@@ -76,9 +78,10 @@ def list_tiles(state: SimulationState, names: Collection[str] | None = None) -> 
     nodes = (node for node in list_nodes(state) if names is None or node.name in names)
     for node in sorted(nodes, key=lambda node: node.name):
         row = columns.row_of[node.name]
-        cpu, memory = (round(100 * used[row] / total[row]) if total[row] else 0 for used, total in amounts.values())
-        pods = sum(not is_node_bound(info.pod) for info in state.cluster.pods_on(node.name))
-        tile = NodeTile(node.name, zone_of(node), get_pool_name(node), cpu, memory, pods)
+        cpu, memory = (compute_percent(used[row], total[row]) for used, total in amounts.values())
+        are_bound = [is_node_bound(info.pod) for info in state.cluster.pods_on(node.name)]
+        tile = NodeTile(node.name, zone_of(node), get_pool_name(node), cpu, memory, are_bound.count(False))
+        tile.node_bound_pods = are_bound.count(True)
         if is_down(node):
             tile.state, tile.note = "not-ready", "NotReady"
         elif STARTING in node.annotations:

@@ -16,7 +16,16 @@ from scheduler.analysis.workloads import is_workload
 from scheduler.diagnosis.node_faults import are_alike, extend_remedies, is_same_fault
 from scheduler.diagnosis.pods import Outcome
 from scheduler.diagnosis.problems import Problem
-from scheduler.engine.formatting import age, count, join_sentences, join_words, list_names, list_some, strip_markup
+from scheduler.engine.formatting import (
+    age,
+    capitalize,
+    count,
+    join_sentences,
+    join_words,
+    list_names,
+    list_some,
+    strip_markup,
+)
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.state.work import KARPENTER
 from scheduler.engine.uniteddeployment.ignored_fields import format_subsets
@@ -118,6 +127,13 @@ class Finding:
     @property
     def status(self) -> Status:
         return self.symptoms[0].status
+
+    @property
+    def label(self) -> str:
+        """The status for people. Only workloads are counted as down, so bare pods get their state, such as Pending."""
+        down = [symptom for symptom in self.symptoms if symptom.status is Status.DOWN]
+        is_bare = self.status is Status.DOWN and not any(is_workload(symptom.subject) for symptom in down)
+        return capitalize((is_bare and self.symptoms[0].state) or self.status)
 
     @property
     def id(self) -> str:

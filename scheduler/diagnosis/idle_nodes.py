@@ -7,7 +7,7 @@ from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.causes import Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, get_created_us
 from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import THRESHOLD
-from scheduler.engine.formatting import count, list_names
+from scheduler.engine.formatting import compute_percent, count, list_names
 from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey
@@ -69,7 +69,7 @@ def list_kept_nodes(evidence: Evidence) -> Iterator[RootCause]:
         is_idle = shares[node.name] < THRESHOLD and not evidence.is_recent(get_created_us(node), OPERATION_US)
         if is_idle and not node.spec.unschedulable and (reasons := list(islice(rules.list_reasons(node), 3))):
             key, owner = ("Node", "", node.name), rules.owners[node.name]
-            text = f"Only {shares[node.name]:.0%} of it is requested, but {'; '.join(reasons)}."
+            text = f"Only {compute_percent(shares[node.name])}% of it is requested, but {'; '.join(reasons)}."
             advice = "podium what-if scale-down shows which nodes can go."
             remedies = tuple(filter(None, [suggest_removal_remedy(rules, node)]))
             title = f"{owner[2]} keeps the underused {format_key(key)}"

@@ -20,6 +20,11 @@ def count(number: int, noun: str, plural: str = "") -> str:
     return f"{number:,} {noun if number == 1 else plural or noun + 's'}"
 
 
+def compute_percent(part: float, whole: float = 1) -> int:
+    """Return a percentage, rounded down as in `kubectl describe node`, or 0 if `whole` is 0."""
+    return int(part * 100 / whole + 1e-9) if whole else 0  # 0.29 * 100 is just below 29
+
+
 def join_words(words: Sequence[str], conjunction: str = "and") -> str:
     """Join words as an English list: `a`, `a and b`, `a, b and c`."""
     if len(words) < 2:

@@ -64,7 +64,7 @@ def _layers(cycle: Cycle, scores: Scores, names: list[str], best: list[int]) -> 
     skipped = [one.name for one in cycle.trace.score_plugins if one.skipped]
     if skipped:
         lines.append(f"  Skipped for this pod: {', '.join(skipped)}.")
-    return section("Scores: raw → normalized → weighted", lines)
+    return section("Scores: raw → reduced → weighted", lines)
 
 
 def _cell(scores: Scores, name: str, at: int) -> str:

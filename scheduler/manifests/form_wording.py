@@ -10,6 +10,7 @@ _INVALID_VALUE = re.compile(r'(?:Invalid|Unsupported) value: (?:("(?:[^"\\]|\\.)
 _SIZE = re.compile(r"(\d+(?:\.\d+)?) ?([kmgtp])(i?)b?", re.IGNORECASE)
 _LAST_STEP = re.compile(r"(?:\[([^\]]*[^\]\d][^\]]*)\]|(\w+))(?:\[\d+\])*$")
 _NOT_QUANTITIES = (quantity.BAD_SHAPE, quantity.BAD_SUFFIX, quantity.BAD_NUMBER)
+_SUPPORTED = "supported values: "
 _ENDS = "with a letter or digit at both ends"
 _SYNTAX_RULES = {
     "RFC 1123 subdomain": f"Use lower-case letters, digits, “-” and “.”, {_ENDS}.",
@@ -60,11 +61,14 @@ def describe_fault(fault: Invalid) -> str:
     if "regex used for validation" in complaint:
         rule = next((rule for text, rule in _SYNTAX_RULES.items() if text in complaint), complaint)
         return f"{value} is not allowed. {rule}"
+    if complaint.startswith(_SUPPORTED):
+        return f"{value} is not allowed. Use one of {complaint.removeprefix(_SUPPORTED)}."
     if not value:
         return capitalize(complaint)
     return f"{value} {complaint}" if complaint.startswith(("must ", "is ", "may ")) else f"{value}: {complaint}"
 
 
 def locate_fault(fault: Invalid) -> str:
-    """Return `describe_fault` after the field's path, for an error that stands beside no field."""
-    return f"{fault.path}: {describe_fault(fault)}" if fault.path else fault.message
+    """Return the error with its field's path, as it stands beside no field."""
+    is_about_value = fault.path and _INVALID_VALUE.fullmatch(fault.message)
+    return f"{fault.path}: {describe_fault(fault)}" if is_about_value else str(fault)

@@ -154,7 +154,7 @@ class ProblemReport:
     def _build_sections(self) -> list[Section]:
         return [
             Section(
-                [str(number), finding.status.capitalize(), format_plain(finding.heading), finding.age],
+                [str(number), finding.label, format_plain(finding.heading), finding.age],
                 format_plain(join_sentences(finding.describe_briefly(), finding.describe_doubt())),
                 [Detail(label, format_plain(text)) for label, text, _ in self._select_advice(finding)],
                 [detail._replace(text=format_plain(detail.text)) for detail in self._list_details(finding)],

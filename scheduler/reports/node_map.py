@@ -264,7 +264,10 @@ def _describe_pods(tile: NodeTile) -> str:
     for group in tile.list_groups():
         pods[group.state] += group.pods
     marked = [f"{pods[state]:,} {name}" for state, name in _POD_NAMES.items() if pods[state]]
-    return ", ".join([count(tile.pods, "pod")] * _is_running(tile) + marked)
+    total = count(tile.pods + tile.node_bound_pods, "pod")
+    if tile.node_bound_pods:
+        total += f" ({tile.node_bound_pods:,} DaemonSet or static)"
+    return ", ".join([total] * _is_running(tile) + marked)
 
 
 def _build_table(tiles: list[NodeTile]) -> Table:
@@ -280,7 +283,7 @@ def _build_table(tiles: list[NodeTile]) -> Table:
         ]
         for tile in listed
     ]
-    head = ("Node", "Zone", "Pool", "State", "Pods (no DaemonSet or static)", "CPU requested", "Memory requested")
+    head = ("Node", "Zone", "Pool", "State", "Pods", "CPU requested", "Memory requested")
     return Table("Nodes", head, rows, (5, 6), _count_nodes(tiles) - len(rows))
 
 

@@ -355,7 +355,7 @@ def autoscaled_create(name: str = AUTOSCALED_NAME, **options: Unpack[DemoOptions
 
 
 def _create_classic(name: str = CLASSIC_NAME, **options: Unpack[DemoOptions]) -> Cluster:
-    description = "Step this cluster in the Map and reduce view to see the scheduler of Kubernetes 1.16 break a tie."
+    description = "Step this cluster on the board to see the scheduler of Kubernetes 1.16 break a tie."
     manifests = build_classic_manifests()
     seed = 5  # its first tie has the same draws as the lesson on 1.16
     return _create_demo(name, manifests, options, ONE_CYCLE_A_SECOND, description, version=CLASSIC_VERSION, seed=seed)

@@ -1,6 +1,7 @@
 // One table of keys. Pages add what works on them; `?` lists exactly these. Single letters can be switched off.
 import { h } from './dom.js';
 import { byKeys } from './keyboard.js';
+import { listPhases } from './phase-sentences.js';
 
 // The order of the list, by what one reaches for first.
 const ORDER = ['S', 'B', 'Space', '⇧R', 'End', '[', ']', '↑ ↓ ← →', '→', '←', 'Enter', 'Esc', '/', 'Ctrl K', '?'];
@@ -68,6 +69,7 @@ export function startKeys() {
   const open = (click) => {
     dialog.toggleAttribute('data-touched', Boolean(click) && byKeys(false, true));
     list(dialog.querySelector('[data-keys-list]'));
+    listPhases(dialog.querySelector('[data-phase-list]'));
     dialog.showModal();
   };
   bind('?', 'this list', open);

@@ -1,7 +1,8 @@
 // @ts-check
 // What each phase of a scheduling cycle does, as the rest of a sentence that starts with its name.
+import { h } from './dom.js';
 
-export const MAIN_PHASES = ['Pop', 'Filter', 'Map', 'Reduce', 'Sum', 'Select', 'Bind'];
+const MAIN_PHASES = ['Pop', 'Filter', 'Map', 'Reduce', 'Sum', 'Select', 'Bind'];
 
 /** @type {Record<string, string>} */
 export const PHASE_SENTENCES = {
@@ -18,3 +19,8 @@ export const PHASE_SENTENCES = {
   Reserve: 'sets the node’s resources aside, so that the next cycle need not wait.',
   Bind: 'assigns the pod to the node.',
 };
+
+/** @param {Element} list */
+export function listPhases(list) {
+  list.replaceChildren(...MAIN_PHASES.map((name) => h('li', {}, h('b', {}, name), ` ${PHASE_SENTENCES[name]}`)));
+}

@@ -78,7 +78,7 @@ def test_a_pod_is_followed_through_all_three_queues(visit, site, version, flush,
     expect(page.locator(".qd-event")).to_have_text("A node was addedlarge")
     act(services.clock_advance, START_US + 500_000)
     expect(page.get_by_role("timer")).to_have_text("in 1.5s")
-    expect(page.locator(".qd-backoffs p")).to_have_text("Attempt 1: 1s, released at 2.0s")
+    expect(page.locator(".qd-backoffs p")).to_have_text("First backoff: 1s")
     act(services.clock_advance)
     act(services.cycle_step)
     assert places == ["active", "unschedulable", "backoff", "backoff", "active", "bound"]

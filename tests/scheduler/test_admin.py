@@ -111,25 +111,23 @@ def test_waiting_pods_move_when_an_edit_in_the_admin_helps_them(cluster, admin_c
         pytest.param(
             "taints",
             [("dedicated", "db", "Never")],
-            'spec.taints[0].effect: Unsupported value: "Never": supported values: "NoSchedule",',
+            'Row 1: effect: "Never" is not allowed. Use one of "NoSchedule",',
             id="effect",
         ),
-        pytest.param("taints", [("", "db", "NoSchedule")], "spec.taints[0].key: Invalid value", id="taint without key"),
+        pytest.param("taints", [("", "db", "NoSchedule")], 'Row 1: key: "" is not allowed', id="taint without key"),
         pytest.param("labels", [("", "red")], "Row 1: Required value", id="label without key"),
         pytest.param("labels", [("team", "red"), ("team", "blue")], 'Row 2: Duplicate value: "team"', id="label twice"),
-        pytest.param(
-            "labels", [("team", "not a value")], 'metadata.labels: Invalid value: "not a value"', id="label value"
-        ),
+        pytest.param("labels", [("team", "not a value")], 'Row 1: "not a value" is not allowed', id="label value"),
         pytest.param(
             "allocatable",
             [("cpu", "lots")],
-            'status.allocatable[cpu]: Invalid value: "lots": quantities must match the regular expression',
+            'Row 1: cpu: "lots" is not a quantity. Use cores or millicores',
             id="quantity",
         ),
         pytest.param(
             "allocatable",
             [("pods", "110"), ("cpu", "-1")],
-            'status.allocatable[cpu]: Invalid value: "-1": must be greater than or equal to 0',
+            'Row 2: cpu: "-1" must be greater than or equal to 0',
             id="negative",
         ),
         pytest.param("manifest", "kind: [", "Line", id="broken YAML"),
@@ -278,8 +276,8 @@ def test_a_united_deployment_that_the_webhook_refuses_is_told_at_its_field(clust
     manifest = {**row.manifest, "spec": {**row.manifest["spec"], "topology": {"subsets": subsets}}}
     answer = save(admin_client, row, manifest=json.dumps(manifest))
     assert errors(answer)["subsets"] == [
-        "spec.topology.subsets: Invalid value: the sum of the subsets' replicas 4 is greater than spec.replicas 3",
-        "spec.topology.subsets: Invalid value: all subsets are given replicas, and their sum 4 is not spec.replicas 3",
+        "The sum of the subsets' replicas 4 is greater than spec.replicas 3",
+        "All subsets are given replicas, and their sum 4 is not spec.replicas 3",
     ]
     row.refresh_from_db()
     assert "replicas" not in row.manifest["spec"]["topology"]["subsets"][0]

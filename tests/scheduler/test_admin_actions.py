@@ -76,7 +76,7 @@ def test_a_taint_is_added_to_many_nodes_and_replaces_one_of_its_key_and_effect(c
     ("cells", "message"),
     [
         (("", "", ""), "Required value"),
-        (("team", "a", "Never"), "spec.taints[0].effect: Unsupported value: &quot;Never&quot;"),
+        (("team", "a", "Never"), "effect: &quot;Never&quot; is not allowed"),
     ],
 )
 def test_a_taint_that_makes_no_sense_is_told_and_changes_nothing(cells, message, cluster, admin_client):
@@ -107,7 +107,7 @@ def test_labels_are_set_and_removed_on_many_nodes(cluster, admin_client):
     change_labels("new", "old")
     assert "at least one label" in asked(change_labels(""))
     assert "both set and removed" in asked(change_labels("new", "new"))
-    assert "Invalid value" in asked(change_labels("a b", "new"))
+    assert "is not allowed" in asked(change_labels("a b", "new"))
     assert [node.manifest["metadata"]["labels"] for node in Node.objects.all()] == expected
 
 

@@ -132,7 +132,7 @@ def test_an_emptied_yaml_tab_does_not_save_the_draft(admin_client):
 def test_cordoning_a_node_with_malformed_taints_reports_them(admin_client):
     services.cluster_create("c")
     text = to_yaml(a_node("n") | {"spec": {"taints": ["gpu=true:NoSchedule"]}})
-    assert "spec.taints[0]" in str(errors(add(admin_client, Node, manifest=text, unschedulable="on")))
+    assert "Expected an object, got a string" in str(errors(add(admin_client, Node, manifest=text, unschedulable="on")))
 
 
 def test_listed_copies_are_not_announced_as_additional(admin_client):

@@ -76,7 +76,7 @@ Ranking of 3 feasible nodes
   2.  c       449  -25: NodeResourcesFit -19, NodeResourcesBalancedAllocation -6
   3.  b       174  -300: TaintToleration -300
 
-Scores: raw → normalized → weighted
+Scores: raw → reduced → weighted
   plugin                           weight              a              c             b
   TaintToleration                       3  0 → 100 → 300  0 → 100 → 300     1 → 0 → 0
   NodeResourcesFit                      1   81 → 81 → 81   62 → 62 → 62  81 → 81 → 81
@@ -97,8 +97,8 @@ def test_a_node_is_told_step_by_step(capsys, tmp_path):
         "      cpu     1000m ≤ 4000m − 0m     yes",
         "  TaintToleration: 1 → 0 → 0",
         "      old:PreferNoSchedule  PreferNoSchedule, not tolerated  1",
-        "      normalised            100 − 100                        0",
-        "      weighted              0 × 3                            0    normalized × weight",
+        "      reduced               100 − 100                        0",
+        "      weighted              0 × 3                            0    reduced × weight",
     ):
         assert line in steps.splitlines(), line
     assert "Scores of " in steps

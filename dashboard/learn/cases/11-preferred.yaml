@@ -11,7 +11,7 @@ ask: where
 pod: shop/api
 answer: node-a
 explanation: |
-  A preference affects only scoring. `NodeAffinity` normalizes its best node to 100 and has weight 2: 200 points for
+  A preference affects only scoring. `NodeAffinity` scales its best node to 100 and has weight 2: 200 points for
   `node-a`.
 
   `node-b` gains less from its free resources: `NodeResourcesFit` has weight 1 and scores it 90, against 15 for
@@ -22,7 +22,7 @@ tasks:
   change:
   - {kind: Pod, metadata: {name: api, namespace: shop}, spec: {affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: disk, operator: In, values: [ssd]}]}}]}}}}
   answer: node-a
-  because: "Nothing changes: Reduce normalizes the highest sum to 100. Weights matter only relative to the pod's other preferences."
+  because: "Nothing changes: Reduce scales the highest sum to 100. Weights matter only relative to the pod's other preferences."
 ---
 apiVersion: v1
 kind: Node

@@ -1,6 +1,5 @@
-"""Words a pod's backoff: its attempt, the doubling that led to its length, and the flush that ends it."""
+"""Words a pod's backoff: which one it is, and how long."""
 
-from dashboard.common.formatting import format_clock
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.events import Entry
 from scheduler.engine.queue.backoff import Backoff
@@ -8,51 +7,31 @@ from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us
 
-_MAX_LISTED = 5
+_ORDINALS = ("First", "Second", "Third", "Fourth", "Fifth", "Sixth", "Seventh", "Eighth", "Ninth", "Tenth")
 
 
 def describe_backoff(simulation: Simulation, queued: QueuedPod) -> str:
-    """Describe a pod in BackoffQ: "Attempt 3: 4s (1, 2, 4), released at 12.0s"."""
+    """Describe a pod in BackoffQ: "Third backoff: 4s"."""
     entry = queued.entry
-    text = f"Attempt {entry.attempts:,}"
-    if entry.consecutive_errors:
-        text += " (error)"
-    if length := _describe_length(simulation, entry):
-        text += f": {length}"
-    release_us = get_backoff_release_us(simulation, queued)
-    if release_us is None:
-        return f"{text}, but the flush is off"
-    return f"{text}, released at {_format_moment(release_us, simulation.start_us)}"
-
-
-def _describe_length(simulation: Simulation, entry: Entry) -> str:
-    """Return "4s (1, 2, 4)", or "" if the pod's expiry does not follow from its last failure and today's settings."""
-    backoff = simulation.queue.backoff
     failures = entry.backoff_count if simulation.settings.behavior.is_classic else entry.failures
+    text = _name_backoff(failures)
+    if entry.consecutive_errors:
+        text += " after an error"
+    if length := _describe_length(simulation.queue.backoff, entry, failures):
+        text += f": {length}"
+    return f"{text}, but the flush is off" if get_backoff_release_us(simulation, queued) is None else text
+
+
+def _name_backoff(failures: int) -> str:
+    if not failures:
+        return "Backoff"
+    return f"{_ORDINALS[failures - 1]} backoff" if failures <= len(_ORDINALS) else f"Backoff {failures:,}"
+
+
+def _describe_length(backoff: Backoff, entry: Entry, failures: int) -> str:
+    """Return "4s", or "" if the pod's expiry does not follow from its last failure and today's settings."""
     length_us = backoff.duration_us(failures)
     end_us = entry.timestamp_us + length_us
     if not length_us or entry.backoff_expiry_us not in (end_us, end_us - end_us % SECOND_US):
         return ""
-    length = f"{length_us // SECOND_US}s"
-    return f"{length} ({_format_doubling(backoff, failures)})" if failures > 1 else length
-
-
-def _format_doubling(backoff: Backoff, failures: int) -> str:
-    lengths = []
-    for failure in range(1, failures + 1):
-        length_us = backoff.duration_us(failure)
-        if length_us == backoff.max_us:
-            lengths.append(f"max {length_us // SECOND_US}")
-            break
-        lengths.append(str(length_us // SECOND_US))
-    if len(lengths) > _MAX_LISTED:
-        lengths[2:-2] = ["…"]
-    return ", ".join(lengths)
-
-
-def _format_moment(at_us: int, start_us: int) -> str:
-    """Format a time as seconds in the first minute, and from then on as the clock shows it."""
-    milliseconds = (at_us - start_us) // 1000
-    if milliseconds < 60_000:
-        return f"{milliseconds / 1000}s"
-    return format_clock(at_us, start_us).removesuffix(".000")
+    return f"{length_us // SECOND_US}s{' (maximum)' if length_us == backoff.max_us else ''}"

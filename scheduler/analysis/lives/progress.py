@@ -25,6 +25,10 @@ class _Standing(NamedTuple):
     terminating: int
     is_rollout: bool
 
+    @property
+    def active(self) -> int:
+        return self.placed + self.pending + self.stranded
+
 
 def describe_progress(lives: Lives, seq: int) -> str:
     """Return a sentence on the workload that changed last, or "" if it has all its pods in place."""
@@ -38,6 +42,8 @@ def describe_progress(lives: Lives, seq: int) -> str:
     noun = "new pod" if standing.is_rollout else "pod"
     if standing.wanted is None:
         share = f"{count(placed, noun)} placed"
+    elif standing.active > standing.wanted and not standing.is_rollout:
+        share = f"{count(standing.active, noun)}, {standing.wanted:,} wanted"
     elif placed > standing.wanted or not standing.wanted:
         share = f"{count(placed, noun)} placed, {standing.wanted:,} wanted"
     else:
@@ -62,7 +68,10 @@ def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, Workl
 
 def _describe_end(family: Family, seq: int, summary: WorkloadSummary) -> str:
     standing, name = _measure(family, seq), format_name(family.owner)
-    ready = ", ".join([f"{summary.ready:,} of {count(summary.desired, 'pod')} Ready", *_list_details(standing)])
+    share = f"{summary.ready:,} of {count(summary.desired, 'pod')} Ready"
+    if standing.active > summary.desired and not standing.is_rollout:
+        share = f"{count(standing.active, 'pod')}, {summary.desired:,} wanted: {summary.ready:,} Ready"
+    ready = ", ".join([share, *_list_details(standing)])
     if not standing.is_rollout:
         return f"`{name}` has {ready}."
     if not standing.old and min(standing.updated, summary.ready) >= summary.desired:

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from scheduler.engine.cluster.affinity_terms import get_valid_terms, incoming_terms
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.current_node import find_matching_domains
-from scheduler.engine.formatting import format_readable
+from scheduler.engine.formatting import compute_percent, format_readable
 from scheduler.engine.framework.node_labels import describe_node_selector
 from scheduler.engine.framework.parties import group_pods, name_object
 from scheduler.engine.labels import NodeSelector, preferred_terms
@@ -90,7 +90,7 @@ def _measure_share(cycle: Cycle, node: Node, resource: str) -> float:
 
 def _compare_balance(cycle: Cycle, winner: Node, rival: Node) -> Iterator[str]:
     here, there = (
-        " and ".join(f"{_measure_share(cycle, node, resource):.0%}" for resource in _RESOURCES)
+        " and ".join(f"{compute_percent(_measure_share(cycle, node, resource))}%" for resource in _RESOURCES)
         for node in (winner, rival)
     )
     yield f"requests would take {here} of the cpu and memory of `{winner.name}`, but {there} of `{rival.name}`"

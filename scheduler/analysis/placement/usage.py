@@ -6,7 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import format_readable
+from scheduler.engine.formatting import compute_percent, format_readable
 from scheduler.engine.framework.fixes.requests import amount_of
 from scheduler.engine.framework.parties import PodGroup, group_pods, name_object
 from scheduler.engine.objects import Node, Pod, PodMetrics
@@ -30,8 +30,9 @@ class _HiddenLoad:
     def describe(self) -> str:
         excess = format_readable(self.resource, self.user.amount)
         return (
-            f"Pods use {self.used:.0%} of the {self.resource} of `{self.node}`, but the scheduler sees only the "
-            f"{self.requested:.0%} requested. {name_object(self.user.key)} uses {excess} more than it requests."
+            f"Pods use {compute_percent(self.used)}% of the {self.resource} of `{self.node}`, "
+            f"but the scheduler sees only the {compute_percent(self.requested)}% requested. "
+            f"{name_object(self.user.key)} uses {excess} more than it requests."
         )
 
 

@@ -80,7 +80,7 @@ def explain_cell(cycle: Cycle, algorithm: str, row: int) -> ScoreSteps:
     scores, place = _locate_score(cycle, algorithm, row)
     raw = scores.raw[algorithm]
     number, weight = int(scores.normalized[algorithm][place]), scores.weights[algorithm]
-    times = Step("weighted", "multiply", (number, weight), number * weight, "normalized × weight")
+    times = Step("weighted", "multiply", (number, weight), number * weight, "reduced × weight")
     return ScoreSteps(explain_score(cycle, algorithm, row), explain_normalize(cycle, algorithm, raw, place), [times])
 
 
@@ -107,7 +107,7 @@ def explain_normalize(cycle: Cycle, algorithm: str, raw: Int64Array, place: int)
         return plugin.explain_normalize(cycle.scoring, raw, place)
     number = int(raw[place])
     top = plugin.max_score if isinstance(plugin, Priority) else MAX_NODE_SCORE
-    return [Step("normalised", "value", (number,), number, f"already in the range 0 to {top}")]
+    return [Step("reduced", "value", (number,), number, f"already in the range 0 to {top}")]
 
 
 def _locate_score(cycle: Cycle, algorithm: str, row: int) -> tuple[Scores, int]:

@@ -60,7 +60,7 @@ def default_scale(scores: Int64Array, place: int, *, reverse: bool = False) -> l
         build_extreme_step("highest", highest, scores),
         Step("share", "share_of_highest", (raw, "highest"), share),
     ]
-    return [*steps, Step("normalised", "turned_round", ("share",), MAX_NODE_SCORE - share)] if reverse else steps
+    return [*steps, Step("reduced", "turned_round", ("share",), MAX_NODE_SCORE - share)] if reverse else steps
 
 
 def explain_min_max(scores: Int64Array, place: int) -> list[Step]:
@@ -82,7 +82,7 @@ def _explain_scaling(op: str, raw: int, scores: Int64Array) -> list[Step]:
     return [
         build_extreme_step("lowest", lowest, scores),
         build_extreme_step("highest", highest, scores),
-        Step("normalised", op, (raw, "lowest", "highest"), SCALES[op](raw, lowest, highest)),
+        Step("reduced", op, (raw, "lowest", "highest"), SCALES[op](raw, lowest, highest)),
     ]
 
 

@@ -44,7 +44,7 @@ examples:
 
 Each pod gets one scheduling cycle; nothing is bound, so no pod sees the others' placement (see: simulate). If
 scheduling them together changes a pod's outcome, the diagnosis above its cycle says so. Scores have three layers:
-the plugin's raw score, normalized to 0-100, and multiplied by its weight. A single feasible node is selected without
+the plugin's raw score, reduced to 0-100, and multiplied by its weight. A single feasible node is selected without
 scoring. The table shows the best three nodes, JSON shows all.
 
 exit codes: 0 explained, 1 invalid input, 2 usage error"""

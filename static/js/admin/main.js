@@ -106,7 +106,7 @@ content.addEventListener('keydown', (event) => {
 const meant = (form) => {
   const told = [...(form?.querySelectorAll('[data-panel=rows] .errorlist') ?? [])].map((one) => one.textContent).join(' ');
   const cells = [...(form?.querySelectorAll('[data-row][data-fault] [aria-invalid=true]') ?? [])].filter((one) => one.offsetWidth);
-  return cells.find((one) => one.value && told.includes(`"${one.value}"`)) ?? cells.find((one) => told.includes(` ${one.name.split('-').pop()}:`));
+  return cells.find((one) => one.value && told.includes(`"${one.value}"`)) ?? cells.find((one) => told.includes(` ${one.name.split('-').pop()}:`)) ?? cells[0];
 };
 
 start();

@@ -39,7 +39,7 @@ const layers = ({ raw, normalized, weighted, weight }) =>
     { class: 'layers' },
     layer('raw', raw),
     h('i', { 'aria-hidden': 'true' }, '→'),
-    layer('normalized', normalized),
+    layer('reduced', normalized),
     h('i', { 'aria-hidden': 'true' }, '→'),
     layer(`× ${weight}`, weighted),
   );
@@ -58,7 +58,7 @@ function parts(key) {
 }
 
 // An algorithm without reduce has one line, which says so.
-const reduced = (cell) => (cell.reduce.length > 1 ? `normalized to 0–${cell.max_score}` : '');
+const reduced = (cell) => (cell.reduce.length > 1 ? `to 0–${cell.max_score}` : '');
 
 const part = (name, how, result, steps) =>
   h(

@@ -27,7 +27,7 @@ function drawName({ name, title, tag, note, href, fold, is_open: isOpen, depth =
   return href ? h('a', { ...shared, href }, words) : h('span', { ...shared, role: 'img' }, words);
 }
 
-/** A label ends at the next mark of its line. Edits have their own line. @param {Picture['flags']} flags */
+/** A label shows if it fits before the next mark of its line. Edits have their own line. @param {Picture['flags']} flags */
 function drawFlags(flags) {
   return flags.map(({ x, seq, kind, label }, index) => {
     const next = flags.slice(index + 1).find((flag) => (flag.kind === 'edit') === (kind === 'edit'));

@@ -20,19 +20,16 @@ const REST_FACTOR = 10; // during a run, lanes take at most a tenth of the time
 const RETRY_MS = 5000;
 const CHOICE = 'podium-lanes';
 const FAILED = 'Not current: the server did not answer.';
-const FORECAST = 'Forecast, from the edit to the end. Back shows what came before.';
 const LEAST_HEIGHT = document.documentElement.dataset.page === 'queue' ? 1000 : 800; // the queue diagram cannot shrink
 const smallScreen = matchMedia(`(height < ${LEAST_HEIGHT}px), (max-width: 600px)`);
 
 /** @param {Run} run */
-function describeRun({ picture, run_cycle: cycle, is_whole: isWhole, is_undone: isUndone }) {
+function describeRun({ picture, is_whole: isWhole, is_undone: isUndone }) {
   return [
     isMirror() && 'As observed; queues are inferred.',
     isUndone && 'This run was undone.',
-    cycle > 0 && `At cycle ${cycle}.`,
     !isWhole && 'Part of a long run: select either end for more.',
-    picture.lanes.length ? 'Select a moment to go there.' : 'Nothing has happened to a pod yet.',
-    picture.ticks.some((tick) => tick.is_cut) && '// shortens a wait.',
+    !picture.lanes.length && 'Nothing has happened to a pod yet.',
   ].filter(Boolean).join(' ');
 }
 
@@ -105,9 +102,10 @@ class RunLanes extends HTMLElement {
   draw() {
     const { run, forecast } = this;
     const picture = forecast ?? run?.picture;
-    const caption = forecast ? FORECAST : run && describeRun(run);
+    const caption = run && !forecast ? describeRun(run) : '';
+    setText(this.querySelector('.run-toggle'), forecast ? 'Forecast' : 'The run');
     this.toggleAttribute('data-failed', this.hasFailed);
-    setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : caption ?? '');
+    setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : caption);
     if (!picture || picture === this.shown) return;
     this.shown = picture;
     this.toggleAttribute('data-opened', picture.lanes.some((lane) => lane.is_open));

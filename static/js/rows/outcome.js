@@ -1,7 +1,6 @@
 // @ts-check
 // What stands below or beside the rows: the tie-break, a nomination, an error, a step's other changes, or how to begin.
 import { h, sentence } from '../dom.js';
-import { MAIN_PHASES, PHASE_SENTENCES } from '../phase-sentences.js';
 import { buildTieBreak } from './draws.js';
 import { buildNomination } from './preemption.js';
 
@@ -15,6 +14,5 @@ export function buildOutcome({ view: { attempt, scores, preemption }, parts }) {
 /** @param {import('./types.js').RowsView} view */
 export function buildSummary({ attempt, changes, nodes }) {
   if (attempt || !nodes.length || nodes[0].forecast) return [];
-  const entries = changes ?? MAIN_PHASES.map((name) => ({ subject: name, text: PHASE_SENTENCES[name] }));
-  return entries.flatMap(({ subject, text }) => [h('dt', {}, sentence(subject)), h('dd', {}, sentence(text))]);
+  return (changes ?? []).flatMap(({ subject, text }) => [h('dt', {}, sentence(subject)), h('dd', {}, sentence(text))]);
 }

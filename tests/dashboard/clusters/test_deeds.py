@@ -6,8 +6,16 @@ from django.contrib.auth.models import User
 from dashboard.clusters.presenters.recent_actions import list_recent_actions
 from dashboard.pods.presenters.history import load_history
 from scheduler.admin.node_actions import taint
-from scheduler.models import Node, Pod
-from scheduler.services import cluster_reset, cycle_step, nodes_drain, objects_apply, objects_delete
+from scheduler.models import Event, Node, Pod
+from scheduler.services import (
+    cluster_reset,
+    controllers_switch,
+    cycle_step,
+    nodes_drain,
+    objects_apply,
+    objects_delete,
+    take_step,
+)
 from scheduler.services.edit_runs import settle_edit
 from scheduler.services.history import versions
 from scheduler.services.nodes import nodes_cordon
@@ -93,3 +101,13 @@ def test_a_user_drains_and_deletes_but_a_controller_evicts_for_a_taint():
     taint(cluster.pk, ["node-2"], "ada", [{"key": "a", "effect": "NoExecute"}])
     actors = [versions(cluster.pk, ("Pod", "default", f"p{number}"))[0].actor for number in range(3)]
     assert actors == ["ada", "ada", "a controller"]
+
+
+def test_a_step_that_starts_the_controllers_changes_no_profile_or_setting(cluster):
+    objects_apply(cluster.pk, [deployment("web", 1)], actor="ada")
+    for _ in range(3):
+        take_step(cluster.pk, "ada")
+    assert Event.objects.filter(kind="ProfileChanged", actor="ada").exists()
+    assert [text for text in texts() if text.startswith(("Profiles", "Settings"))] == []
+    controllers_switch(cluster.pk, "ada", on=False)
+    assert texts()[0] == "Settings changed"

@@ -55,9 +55,9 @@ def test_the_admin_tells_a_save_as_the_dashboard_does(lab, admin_client):
 @pytest.mark.parametrize(
     ("amounts", "fault"),
     [
-        pytest.param({"cpu": "12 cores"}, "Invalid quantity &quot;12 cores&quot; for cpu", id="no quantity"),
-        pytest.param({"memory": ""}, "Invalid quantity &quot;&quot; for memory", id="nothing"),
-        pytest.param({"cpu": "-1"}, "Invalid quantity -1 for cpu: must not be negative.", id="negative"),
+        pytest.param({"cpu": "12 cores"}, "cpu: &quot;12 cores&quot; is not a quantity", id="no quantity"),
+        pytest.param({"memory": ""}, "memory: &quot;&quot; is not a quantity", id="nothing"),
+        pytest.param({"cpu": "-1"}, "cpu: -1 must not be negative.", id="negative"),
     ],
 )
 def test_what_is_no_quantity_is_refused_in_words_and_kept_in_the_form(lab, admin_client, amounts, fault):

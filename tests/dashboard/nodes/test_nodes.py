@@ -139,7 +139,7 @@ def test_a_search_finds_what_it_says(lab, text):
 @pytest.mark.parametrize(
     ("text", "fault"),
     [
-        ("cpu>x", "quantities must match"),
+        ("cpu>x", "is not a quantity"),
         ("gold>3", "no node has gold"),
         ("cpu>a%", "a percentage"),
         ("moon=x", "label"),

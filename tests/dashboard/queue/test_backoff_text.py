@@ -27,15 +27,15 @@ def fail_and_requeue(scenario: Scenario) -> QueuedPod:
     "rules",
     [Settings(), Settings(pop_from_backoff=False, backoff_flush_us=700_000), set_version(Settings(), "1.16")],
 )
-def test_the_backoff_doubles_to_its_cap_and_ends_when_it_says(rules):
+def test_the_backoff_doubles_to_its_cap_and_is_counted(rules):
     scenario = create_scenario(rules)
     simulation = scenario.simulation
-    lengths = ["1s", "2s (1, 2)", "4s (1, 2, 4)", "8s (1, 2, 4, 8)", "10s (1, 2, 4, 8, max 10)"]
-    for attempt, length in enumerate(lengths, 1):
+    lengths = {"First": "1s", "Second": "2s", "Third": "4s", "Fourth": "8s", "Fifth": "10s (maximum)"}
+    for ordinal, length in lengths.items():
         text = describe_backoff(simulation, fail_and_requeue(scenario))
         simulation.handle(AdvanceToNextTimer())
         assert simulation.queued("default/big").place == "active"
-        assert text == f"Attempt {attempt}: {length}, released at {scenario.now}s"
+        assert text == f"{ordinal} backoff: {length}"
 
 
 def test_errors_double_by_their_own_count():
@@ -43,11 +43,11 @@ def test_errors_double_by_their_own_count():
     fail_and_requeue(scenario)
     scenario.fail()
     queued = scenario.simulation.queued("default/big")
-    assert describe_backoff(scenario.simulation, queued) == "Attempt 2 (error): 1s, released at 2.0s"
+    assert describe_backoff(scenario.simulation, queued) == "First backoff after an error: 1s"
 
 
 def test_neither_a_changed_length_nor_a_missing_flush_is_promised():
     scenario = create_scenario(Settings(backoff_flush_us=0))
     queued = fail_and_requeue(scenario)
     scenario.simulation.queue.backoff = Backoff(initial_us=5 * SECOND_US)
-    assert describe_backoff(scenario.simulation, queued) == "Attempt 1, but the flush is off"
+    assert describe_backoff(scenario.simulation, queued) == "First backoff, but the flush is off"

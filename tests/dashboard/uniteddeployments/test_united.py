@@ -392,7 +392,7 @@ def test_what_is_wrong_is_told_at_its_field_and_nothing_is_applied(browser, clus
 
 def test_numbers_that_contradict_one_another_are_told_of_the_whole(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas.a": "9"})
-    assert "the sum of the subsets&#x27; replicas 9 is greater than spec.replicas 4" in answer.content.decode()
+    assert "The sum of the subsets&#x27; replicas 9 is greater than spec.replicas 4" in answer.content.decode()
 
 
 def test_a_plan_is_applied_as_an_event_of_the_person(cluster, admin_client):

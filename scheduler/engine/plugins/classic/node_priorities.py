@@ -67,7 +67,7 @@ class NodeAffinityPriority(Priority):
         return [*steps, Step("score", "sum", tuple(step.name for step in steps), sum(step.result for step in steps))]
 
     def explain_normalize(self, cycle: ScoreContext, scores: Int64Array, place: int) -> list[Step]:
-        return self._explain_scale_to_highest(scores, place, "normalised")
+        return self._explain_scale_to_highest(scores, place, "reduced")
 
 
 class TaintTolerationPriority(Priority):
@@ -92,7 +92,7 @@ class TaintTolerationPriority(Priority):
 
     def explain_normalize(self, cycle: ScoreContext, scores: Int64Array, place: int) -> list[Step]:
         steps = self._explain_scale_to_highest(scores, place, "share")
-        return [*steps, Step("normalised", "subtract", (self.max_score, "share"), self.max_score - steps[-1].result)]
+        return [*steps, Step("reduced", "subtract", (self.max_score, "share"), self.max_score - steps[-1].result)]
 
 
 class NodePreferAvoidPodsPriority(Priority):

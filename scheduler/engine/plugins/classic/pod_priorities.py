@@ -96,13 +96,13 @@ class SelectorSpreadPriority(Priority):
         has_zone, in_zone = self._sum_by_zone(cycle, scores)
         steps, result = self._explain_inversion("node", scores, place), int(self.normalize(cycle, scores)[place])
         if not has_zone[place]:
-            return [*steps, Step("normalised", "truncate", ("by node",), result, "the node has no zone")]
+            return [*steps, Step("reduced", "truncate", ("by node",), result, "the node has no zone")]
         own = int(in_zone[place])
         return [
             *steps,
             Step("in its zone", "value", (own,), own, "such pods on the zone's feasible nodes"),
             *self._explain_inversion("zone", in_zone, place),
-            Step("normalised", "zone_blend", ("by node", "by zone"), result),
+            Step("reduced", "zone_blend", ("by node", "by zone"), result),
         ]
 
     def _explain_inversion(self, unit: str, counts: Int64Array, place: int) -> list[Step]:
@@ -197,7 +197,7 @@ class InterPodAffinityPriority(_AffinityWeights):
         return self._explain_sum(cycle, row, "score")
 
     def explain_normalize(self, cycle: ScoreContext, scores: Int64Array, place: int) -> list[Step]:
-        return self._explain_scale(scores, place, "normalised")
+        return self._explain_scale(scores, place, "reduced")
 
 
 class InterPodAffinityFunction(_AffinityWeights):

@@ -209,7 +209,7 @@ class PodTopologySpread(Plugin):
         state: SoftState = cycle.state[self.name]
         counted = scores if state.ignored is None else scores[~cycle.nodes.take(state.ignored)]
         if state.ignored is not None and state.ignored[cycle.rows[place]]:
-            return [Step("normalised", "value", (0,), 0, "the node is missing a topology label")]
+            return [Step("reduced", "value", (0,), 0, "the node is missing a topology label")]
         return explain_fewest_first(int(scores[place]), counted)
 
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
