@@ -70,3 +70,15 @@ def test_a_link_that_hides_hands_the_focus_on(visit, site, writer):
     expect(page.locator(".actions .clear a")).to_be_focused()
     page.locator(".actions .clear a").press("Enter")
     expect(page.locator("#action-toggle")).to_be_focused()
+
+
+def test_the_adaptive_strategy_locks_the_subsets_empty_replicas(visit, cluster):
+    page = visit().log_in().open(f"/admin/scheduler/uniteddeployment/add/?cluster={cluster.name}")
+    replicas = row(page, "subsets", 0, "replicas")
+    replicas.fill("1")
+    page.get_by_label("Strategy:").select_option("Adaptive")
+    replicas.fill("")
+    page.get_by_label("Strategy:").focus()
+    expect(replicas).to_be_disabled()
+    page.get_by_label("Strategy:").select_option("Fixed")
+    expect(replicas).to_be_editable()

@@ -5,7 +5,9 @@ import random
 
 import pytest
 
+from scheduler.analysis.causes import RootCause
 from scheduler.analysis.signatures import SIGNATURES, match_signature
+from scheduler.diagnosis.findings import Finding, Symptom
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.events import normalize_event
 from tests.autoscaler_inputs import a_pool
@@ -996,3 +998,10 @@ def test_zone_that_the_cluster_is_not_in_is_corrected_before_a_node_is_added(dia
     stuck = unschedulable(affinity={"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}})
     (finding,) = diagnose([merge(N1, metadata={"labels": {zone: "east-1b"}}), stuck], "--fixes")[1]["findings"]
     assert finding["fix"]["kind"] == "affinity-value"
+
+
+def test_a_bare_pod_is_labelled_with_its_state_because_only_workloads_count_as_down():
+    cause = RootCause("No node fits.", "")
+    subjects = (("Pod", "default", "p"), ("Deployment", "default", "web"))
+    findings = [Finding("", (Symptom(subject, cause, 0, 1, "Pending", 1),)) for subject in subjects]
+    assert [(finding.label, finding.status) for finding in findings] == [("Pending", "down"), ("Down", "down")]

@@ -88,3 +88,10 @@ def test_a_full_cell_shows_old_and_updated_pods_and_counts_the_rest():
     [(_, [cell])] = arrange_maps(tiles, pods=pods)[0].zones
     assert sum((pods[placed.tile.name] for placed in cell.tiles), Counter()) == {"old pod": 12, "updated pod": 10}
     assert [text for _, text in cell.folded] == ["109 other", "168 old pods", "50 updated pods"]
+
+
+def test_a_tile_counts_and_rounds_as_the_list_of_nodes_does():
+    daemon = pod("agent", "a", "1", owner=("apps/v1", "DaemonSet", "agent"))
+    (layout,) = arrange_maps(list_tiles(load([node("a"), pod("p", "a", "1950m"), daemon])))
+    ((_, (cell,)),) = layout.zones
+    assert cell.tiles[0].description == "a, 2 pods (1 DaemonSet or static), cpu 73%, memory 0%."

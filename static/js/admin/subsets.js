@@ -17,5 +17,5 @@ function lockReplicas(form) {
 export function startSubsets(form) {
   if (!form.querySelector('.field-subsets')) return;
   lockReplicas(form);
-  form.addEventListener('input', () => lockReplicas(form));
+  for (const type of ['input', 'focusout']) form.addEventListener(type, () => lockReplicas(form));
 }

@@ -154,3 +154,10 @@ def test_only_a_wait_that_would_dwarf_the_rest_is_shortened():
     even = Axis(range(0, 30_000_000, 10_000), 0)
     assert not any(tick.is_cut for tick in even.list_ticks())
     assert (len(even.stop_us), even.stop_us[-1]) == (120, 29_990_000)
+
+
+def test_more_pods_than_wanted_are_not_told_as_a_share(admin_client):
+    cluster = finish(begin_rollout(4, cpu="10m"))
+    finish(change(cluster, [FRONT], {"spec": {"template": build_template("10m"), "replicas": 6}}))
+    change(cluster, [FRONT], {"spec": {"replicas": 2}})
+    assert get(admin_client, cluster, "step")["progress"] == "`default/front`: 6 pods, 2 wanted."

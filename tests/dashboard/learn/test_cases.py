@@ -146,7 +146,7 @@ def test_a_moment_becomes_a_case_with_the_answer_of_the_simulation(cluster, scho
     assert (lesson.head.answer, load_outcome(lesson).answer) == (answer, answer)
     page = school.get(case.get_absolute_url(), {"guess": answer}).content.decode()
     assert 'data-right="yes"' in page
-    assert "Your lessons" in page
+    assert ">Edit<" in page
 
 
 def test_the_present_has_other_pods_than_the_past(cluster, school):
