@@ -56,6 +56,7 @@ class SubsetRows(ListRows):
 
 def mark_count_conflict(widget: RowsWidget, rows: Sequence[Row], fault: Invalid) -> str:
     """If the fault is a forbidden mix of counts, mark the rows to change and say how. Otherwise return ""."""
+    columns: Sequence[str]
     if fault.message.endswith(ADAPTIVE_REPLICAS):
         columns, text = NUMBERS[:1], "Adaptive takes min and max, not replicas. Choose Fixed, or clear the replicas of"
     elif fault.message.endswith(MIXED_COUNTS):
