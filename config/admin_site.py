@@ -1,5 +1,6 @@
 """Podium's admin site, which groups its models into editable cluster state, read-only records and users."""
 
+from functools import wraps
 from typing import Any
 
 from django.contrib.admin import AdminSite
@@ -27,6 +28,17 @@ class PodiumAdminSite(AdminSite):
         from scheduler.services.access import may_use_admin  # this module is imported before the models
 
         return may_use_admin(request.user)
+
+    def admin_view(self, view: Any, cacheable: bool = False) -> Any:
+        @wraps(view)
+        def remembering_view(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponse:
+            from scheduler.admin.navigation import remember_cluster
+
+            response: HttpResponse = view(request, *args, **kwargs)
+            remember_cluster(request, response)
+            return response
+
+        return super().admin_view(remembering_view, cacheable)
 
     def get_urls(self) -> list[Any]:
         """Return the admin URLs without Django's unused `view_on_site` redirect, which would reveal any
@@ -62,7 +74,7 @@ class PodiumAdminSite(AdminSite):
 
         cluster = find_current_cluster(request) if self.has_permission(request) else None
         index_url = reverse("admin:index") + (f"?cluster={cluster.name}" if cluster else "")
-        return super().each_context(request) | {"current_cluster": cluster, "index_url": index_url}
+        return super().each_context(request) | {"index_url": index_url}
 
 
 def _groups(apps: list[Any]) -> Any:

@@ -110,8 +110,8 @@ def _serve() -> Iterator[tuple[str, psutil.Process]]:
 def _measure(page: Page, board: str, server: psutil.Process) -> tuple[int, float, float]:
     """Print the figures, and return the lanes' bytes, a Step's CPU, and the larger of the two ratios."""
     page.goto(board)
+    page.wait_for_selector("connection-chip [data-state=live]", state="attached")
     for selector in (
-        "connection-chip [data-state=live]",
         "run-lanes[aria-busy=false]",
         ":is(status-line, step-bar)[aria-busy=false]",
     ):

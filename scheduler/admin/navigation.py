@@ -4,16 +4,19 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
-from django.http import HttpRequest, QueryDict
+from django.conf import settings
+from django.http import HttpRequest, HttpResponseBase, QueryDict
+from django.urls import reverse
 
 from scheduler.admin.filters import CLUSTER
 from scheduler.admin.origin import FILTERS
 from scheduler.engine.objects import select_kinds
+from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, KubeObject
 from scheduler.services.restrictions import get_visible_clusters
 
 GROUP = "group"
-_RECENT = "podium_admin_cluster"
+_COOKIE = "podium_admin_cluster"
 
 
 class _KindGroup(NamedTuple):
@@ -46,19 +49,24 @@ def find_current_cluster(request: HttpRequest) -> Cluster | None:
     return cluster
 
 
-def remember_cluster(request: HttpRequest, cluster_id: int) -> None:
-    """Keep the cluster for the pages that name none."""
-    session = getattr(request, "session", None)
-    if session is not None and session.get(_RECENT) != cluster_id:
-        session[_RECENT] = cluster_id
+def set_edited_cluster(request: HttpRequest, cluster_id: int) -> None:
+    request.__dict__["podium_edited_cluster"] = cluster_id
+
+
+def remember_cluster(request: HttpRequest, response: HttpResponseBase) -> None:
+    """Keep the cluster that was edited or shown, for the status line of the pages that name none."""
+    shown = request.__dict__.get("podium_cluster")
+    cluster_id = request.__dict__.get("podium_edited_cluster") or (shown and shown.pk)
+    if cluster_id and request.COOKIES.get(_COOKIE) != str(cluster_id):
+        options = {"path": reverse("admin:index"), "secure": settings.SESSION_COOKIE_SECURE}
+        response.set_cookie(_COOKIE, str(cluster_id), httponly=True, samesite="Lax", **options)
 
 
 def recall_cluster(request: HttpRequest) -> Cluster | None:
-    """Return the current cluster, or else the one that this user had last, or else the first."""
-    visible = get_visible_clusters(request.user)
-    if current := find_current_cluster(request):
-        remember_cluster(request, current.pk)
-    return visible.filter(pk=request.session.get(_RECENT)).first() or visible.first()
+    """Return the current cluster, or else the one that this browser had last, or else the first."""
+    current, visible = find_current_cluster(request), get_visible_clusters(request.user)
+    cluster_id = current.pk if current else parse_whole_number(request.COOKIES.get(_COOKIE, ""))
+    return visible.filter(pk=cluster_id or 0).first() or visible.first()
 
 
 def _find_named_cluster(request: HttpRequest) -> Cluster | None:

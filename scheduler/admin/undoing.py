@@ -5,7 +5,7 @@ from django.urls import reverse
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
-from scheduler.admin.navigation import remember_cluster
+from scheduler.admin.navigation import set_edited_cluster
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.access import may_write
@@ -22,7 +22,7 @@ def record_commit(request: HttpRequest, cluster_id: int, committed: Committed) -
     written = _written(request)
     if not committed.events:
         return
-    remember_cluster(request, cluster_id)
+    set_edited_cluster(request, cluster_id)
     first, last = written.get(cluster_id, (committed.first_seq, committed.first_seq - 1))
     written[cluster_id] = (first if last + 1 == committed.first_seq else 0, committed.last_seq)
 

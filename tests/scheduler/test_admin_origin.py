@@ -52,7 +52,7 @@ def test_a_new_pod_leads_back_and_is_named_and_linked_there(cluster, admin_clien
     assert Pod.objects.get(name="new").cluster == cluster
     told = said(admin_client, PODS)
     assert 'Added pod <a href="/c/one/pods/default/new/">default/new</a>.' in told
-    assert 'formaction="/c/one/undo/"' in told
+    assert 'id="status-undo"' in admin_client.get(PODS).text
 
 
 def test_the_way_back_outlives_saves_that_stay(cluster, admin_client):

@@ -150,5 +150,5 @@ def test_the_board_ends_with_what_was_refused_in_this_run_and_has_no_node(capsys
     assert "not created: `default/data` and `default/late`." in describe_finished_run(cluster)
     run(capsys, "undo", "lab", "--to", start_seq)
     ending = describe_finished_run(cluster)
-    assert "0 pods on nodes. Bound to a missing node (`b`): `default/stray`." in ending
+    assert "0 pods are on nodes. Bound to a missing node (`b`): `default/stray`." in ending
     assert "not created: `default/data`." in ending

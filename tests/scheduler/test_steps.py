@@ -109,7 +109,7 @@ def test_step_and_a_run_until_done_switch_the_controllers_on_and_say_so(runner):
     summaries = step_to_end(stepped)
     said = list(summaries.values())
     assert said[1].next == said[2].last == "Controllers are switched on. Deployment `default/api` creates 1 ReplicaSet."
-    assert said[-1].next == "Nothing is left to step. 3 pods on nodes. `default/api` has 2 of 2 pods Ready."
+    assert said[-1].next == "Nothing is left to step. 3 pods are on nodes. `default/api` has 2 of 2 pods Ready."
     services.run_start(run.pk, 0, "done")
     assert turns(runner, run).wanted_reason.startswith("Controllers were switched on")
     assert walk_history(run) == walk_history(stepped) == list(summaries)
@@ -125,7 +125,8 @@ def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
     services.objects_apply(cluster.pk, [deployment("api", 1)])
     *_, ending = step_to_end(cluster).values()
     assert ending.next == (
-        "Nothing is left to step. 1 pod on nodes. `default/api` has 1 of 1 pod Ready. Short of pods: `default/stuck`."
+        "Nothing is left to step. 1 pod is on nodes. `default/api` has 1 of 1 pod Ready. "
+        "Short of pods: `default/stuck`."
     )
     assert ending.has_problems
 
@@ -137,7 +138,7 @@ def test_an_imported_workload_follows_an_edit_that_keeps_its_generation():
     assert summarize(cluster).is_done
     workloads_scale(cluster.pk, [("Deployment", "default", "api")], 2)
     *_, ending = step_to_end(cluster).values()
-    assert ending.next == "Nothing is left to step. 2 pods on nodes. `default/api` has 2 of 2 pods Ready."
+    assert ending.next == "Nothing is left to step. 2 pods are on nodes. `default/api` has 2 of 2 pods Ready."
 
 
 def test_step_starts_the_autoscalers_that_the_user_chose():

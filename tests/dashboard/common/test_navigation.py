@@ -17,7 +17,7 @@ def cluster(db):
 )
 def test_every_page_of_a_cluster_has_the_same_bar(browser, cluster, path, has_timeline):
     page = browser.get(f"/c/{cluster.name}/{path}").content.decode()
-    for part in ("<cluster-clock", "<run-controls", "<step-bar", "data-copy-link", 'id="edit-list"'):
+    for part in ("<cluster-clock", "<run-controls", "<status-line", "data-copy-link", 'id="edit-list"'):
         assert part in page
     assert ("<run-lanes" in page) == has_timeline
 

@@ -106,13 +106,13 @@ def test_an_edit_runs_to_one_result_and_one_undo_takes_all_of_it_back(cluster, b
 
 
 def test_a_request_without_the_parameter_runs_nothing_and_the_pages_offer_the_run(cluster, browser):
-    assert "data-run-to-end" in scale(browser, 9, query="").text
+    assert 'data-state="forecast"' in scale(browser, 9, query="").text
     assert (Pod.objects.count(), store.state_at(cluster.pk).settings.controllers) == (1, False)
     assert list_findings(cluster)["web"].cause.next_step.startswith("Run the simulation")
     page = browser.post("/c/test/edits/run/", follow=True)
     (message,) = list_messages(page)
     assert message.startswith("Scale from 0 to 9 default/web: default/web has 8 of 9 replicas ready.")
-    assert "data-run-to-end" not in page.text
+    assert 'data-state="forecast"' not in page.text
     assert read_log(cluster).total == 1
 
 

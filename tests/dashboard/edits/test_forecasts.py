@@ -46,12 +46,10 @@ def read_answer(cluster):
 
 def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(tour, admin_client):
     admin_client.post("/c/tour/nodes/node-a3/", {"form": "cordon"})
-    assert read_bar(admin_client, "tour").startswith(
-        "No pod would be affected. Forecast of edit 1, Cordon node-a3, not run"
-    )
+    assert read_bar(admin_client, "tour").startswith("No pod would be affected. Edit 1, Cordon node-a3")
     assert store.state_at(tour.pk).now_us == tour.now_us
     finish_run(tour)
-    assert "has run to its end" in read_bar(admin_client, "tour")
+    assert read_bar(admin_client, "tour").startswith("No pod was affected.")
     assert admin_client.get("/c/tour/edits/compare/").context["result"].verdict == "ok"
 
 
@@ -205,7 +203,7 @@ def test_a_bulk_action_of_the_admin_gets_one_forecast(cluster, browser):
         CONFIRMED: "yes",
     }
     page = browser.post("/admin/scheduler/node/", fields, follow=True)
-    since = re.search(r'data-forecast="/c/test/edits/forecast/"[^>]* value="(\d+)-', page.text)[1]
+    since = re.search(r'data-edits-of="/c/test/" data-since="(\d+)"', page.text)[1]
     assert read_bar(browser, query=f"?since={since}").startswith(
         "With 2 more nodes, 8 pods of default/web would be scheduled."
     )

@@ -199,7 +199,7 @@ def test_every_deed_is_an_event_of_its_actor_and_can_be_undone(mira, lab, deed):
     answer = mira.post(f"/c/lab/{path}", form, follow=True)
     assert tables(lab) != before
     assert Event.objects.filter(cluster=lab).order_by("-seq").values_list("actor", flat=True)[0] == "mira"
-    assert 'id="forecast-undo"' in answer.text
+    assert 'id="status-undo"' in answer.text
     edit = answer.context["edit_log"].last
     events = f"{edit.first_seq}-{edit.end_seq}"
     undone = mira.post("/c/lab/undo/", {"range": events}, follow=True)

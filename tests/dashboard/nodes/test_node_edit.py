@@ -48,7 +48,7 @@ def test_the_admin_tells_a_save_as_the_dashboard_does(lab, admin_client):
     fields = {"manifest": manifest, "base": form["base"].value(), "drawn": form["drawn"].value(), "tab": "yaml"}
     answer = admin_client.post(f"/admin/scheduler/node/{pk}/change/", fields, follow=True).content.decode()
     assert allocatable()["cpu"] == "8"
-    assert re.search(r"1 pending pod was moved to \w+: <a[^>]*>default/big</a>\. \(event \d+\)\s*<button", answer)
+    assert re.search(r"1 pending pod was moved to \w+: <a[^>]*>default/big</a>\.", answer)
     assert "Allocatable exceeds capacity" in answer
 
 

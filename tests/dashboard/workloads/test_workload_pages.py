@@ -147,9 +147,9 @@ def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas
     assert outcome in read_bar(operator, "c")
     assert "Not checked" in operator.get("/c/c/edits/compare/").text
     assert f"**1 of {replicas}**" in response.context["heading"]
-    assert "data-run-to-end" in response.text
+    assert 'data-state="forecast"' in response.text
     assert operator.post("/c/c/workloads/controllers/", {"next": WEB}).url == WEB
-    assert "data-run-to-end" in operator.get(WEB).text
+    assert 'data-state="forecast"' in operator.get(WEB).text
     past = operator.get(f"{WEB}?at={cluster.seq}&yaml=1")
     assert "replicas: 1" in past.context["manifest"]
     assert 'name="replicas" min="0" required value="1"' in past.text

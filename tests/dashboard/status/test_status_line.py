@@ -1,0 +1,192 @@
+"""Every state of the status line on each kind of page."""
+
+import html
+import re
+from functools import partial
+
+import pytest
+from django.utils.html import strip_tags
+
+from dashboard.templatetags.status import clauses
+from scheduler import services
+from scheduler.models import Cluster
+from scheduler.services import forecasts
+from scheduler.services.reruns import edit_at
+from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.scheduler.builders import a_cluster, a_pod
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
+PAGES = {"lanes": "/c/test/", "quiet": "/c/test/nodes/", "admin": "/admin/scheduler/pod/"}
+
+
+@pytest.fixture
+def cluster():
+    return a_cluster(2, 2, 0, name="test")
+
+
+def read_text(markup, pattern):
+    match = re.search(pattern, markup, re.DOTALL)
+    return " ".join(html.unescape(strip_tags(match[1] if match else "")).split())
+
+
+def load_line(client, kind="lanes", page="", **query):
+    return client.get("/c/test/status/wait/", {"page": kind, "next": page or PAGES[kind], **query}).text
+
+
+def read_sentence(line):
+    return read_text(line, r'id="status-sentence">(.*?)</p>')
+
+
+def read_state(line):
+    return re.search(r'id="status" data-state="(\w+)"', line)[1]
+
+
+def list_markers(markup, start, end):
+    part = markup.partition(start)[2].partition(end)[0]
+    return re.findall(r'class="marker"[^>]*>([^<]*)', part)
+
+
+def add_huge_pod(cluster):
+    services.object_create(cluster.pk, a_pod("huge", cpu="900"))
+
+
+def add_foreign_pod(cluster):
+    services.object_create(cluster.pk, a_pod("train", schedulerName="volcano"))
+
+
+def add_endless_edit(cluster, monkeypatch):
+    monkeypatch.setattr(forecasts, "MAX_STEPS", 1)
+    services.object_create(cluster.pk, a_pod("late"))
+
+
+def skip_an_edit(cluster):
+    start = cluster.seq
+    services.take_step(cluster.pk)
+    head = services.nodes_cordon(cluster.pk, ["node-1"]).last_seq
+    edit_at(cluster.pk, start, head, partial(services.node_delete, cluster.pk, "node-1"), "")
+
+
+def undo_another_edit(cluster, client):
+    first_seq = services.nodes_cordon(cluster.pk, ["node-0"]).first_seq
+    client.post("/c/test/edits/restore/", {"to": "last", "edit": first_seq})
+
+
+def reach_states(cluster, client):
+    """Yield each state of the line after an edit, with the event to show."""
+    cluster.refresh_from_db()
+    edited = cluster.seq
+    yield "forecast", ""
+    services.run_start(cluster.pk)
+    yield "running", ""
+    services.run_pause(cluster.pk, "Stopped by an internal error.")
+    yield "stopped", ""
+    undo_another_edit(cluster, client)
+    yield "reversal", ""
+    services.take_step(cluster.pk)
+    yield "step", ""
+    yield "past", edited
+    finish_run(cluster)
+    yield "end", ""
+
+
+@pytest.mark.parametrize("marker", ["Fails", "Unknown", "Cut short", "1 edit skipped"])
+def test_no_state_on_any_kind_of_page_loses_a_marker(cluster, admin_client, monkeypatch, marker):
+    edits = {
+        "Fails": add_huge_pod,
+        "Unknown": add_foreign_pod,
+        "Cut short": partial(add_endless_edit, monkeypatch=monkeypatch),
+        "1 edit skipped": skip_an_edit,
+    }
+    edits[marker](cluster)
+    load_line(admin_client)
+    for state, at in reach_states(cluster, admin_client):
+        for kind, address in PAGES.items():
+            if at and kind == "admin":
+                continue
+            line, page = load_line(admin_client, kind, at=at), admin_client.get(address, {"at": at} if at else {}).text
+            in_menu = list_markers(page, 'class="edit-chip', "</summary>")
+            assert read_state(line) == state
+            assert page.count("<status-line") == 1
+            for markup in (line, page):
+                shown = list_markers(markup, 'class="status-head"', "</p>")
+                assert marker in shown + in_menu, (state, kind)
+                assert ("Past" in shown) == (state == "past")
+                assert state != "forecast" or marker in shown
+
+
+def test_a_reader_sees_the_marker_of_a_forecast_that_nobody_has_saved(cluster, client, settings):
+    settings.PODIUM_ANONYMOUS_READ = "loopback"
+    add_huge_pod(cluster)
+    finish_run(cluster)
+    line = load_line(client)
+    assert list_markers(line, 'class="status-head"', "</p>") == ["Fails"]
+    assert "status-form" not in line
+
+
+def test_the_line_follows_a_run_from_its_start_to_its_end(cluster, admin_client):
+    line = load_line(admin_client)
+    assert read_sentence(line) == "2 pods are in the queue."
+    assert read_text(line, r'id="status-note">(.*?)</p>') == "Next: default/web-0, which is first in the queue."
+    assert read_state(load_line(admin_client, "quiet")) == "unchanged"
+    assert read_sentence(load_line(admin_client, "admin")) == "test has 2 Pending pods."
+    services.take_step(cluster.pk)
+    sentences = {read_sentence(load_line(admin_client, kind)) for kind in ("lanes", "quiet")}
+    assert len(sentences) == 1
+    assert sentences.pop().startswith("default/web-0 goes to node-")
+    finish_run(cluster)
+    for kind in PAGES:
+        line = load_line(admin_client, kind)
+        assert read_sentence(line).endswith("The run has ended.")
+        assert " data-done" in line
+
+
+def test_the_end_names_a_pending_pod_unless_the_page_does(cluster, admin_client):
+    add_huge_pod(cluster)
+    assert read_sentence(load_line(admin_client)) == "default/huge would stay Pending."
+    finish_run(cluster)
+    line, pod_page = load_line(admin_client), "/c/test/pods/default/huge/"
+    assert read_sentence(line) == "The run has ended. default/huge is Pending."
+    assert "900 cpu" in read_text(line, r'id="status-note">(.*?)</p>')
+    assert re.search(rf'href="{pod_page}">See why', line)
+    assert re.search(r">Skip \d+m", line)
+    assert f'<a href="{pod_page}"><code>default/huge' in load_line(admin_client, "quiet")
+    for page in (pod_page, "/c/test/problems/"):
+        assert read_sentence(load_line(admin_client, "quiet", page)) == "The run has ended."
+
+
+def test_the_disclosure_gives_the_number_in_the_log_only_where_it_differs(cluster, admin_client):
+    services.take_step(cluster.pk)
+    assert "in commands" not in load_line(admin_client)
+    services.undo(cluster.pk)
+    services.take_step(cluster.pk)
+    assert "Cycle 1 of this run is cycle 2 in commands" in load_line(admin_client)
+
+
+def test_the_admin_keeps_the_cluster_that_it_showed_last(cluster, admin_client):
+    other = a_cluster(1, 1, 0, name="zoo")
+    admin_client.get("/admin/", {"cluster": other.name})
+    assert read_sentence(admin_client.get("/admin/auth/user/").text) == "zoo has 1 Pending pod."
+    Cluster.objects.filter(pk=other.pk).delete()
+    assert read_sentence(admin_client.get("/admin/auth/user/").text) == "test has 2 Pending pods."
+
+
+def test_reading_the_line_changes_nothing(cluster, admin_client):
+    add_huge_pod(cluster)
+    forecast_last(cluster)
+    before = list(Cluster.objects.values())
+    assert load_line(admin_client) != ""
+    assert list(Cluster.objects.values()) == before
+    assert admin_client.get("/c/test/status/?page=other").status_code == 404
+
+
+@pytest.mark.parametrize(
+    ("text", "parts"),
+    [
+        ("`a` goes to `b`: fit +1; more. End.", ["a goes to b", ": fit +1", "; more.", " End."]),
+        ("`a: b. c; d` needs 2.5 cpu.", ["a: b. c; d needs 2.5 cpu."]),
+        ("<b>x</b> & `<i>`", ["&lt;b&gt;x&lt;/b&gt; &amp; &lt;i&gt;"]),
+        ("", []),
+    ],
+)
+def test_a_sentence_divides_into_clauses_but_never_within_a_name(text, parts):
+    assert [strip_tags(part) for part in re.findall(r"<span>(.*?)</span>", clauses(text))] == parts
