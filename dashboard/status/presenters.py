@@ -203,7 +203,12 @@ def _add_end(line: StatusLine, cluster: Cluster, bar: ForecastBar | None, end: R
     timer = f"In {line.skip}: {end.timer_name}." if end.timer_name else ""
     problem = _describe_problem(line, cluster, end, purpose)
     line.sentence = join_sentences(lead, purpose, problem)
-    line.note = (end.cause if problem else "") or timer or ("" if _list_troubled(end)[0] else end.standing)
+    if not _list_troubled(end)[0]:
+        line.note = end.standing
+    elif end.cause and line.why_url:
+        line.note = end.cause
+    else:
+        line.note = timer
 
 
 def _list_troubled(end: RunEnd) -> tuple[tuple[ObjectKey, ...], tuple[str, str]]:

@@ -56,7 +56,7 @@ def test_step_and_see(visit, cluster, writer):
     expect(page.locator("#status-sentence")).to_contain_text("default/web-0 goes to node-")
     expect(page.locator(PAINTED).first).to_be_visible()
     expect(lane(page, "active")).to_have_text("3")
-    expect(page.locator("#status-note")).to_contain_text("Schedule default/web-1")
+    expect(page.locator("#status-note")).to_contain_text("Next: default/web-1")
 
 
 @pytest.mark.quick
@@ -186,7 +186,7 @@ def test_a_crowded_board_shows_every_queue_and_the_end_of_a_long_name(visit, sit
     ]
     elsewhere(lambda: a_cluster(nodes=2, pods=20, name="demo", more=more))
     page = board(visit())
-    expect(page.locator("connection-chip")).to_have_text("PausedIn process")
+    expect(page.locator("connection-chip")).to_have_text("")
     name = page.locator(".pod-card[title*=long-name] .pod-card-name")
     expect(name).to_contain_text("long-name-0")
     assert name.evaluate("name => name.scrollWidth <= name.clientWidth")

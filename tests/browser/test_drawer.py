@@ -45,7 +45,7 @@ def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_eight_clicks_and_step
     page = visit().log_in("operator").open("/")
     click_and_load(page.get_by_role("link", name="New cluster"))
     click_and_load(find_save(page))
-    page.locator("status-line").get_by_text("Add a pod").click()
+    choose_on_board(page, "Add a pod")
     find_field(page, "count").click()
     find_field(page, "count").fill("5")
     click_and_load(find_save(page))

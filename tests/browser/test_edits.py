@@ -9,6 +9,7 @@ from scheduler.services import nodes_cordon
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.pages import run_to_end
 from tests.browser.test_admin_looks import WCAG
 from tests.browser.test_drawer import PRODUCTION
 from tests.scheduler.builders import a_cluster
@@ -29,7 +30,7 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     header, heading = page.locator(".topbar"), page.locator("h1")
 
     page.get_by_role("button", name="Cordon").click()
-    expect(page.locator(FORECAST)).to_have_text("No pod is affected.")
+    expect(page.locator(FORECAST)).to_have_text("No pod would be affected.")
     visitor.open("/c/prod/problems/")
     expect(heading).to_contain_text("No problems")
     expect(page.locator(".problem", has_text="cordoned by edit 1").locator(".cause-source")).to_have_text("simulated")
@@ -39,12 +40,11 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     page.get_by_role("button", name="Scale").click()
     expect(page.locator(FORECAST)).to_have_text("shop/shipping would fit at 12 replicas.")
     assert elsewhere(read_state, cluster)[2] == imported[2]
-    page.locator("#forecast-run").click()
-    expect(page.locator(FORECAST)).to_have_text("shop/shipping fits at 12 replicas.")
+    run_to_end(page)
+    expect(page.locator(FORECAST)).to_have_text("The run has ended.")
     expect(page.locator(".banner:visible")).to_have_count(0)
     expect(page.locator(".replica-counts li")).to_have_text(["5 from the snapshot", "7 simulated"])
     expect(page.locator(f"[data-node='{NODE}'] .map-tile-note")).to_have_text("cordoned (edit 1)")
-    expect(header.locator("connection-chip")).to_contain_text("Paused")
     header.get_by_text("2 edits").click()
     expect(header.get_by_role("listitem")).to_contain_text(["14 Sep", "Cordon", "Scale from 5 to 12", "Start"])
     assert looks.violations(page) == []
@@ -67,10 +67,10 @@ def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):
     page.locator("#action-toggle").check()
     page.locator("select[name=action]").select_option("cordon")
     click_and_load(page.locator("button[name=index]"))
-    expect(page.locator(FORECAST)).to_contain_text("fails")
+    expect(page.locator("#status .marker")).to_have_text("Fails")
     assert looks.violations(page, WCAG) == []
-    click_and_load(page.locator("#forecast-run"))
-    expect(page.locator("status-line")).to_contain_text("has run to its end")
+    click_and_load(page.locator("#status-run"))
+    expect(page.locator("status-line")).to_contain_text("The run has ended.")
 
 
 def test_the_page_of_a_long_run_settles_its_edit(visit, writer):

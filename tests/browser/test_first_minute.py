@@ -41,11 +41,11 @@ def test_a_run_ends_with_a_summary_and_can_keep_retrying(visit, writer, runner):
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("Space")
     bar = page.locator("status-line")
-    expect(bar).to_contain_text("Nothing is left to step. 4 pods on nodes. Still Pending: default/huge.")
-    expect(bar.get_by_role("link", name="See why")).to_have_attribute("href", "/c/demo/problems/")
+    expect(bar).to_contain_text("The run has ended. default/huge is Pending.")
+    expect(bar.get_by_role("link", name="See why")).to_have_attribute("href", "/c/demo/pods/default/huge/")
     assert violations(page) == []
     keep(page, "settled")
-    bar.get_by_role("button", name="Wait for the next timer").click()
+    bar.get_by_role("button", name="Skip").click()
     expect(bar).to_contain_text("default/huge moves to ActiveQ: max time")
 
 
@@ -56,7 +56,7 @@ def test_every_page_has_the_same_frame_and_it_fits(visit, writer):
     visitor = visit().log_in()
     for path in ("", "problems/"):
         page = visitor.open(f"/c/{name}/{path}")
-        expect(page.locator("connection-chip")).to_contain_text("Simulating")
+        expect(page.locator("#status-sentence")).to_contain_text("Running until")
         for width, rail in ((1280, 64), (1440, 184), (1700, 184), (1900, 184)):
             page.set_viewport_size({"width": width, "height": 900})
             assert (page.locator(".rail").bounding_box()["width"], page.evaluate(OUTSIDE_THE_BAR)) == (rail, 0), (

@@ -55,7 +55,7 @@ def test_the_tours_backoff_is_followed_by_keys_and_pointer(visit, writer):
     expect(note).to_have_text("Unschedulable")
     page.keyboard.press("s")
     expect(note).to_have_text("in BackoffQ")
-    expect(page.locator("#status-sentence")).to_contain_text("a scheduled pod was deleted (shop/batch-1)")
+    expect(page.locator("#status-sentence")).to_contain_text("deletes shop/batch-1, so shop/report moves")
     elsewhere(finish, cluster)
     backoffs = lane.get_by_title("in BackoffQ: a scheduled pod was deleted")
     expect(backoffs).to_have_text(["1s", "2s", "4s", "8s"])
@@ -100,7 +100,9 @@ def test_a_rollout_of_200_replicas_shows_its_versions_its_progress_and_its_end(v
     expect(progress).to_contain_text("Rollout of default/front: 1 of 200 new pods placed")
     expect(page.locator(".lanes-flags")).to_have_text("Change containers: default/front")
     page.keyboard.press("Space")
-    expect(progress).to_contain_text(re.compile(r"Running.*: (?!1 )\d+ of 200 new pods placed"), timeout=30_000)
+    expect(page.locator(".status-text")).to_contain_text(
+        re.compile(r"(?s)Running.*: (?!1 )\d+ of 200 new pods placed"), timeout=30_000
+    )
     choose_speed(page, "at once")
     ending = "The rollout of default/front finished: 200 of 200 pods Ready."
     expect(page.locator("#status-note")).to_contain_text(ending, timeout=60_000)

@@ -60,7 +60,7 @@ def test_a_node_that_is_added_after_back_saves_preview(visit, writer):
     choose_on_board(page, "Add a node")
     find_field(page, "name").fill("node-c3")
     click_and_load(find_save(page))
-    expect(page.locator("#status-sentence")).to_have_text("With node-c3, shop/preview is no longer preempted.")
+    expect(page.locator("#status-sentence")).to_have_text("With node-c3, shop/preview would no longer be preempted.")
     page.set_viewport_size({"width": 1440, "height": 900})
     expect(page.locator("[data-node=node-c2] .rows-difference")).to_have_text("+preview, −payments")
     expect(page.locator("run-lanes [data-paired] .lanes-note").first).to_have_text("preempted")

@@ -89,7 +89,7 @@ def test_the_tour(demo, visit):
     choose_speed(page, "at once")  # only to save the test's time
     expect(active).to_have_text("0")
     expect(find_card("backoff")).to_have_count(0)
-    expect(page.locator("#status-note")).to_contain_text("Nothing is left to step")
+    expect(page.locator("#status-sentence")).to_contain_text("The run has ended.")
 
     # 6. The queue's moves and the pod's history name the event.
     open_section(page, "Queue")

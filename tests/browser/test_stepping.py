@@ -63,7 +63,7 @@ def test_s_alone_writes_the_log_that_run_writes(visit, writer, runner, name):
     page = visitor.open(f"/c/{stepped.name}/")
     press_and_wait(page)
     for _ in range(200):
-        if page.inner_text("#status-note b") == "End":
+        if page.locator("#status[data-done]").count():
             break
         press_and_wait(page, "s")
     ending = page.inner_text("status-line")
@@ -95,7 +95,7 @@ def test_back_then_step_restores_the_page_and_a_second_tab_equals_a_reloaded_one
         while "at=" in page.url:
             press_and_wait(page, "s")
             depth -= 1
-        assert depth == 0 or "This is the start" in earlier
+        assert depth == 0 or "in the queue" in earlier
         expect_page(page, latest)
         expect_page(second, latest)
     page.reload()
@@ -118,8 +118,7 @@ def test_restart_deletes_nothing_and_run_goes_on_from_the_end_of_the_history(vis
     assert elsewhere(read_log, cluster) == log
     page.get_by_role("switch", name="By phase").uncheck()
     page.get_by_role("button", name="Run", exact=True).click()
-    expect(page.locator("#status-note")).to_contain_text("Nothing is left to step. 3 pods on nodes.")
-    expect(page.locator("status-line").get_by_role("link", name="Add a pod")).to_be_visible()
+    expect(page.locator("#status-note")).to_contain_text("3 pods are on nodes.")
     assert elsewhere(read_log, cluster)[: len(log)] == log
 
 
@@ -132,7 +131,8 @@ def test_the_past_can_be_branched(visit, writer):
     address = page.url
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="Queue"))
     assert page.url == address
+    page.locator("#status-toggle").click()
     click_and_load(page.get_by_role("button", name="Branch from here"))
     expect(page).to_have_url(re.compile(r"/c/demo-at-\d+/queue/$"))
-    expect(page.locator("#status-note")).to_contain_text("Schedule default/web-1")
+    expect(page.locator("#status-note")).to_contain_text("Next: default/web-1")
     assert elsewhere(lambda: Cluster.objects.get(pk=cluster.pk).cycle) == 2

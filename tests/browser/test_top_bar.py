@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import elsewhere
-from tests.browser.pages import press_and_wait
+from tests.browser.pages import press_and_wait, run_to_end
 from tests.scheduler.builders import a_cluster, a_pod
 
 ADD_RUN_BUTTON = "document.querySelector('main').insertAdjacentHTML('beforeend', '<button data-run-to-end>Go</button>')"
@@ -21,7 +21,7 @@ def test_a_list_follows_step_and_back_and_keeps_input_and_focus(visit, writer, c
     page = visit().log_in().open("/c/demo/pods/")
     search = page.locator("main input[type=search]")
     search.fill("half typed")
-    for name, pending, last in (("Step", 1, "default/web-0"), ("Back", 2, "This is the start")):
+    for name, pending, last in (("Step", 1, "default/web-0"), ("Back", 2, "2 pods are in the queue.")):
         button = page.get_by_role("button", name=name, exact=True)
         button.click()
         expect(page.locator("h1")).to_contain_text(f"{pending} Pending")
@@ -35,7 +35,7 @@ def test_problems_waits_for_the_end_of_a_run(visit, writer, cluster):
     page = visit().log_in().open("/c/demo/problems/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     elsewhere(services.run_start, cluster.pk, 0)  # no runner ends it
-    expect(page.locator("#status-note")).to_contain_text("updated when the run stops")
+    expect(page.locator("#status-sentence")).to_contain_text("updated when the run stops")
     committed = elsewhere(services.objects_apply, cluster.pk, [a_pod("huge", cpu="64")])
     expect(page.locator("cluster-clock")).to_have_attribute("data-seq", str(committed.last_seq))
     expect(page.locator(".problems")).not_to_contain_text("default/huge")
@@ -47,11 +47,9 @@ def test_a_pod_goes_in_a_run_to_the_end_and_returns_with_restart(visit, writer, 
     elsewhere(DEMOS["tour"])
     visitor = visit().log_in()
     page = visitor.open("/c/tour/pods/shop/preview/")
-    page.evaluate(ADD_RUN_BUTTON)
-    page.get_by_role("button", name="Go", exact=True).click()
-    expect(page.locator("#status-note")).to_contain_text("Nothing is left to step")
+    run_to_end(page)
     expect(page.locator("h1:visible")).to_contain_text("no longer exists: preempted by shop/payments")
-    expect(page.locator(".topbar .run-speed")).to_have_value("3")
+    expect(page.locator(".topbar .run-speed :checked")).to_have_value("3")
     page.get_by_role("button", name="Restart").click()
     expect(page.locator("h1:visible")).to_contain_text("node-c2")
     visitor.open("/c/tour/pods/shop/payments/")
@@ -63,12 +61,14 @@ def test_a_pod_goes_in_a_run_to_the_end_and_returns_with_restart(visit, writer, 
 def test_a_copied_link_opens_the_present_until_the_cluster_moves_on(visit, writer, cluster):
     visitor = visit().log_in()
     visitor.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    seq = elsewhere(services.take_step, cluster.pk)
     page = visitor.open("/c/demo/nodes/node-0/")
     address = page.url
+    page.locator("#status-toggle").click()
     page.get_by_role("button", name="Copy link").click()
-    expect(page.locator("#live")).to_have_text("Link copied")
+    expect(page.locator("#live")).to_contain_text("Link copied")
     link = page.evaluate("navigator.clipboard.readText()")
-    assert link == f"{address}?at={cluster.seq}"
+    assert link == f"{address}?at={seq}"
     page.goto(link)
     expect(page).to_have_url(address)
     expect(page.get_by_role("button", name="Cordon")).to_be_visible()

@@ -10,6 +10,7 @@ from scheduler import services
 from scheduler.execution.presence import Presence, alive
 from scheduler.models import Cluster
 from tests.browser.conftest import elsewhere
+from tests.browser.pages import choose_speed
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.services import wait_until
 
@@ -41,11 +42,7 @@ def wanted(cluster: Cluster) -> tuple[str, int]:
 def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, writer):
     page = visit().log_in().open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
-    speed = page.locator(".topbar .run-speed")
-    speed.focus()
-    speed.select_option("10")
-    expect(speed).to_be_enabled()
-    expect(speed).to_be_focused()
+    choose_speed(page, "10 steps/s")
     page.keyboard.press("Space")
     pause = page.locator(".topbar").get_by_role("button", name="Pause")
     expect(pause).to_be_visible()
@@ -65,7 +62,7 @@ def test_a_run_that_waits_says_for_what_and_counts_down(visit, refused):
     flush_before = flush.inner_text()
     expect(flush).not_to_have_text(flush_before, use_inner_text=True)
     elsewhere(services.run_pause, refused.pk)
-    expect(wait).to_contain_text("Still Pending: default/big")
+    expect(page.locator("#status-sentence")).to_contain_text("default/big is Pending")
 
 
 def test_a_visitor_without_the_permission_is_told_which_one_is_missing(visit, refused, django_user_model):
@@ -78,23 +75,18 @@ def test_a_visitor_without_the_permission_is_told_which_one_is_missing(visit, re
     expect(error.locator("a")).to_have_count(0)
 
 
-def test_why_a_run_stopped_is_said_once_and_not_in_the_past(visit, refused, writer):
-    note = ".status-refusal"
+def test_why_a_run_stopped_is_said_until_the_next_step_and_not_in_the_past(visit, writer):
+    cluster, reason = elsewhere(a_cluster, 2, 2, 0, "demo"), "Stopped by an internal error."
     visitor = visit().log_in()
-    page = visitor.open("/c/demo/")
+    page = visitor.open("/c/demo/pods/")
+    sentence = page.locator("#status-sentence")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
-    elsewhere(services.run_start, refused.pk, 0)
-    elsewhere(services.run_pause, refused.pk, "Nothing left to do.")
-    expect(page.locator(note)).to_have_text("Nothing left to do.")
-    heading = page.locator("#queues").bounding_box()
-    told = page.locator(note).bounding_box()
-    assert told["y"] + told["height"] <= heading["y"]
-    page.get_by_role("button", name="Close this note").click()
-    expect(page.locator(note)).to_be_hidden()
-    visitor.open("/c/demo/pods/")
-    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
-    expect(page.locator(note)).to_be_hidden()
-    page.evaluate("localStorage.removeItem('podium-told /c/demo/')")
-    visitor.open("/c/demo/?at=1")
+    elsewhere(services.run_start, cluster.pk, 0)
+    expect(sentence).to_have_text("Running.")
+    elsewhere(services.run_pause, cluster.pk, reason)
+    expect(sentence).to_have_text(reason)
+    page.keyboard.press("s")
+    expect(sentence).to_contain_text("default/web-0 goes to")
+    page.keyboard.press("b")
     expect(page.locator("#status .marker")).to_have_text("Past")
-    expect(page.locator(note)).to_be_hidden()
+    expect(page.locator("status-line")).not_to_contain_text(reason)
