@@ -9,8 +9,6 @@ from tests.browser.conftest import elsewhere
 from tests.browser.pages import press_and_wait, run_to_end
 from tests.scheduler.builders import a_cluster, a_pod
 
-ADD_RUN_BUTTON = "document.querySelector('main').insertAdjacentHTML('beforeend', '<button data-run-to-end>Go</button>')"
-
 
 @pytest.fixture
 def cluster(site):
