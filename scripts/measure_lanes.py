@@ -2,7 +2,7 @@
 """Measure what the lanes add to a Step, after 300 and 3,000 cycles: `scripts/measure_lanes.py [--nodes 100] [--bare]`.
 
 Uses Chromium and `manage.py up` in a temporary directory. The pods belong to ten Deployments, or with `--bare` to none.
-Steps take turns with and without the lanes. Time runs from the key until the step bar is current. CPU is that of all
+Steps take turns with and without the lanes. Time runs from the key until the status line is current. CPU is that of all
 server and browser processes until the lanes are current too. Exits with status 1 if the lanes add more than a tenth to
 either, or if their bytes or a Step's CPU more than double.
 """

@@ -123,7 +123,7 @@ def announce_change(
         messages.info(request, f"{said} No changes were needed.")
         return
     if cluster and Edit.objects.filter(cluster=cluster.pk, last_seq=committed.last_seq).exists():
-        messages.success(request, said, extra_tags="spoken")  # the forecast bar shows the edit, with its Undo
+        messages.success(request, said, extra_tags="spoken")  # the status line shows the edit, with its Undo
         return
     button = render_undo_button(committed.first_seq, committed.last_seq)
     woken = format_requeued_pods(cluster.pk, committed.first_seq, committed.last_seq) if cluster else ""

@@ -1,4 +1,4 @@
-"""Deprecated: the workloads that have yet to create pods. The step bar says what is next."""
+"""Deprecated: the workloads that have yet to create pods. The status line says what is next."""
 
 from typing import NamedTuple
 

@@ -40,7 +40,7 @@ _PAGES = {
     "Queue": ["queue/", *FRAME],
     "Running pod": ["pods/shop/front-abc-3/", "pods/shop/front-abc-3/again/"],
     "Node": ["nodes/node-0007/", "nodes/node-0007/lately/?whole=1"],
-    "Deployment": ["workloads/Deployment/shop/front/", "step.json?quick=1"],
+    "Deployment": ["workloads/Deployment/shop/front/", "status/?page=quiet"],
     "Deployment's later panels": [f"workloads/Deployment/shop/front/{panel}/" for panel in ("placement", "eviction")],
     "UnitedDeployment": ["uniteddeployments/shop/cart/", *FRAME],
 }

@@ -23,8 +23,9 @@ from websockets.sync.client import connect
 
 from scripts.team import find_free_port
 
-FRAME = ("step.json?thrifty=1", "run.json")
+FRAME = ("status/", "run.json")
 """What a stepping page asks for after each change."""
+_BEFORE_STATUS = {"status/": "step.json?thrifty=1", "status/?page=quiet": "step.json?quick=1"}
 _PENDING_POD = "pods/shop/render-abc-0/"
 _PATIENCE_SECONDS = 600
 
@@ -163,6 +164,8 @@ class Board:
     def get(self, path: str, **query: object) -> requests.Response:
         if path.startswith(("run.json", "edits/forecast/")) and not (self.server.checkout / "dashboard/lanes").is_dir():
             path = "marks.json"  # an older baseline has only its timeline
+        if not (self.server.checkout / "dashboard/status").is_dir():
+            path = _BEFORE_STATUS.get(path, path)
         return self.server.request("GET", self.base + path, params=query)
 
     def open(self, *paths: str) -> None:
@@ -189,7 +192,7 @@ class Board:
     def run(self, until: str = "done") -> None:
         seq = self.send("run", speed=0, until=until)["seq"]
         wait_until(lambda: self.seen["seq"] > seq and self.seen["wanted"] == "paused")
-        self.open("step.json", "run.json")
+        self.open(*FRAME)
 
     def move(self, to: str) -> None:
         self.at = self.get("position.json", to=to, at=self.at).json()["at"]

@@ -33,7 +33,7 @@ CLUSTER_PATHS = (
     *("state.json", "run.json", "step.json", "step.json?thrifty=1", "node-rows.json", "node-rows.json?of=cycle"),
     *("queue/diagram.json", "queue/counts/", "lanes/unschedulable.json", "nodes.json", "pods.json", "flow.json"),
     *("problems/count.json", "edits/forecast/rows.json", "edits/forecast/lanes.json", "objects.json"),
-    "edits/forecast/wait/",
+    *("edits/forecast/wait/", "status/wait/"),
     *("pods/?settle=1", "nodes/", "problems/", "uniteddeployments/"),
 )
 POD_PATHS = (".json", "/story.json", "/nodes.json", "/?settle=1")
