@@ -38,6 +38,8 @@ EXPENSIVE_POST_ROUTES = frozenset(
         "scheduler_node_delete",
         "what-if-branch",
         "what-if-job-replay",
+        "what-if-try",
+        "fix-try",
         "fix-replay",
         "pod-fix",
         "problem-result",

@@ -6,6 +6,7 @@ advance (to `to_us`, or the next timer), undo and redo
 (`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`),
 early-pop-on and early-pop-off, weights (`profile`, and `weights` by score plugin).
 With `head`, the latest event that the client knows of, a cordon, Early Pop or weights are changed `at` a past event.
+try-weights is the board's Try for the scores of `pod`. Its `address` is that of the cluster, or of a new branch.
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
@@ -21,8 +22,9 @@ from django.views.decorators.http import require_POST
 
 from config.installation import PROGRAM
 from dashboard.common.branches import announce_branch
+from dashboard.common.tries import try_and_announce
 from dashboard.common.views import refuse
-from dashboard.profiles.weights import rerun_with_weights, save_weights
+from dashboard.profiles.weights import build_weights_change, rerun_with_weights, save_weights
 from scheduler import execution, services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
@@ -30,6 +32,7 @@ from scheduler.services.access import may_create, may_write
 from scheduler.services.profiles import set_early_pop
 from scheduler.services.reruns import NotNow, edit_at
 from scheduler.services.runs import set_run_pace
+from scheduler.services.tries import Moment
 
 BODY_LIMIT = 10_000
 NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."
@@ -37,6 +40,7 @@ NOTHING_TO_POP = "No pod to schedule: ActiveQ is empty."
 NOTHING_COMES = "Nothing to do: no pod is ready for scheduling and no timer is set."
 PAST = "Event {} is in the past and read-only. Go to the latest event, or create a branch."
 OF_THE_PAST = ("branch", "reset")
+_TRY_WEIGHTS = "try-weights"
 _EDITS = ("cordon", "uncordon", "early-pop-on", "early-pop-off", "weights")
 
 
@@ -53,6 +57,7 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     weights: dict[str, int] = {}
     steps_per_second: int | None = None
     head: int | None = None
+    pod: str = ""
 
 
 @require_POST
@@ -66,14 +71,14 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
         return refuse(f"The request body exceeds {BODY_LIMIT} bytes.", 413)
     try:
         order = msgspec.json.decode(body, type=CommandRequest)
-        carry_out = COMMANDS[order.command]
+        carry_out = partial(_try_weights, request) if order.command == _TRY_WEIGHTS else COMMANDS[order.command]
     except (msgspec.DecodeError, RecursionError) as error:
         return refuse(f"Invalid command: {error}.", 400)
     except KeyError:
         return refuse(f"Unknown command {order.command!r}. Valid commands: {', '.join(COMMANDS)}.", 400)
     if order.at is not None and order.head is not None and order.command in _EDITS:
         carry_out = partial(_edit_past, order.at, order.head)
-    elif order.at is not None and order.command not in OF_THE_PAST:
+    elif order.at is not None and order.command not in (*OF_THE_PAST, _TRY_WEIGHTS):
         return refuse(PAST.format(order.at), 409)
     if order.command == "branch" and not may_create(request.user):
         return refuse("Creating a branch requires permission to add clusters.", 403)
@@ -187,6 +192,14 @@ def _switch_early_pop(cluster_id: int, order: CommandRequest, actor: str) -> dic
 
 def _set_weights(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
     return {"seq": save_weights(cluster_id, order.profile, order.weights, actor).last_seq}
+
+
+def _try_weights(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    if order.at is None or order.head is None:
+        raise Invalid("is required", "at" if order.at is None else "head")
+    change = build_weights_change(cluster_id, order.profile, order.weights, order.pod)
+    edited = try_and_announce(request, Cluster.objects.get(pk=cluster_id), change, Moment(order.at, order.head))
+    return {"seq": edited.seq, "address": edited.get_absolute_url()}
 
 
 def _edit_past(at: int, head: int, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:

@@ -1,10 +1,9 @@
 """Presents a finding for `problems/_finding_body.html`: its cause chain, what it affects and its fixes."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import NamedTuple
 
 from scheduler.analysis.causes import Link, Remedy
-from scheduler.analysis.kubectl_context import add_context
 from scheduler.diagnosis.findings import Finding, Symptom
 from scheduler.diagnosis.suggestions import can_simulate
 from scheduler.engine.formatting import format_name
@@ -95,10 +94,7 @@ class FindingView:
 
 def present_finding(finding: Finding, context: str, number: int = 0, tried: list[Remedy] | None = None) -> FindingView:
     """`context` is the kubeconfig context for the commands. `tried` has the remedies with their simulated results."""
-    remedies = [
-        replace(remedy, commands=tuple(add_context(line, context) for line in remedy.commands))
-        for remedy in (finding.cause.remedies if tried is None else tried)
-    ]
+    remedies = [remedy.add_context(context) for remedy in (finding.cause.remedies if tried is None else tried)]
     return FindingView(finding, number, remedies, tried is None and can_simulate(finding))
 
 

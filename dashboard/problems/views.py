@@ -6,12 +6,12 @@ from django.contrib import messages
 from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect, render
-from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.findings import present_finding
 from dashboard.common.results import may_branch, simulate_branch
+from dashboard.common.tries import may_try
 from dashboard.common.views import cluster_or_404, json_response, paginate_rows, past_view, read_at_seq, show
 from scheduler import store
 from scheduler.diagnosis.findings import Extent, Finding
@@ -80,8 +80,8 @@ def show_fix(request: HttpRequest, cluster: Cluster, finding: str) -> HttpRespon
     """Return a finding's fixes with their simulated results, as a fragment of a page."""
     found = _find_finding(cluster, finding)
     row = found and present_finding(found, get_context(cluster.pk), tried=get_remedies(cluster, found))
-    result_url = f"{reverse('fix-result', args=(cluster.name,))}?event={cluster.seq}&finding={finding}"
-    return render(request, "problems/fixes.html", {"row": row, "result_url": result_url})
+    context = {"row": row, "cluster": cluster, "may_try": may_try(request, cluster)}
+    return render(request, "problems/fixes.html", context | {"fix_query": f"event={cluster.seq}&finding={finding}"})
 
 
 @require_POST

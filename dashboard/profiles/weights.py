@@ -6,14 +6,21 @@ from typing import Any
 
 from dashboard.profiles.form import apply_forms, build_form
 from scheduler import store
+from scheduler.analysis.stepping import LoadFacts
 from scheduler.analysis.weights import HIGHEST_WEIGHT
+from scheduler.analysis.workloads import find_top_owner
+from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.events import Event
 from scheduler.engine.framework.profile import Profile
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.services.commit import Committed
 from scheduler.services.profiles import update_configuration
+from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
+from scheduler.services.tries import TriedChange
 
 
 def get_weights(profile: Profile) -> dict[str, int]:
@@ -42,6 +49,19 @@ def rerun_with_weights(
         configuration = build_weighted_configuration(scheduler_name, weights, latest)
     save = partial(update_configuration, cluster_id, lambda state: configuration, actor)
     return edit_at(cluster_id, seq, head, save, actor, has_profiles=True)
+
+
+def build_weights_change(cluster_id: int, scheduler_name: str, weights: Mapping[str, int], pod: str) -> TriedChange:
+    """Return the latest profiles with these weights as a change for Try. `pod` is the one whose scores were shown."""
+    with store.reading(cluster_id) as latest:
+        configuration = build_weighted_configuration(scheduler_name, weights, latest)
+        found = latest.pod(pod)
+        targets = (Target(find_top_owner(latest, get_key("Pod", found)), pod),) if found else ()
+
+    def change_profiles(state: Simulation, load_facts: LoadFacts) -> list[Event]:
+        return [] if configuration == state.configuration else state.handle(ChangeProfile(configuration))
+
+    return TriedChange(change_profiles, Purpose("Change weights", targets), has_profiles=True)
 
 
 def build_weighted_configuration(

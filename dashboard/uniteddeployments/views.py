@@ -1,6 +1,7 @@
 """Views for the UnitedDeployment list, detail page and downloads. GET previews edits, and POST applies them."""
 
 import io
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 from urllib.parse import urlencode
@@ -15,6 +16,7 @@ from django.views.decorators.http import require_http_methods
 
 from dashboard.common.actions import edits_past
 from dashboard.common.downloads import write_csv
+from dashboard.common.tries import may_try, read_moment, try_and_announce
 from dashboard.common.views import (
     PageNotFound,
     cluster_or_404,
@@ -41,9 +43,14 @@ from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
 from scheduler.selectors.reconciles import locate_reconcile
 from scheduler.services.access import mask_for_user, may_write
+from scheduler.services.objects import Edit, change_manifests
+from scheduler.services.purposes import Purpose, Target
+from scheduler.services.reruns import NotNow
+from scheduler.services.tries import TriedChange
 
 EXPORTED = ("name", "namespace", "labels", "annotations")
 _NOT_LINKED = ("open", "sums", "scale")
+_Save = Callable[[HttpRequest, Cluster, ObjectKey, Edit], Cluster]
 
 
 @past_view
@@ -75,6 +82,8 @@ def united_page(request: HttpRequest, cluster: str, namespace: str, name: str) -
         return _render_page(request, shown, namespace, name, request.GET.dict(), head=row.seq)
     if not may_write(request.user):
         raise PermissionDenied("You do not have permission to change clusters.")
+    if "try" in request.POST:
+        return _apply_edits(request, row, namespace, name, _try_edit)
     if at is not None:
         raise PermissionDenied(f"Event {at} is in the past and read-only.")
     acts = {"apply": _apply_edits, "reconcile": _step_controllers, "controllers": _switch_controllers}
@@ -82,8 +91,23 @@ def united_page(request: HttpRequest, cluster: str, namespace: str, name: str) -
     return act(request, row, namespace, name)
 
 
-def _apply_edits(request: HttpRequest, row: Cluster, namespace: str, name: str) -> HttpResponseBase:
-    given = request.POST.dict()
+def _save_edit(request: HttpRequest, row: Cluster, key: ObjectKey, edit: Edit) -> Cluster:
+    services.objects_change(row.pk, [key], edit, request.user.get_username())
+    return row
+
+
+def _try_edit(request: HttpRequest, row: Cluster, key: ObjectKey, edit: Edit) -> Cluster:
+    purpose = Purpose(targets=(Target(key),))
+    change = TriedChange(lambda state, load_facts: change_manifests(state, [key], edit), purpose)
+    return try_and_announce(request, row, change, read_moment(request))
+
+
+def _apply_edits(
+    request: HttpRequest, row: Cluster, namespace: str, name: str, save: _Save = _save_edit
+) -> HttpResponseBase:
+    given, at = request.POST.dict(), read_at_seq(request, row)
+    shown = row if at is None else as_of(row, at)
+    page_url = reverse("uniteddeployment", args=(row.name, namespace, name), query={"at": at} if at else None)
 
     def edit(stored: Manifest) -> Manifest:
         desired = parse_desired_spec(stored, given)
@@ -94,19 +118,22 @@ def _apply_edits(request: HttpRequest, row: Cluster, namespace: str, name: str) 
         return desired.manifest
 
     try:
-        services.objects_change(row.pk, [build_key(namespace, name)], edit, request.user.get_username())
+        edited = save(request, row, build_key(namespace, name), edit)
     except _SameError:
         messages.info(request, "No changes to apply.")
-        return redirect("uniteddeployment", cluster=row.name, namespace=namespace, name=name)
+        return redirect(page_url)
     except _WrongError:
-        return _render_page(request, row, namespace, name, given, status=400)
+        return _render_page(request, shown, namespace, name, given, head=row.seq, status=400)
     except Invalid as error:
         errors = getattr(error, "faults", (error,))
-        return _render_page(request, row, namespace, name, given, faults=errors, status=400)
+        return _render_page(request, shown, namespace, name, given, head=row.seq, faults=errors, status=400)
+    except NotNow as error:
+        messages.error(request, str(error))
+        return _render_page(request, shown, namespace, name, given, head=row.seq, status=409)
     except Refused as error:
         messages.error(request, str(error))
         return redirect("uniteddeployments", cluster=row.name)
-    return redirect("uniteddeployment", cluster=row.name, namespace=namespace, name=name)
+    return redirect("uniteddeployment", cluster=edited.name, namespace=namespace, name=name)
 
 
 def _step_controllers(request: HttpRequest, row: Cluster, namespace: str, name: str) -> HttpResponseBase:
@@ -255,7 +282,7 @@ def _render_page(
             mask_for_user(request.user, stored), Dumper=yaml.CSafeDumper, sort_keys=False, allow_unicode=True
         ),
         row=row,
-        may_apply=may_write(request.user),
+        may_apply=may_try(request, cluster),
         elsewhere=_list_edits_without_input(context),
         query=urlencode({name: value for name, value in request.GET.items() if name not in _NOT_LINKED}),
         kept=[(name, value) for name, value in request.GET.items() if name not in ("find", "page", "scale")],

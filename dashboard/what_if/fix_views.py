@@ -1,6 +1,7 @@
-"""Views that show the result of a fix without storing anything, and replay it in a branch.
+"""Views that try a fix, compare the cluster without and with it, or replay it in a branch.
 
-The query names the fix: `event`, and either `finding` and `remedy`, or `pod` and `fix`.
+The query names the fix: `event`, and either `pod` and `fix`, or `remedy` with `finding` or `placement`.
+The last is a workload, as KIND/NAMESPACE/NAME.
 """
 
 from dataclasses import replace
@@ -10,20 +11,31 @@ from django.http import HttpRequest, HttpResponseBase
 from django.urls import reverse
 from django.views.decorators.http import require_POST
 
-from dashboard.common.results import may_branch, redirect_to_replay
+from dashboard.common.links import NO_NAMESPACE
+from dashboard.common.results import redirect_to_replay
+from dashboard.common.tries import may_try, try_and_open_board
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, read_at_seq, show
 from dashboard.what_if import presenters
 from dashboard.what_if.views import read_seq
 from scheduler import store
 from scheduler.analysis.causes import Remedy
+from scheduler.diagnosis.findings import Finding
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import strip_markup
+from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.reports.what_if_page import FixRow
 from scheduler.selectors.past import as_of
 from scheduler.selectors.problems import get_audit, get_remedies
-from scheduler.services.fixes import branch_with_remedy, find_pod_remedy, simulate_remedy
+from scheduler.services.fixes import (
+    branch_with_remedy,
+    build_fix_change,
+    find_placement_remedy,
+    find_pod_remedy,
+    simulate_remedy,
+)
 from scheduler.services.mirrors import get_context
+from scheduler.services.tries import Outdated, TriedChange
 from scheduler.what_if.result import SuggestedFix
 
 
@@ -48,10 +60,28 @@ def show_fix_result(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         "answer": replace(context["answer"], fixes=rows),
         "title": strip_markup(remedy.title),
         "source": source,
+        "has_case": True,
         "is_outdated": presenters.is_outdated(shown, seq),
-        "replay_url": may_branch(request) and f"{reverse('fix-replay', args=(cluster.name,))}?{urlencode(query)}",
+        "try_url": may_try(request, cluster) and f"{reverse('fix-try', args=(cluster.name,))}?{urlencode(query)}",
     }
     return show(request, "what_if/result.html", "problems", shown, **context)
+
+
+@require_POST
+def try_fix(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    row = cluster_or_404(cluster)
+    seq, (source_url, _) = read_seq(row, request.GET.get("event", "")), _find_source(request, row)
+
+    def build_change() -> TriedChange:
+        try:
+            remedy = _find_remedies(request, row, seq)[0]
+        except Refused as error:
+            raise Outdated(str(error)) from None
+        findings = _list_findings(request, as_of(row, seq)) if "finding" in request.GET else []
+        others = (symptom.subject for finding in findings for symptom in finding.symptoms)
+        return build_fix_change(row, seq, remedy, others)
+
+    return try_and_open_board(request, row, build_change, source_url, source_url)
 
 
 @require_POST
@@ -70,9 +100,22 @@ def _find_source(request: HttpRequest, cluster: Cluster) -> tuple[str, str]:
     """Return the address and the name of the page that offers the fix."""
     with store.reading(cluster.pk, cluster.seq) as simulation:
         pod = simulation.pods.get(request.GET.get("pod", ""))
+    if workload := _read_workload(request):
+        kind, namespace, name = workload
+        args = cluster.name, kind, namespace or NO_NAMESPACE, name
+        return reverse("workload-placement", args=args, query={"fixes": 1}), name
     if pod:
         return reverse("pod", args=(cluster.name, *pod.key.split("/"))), pod.key
     return reverse("problems", args=(cluster.name,)), "Problems"
+
+
+def _read_workload(request: HttpRequest) -> ObjectKey | None:
+    parts = request.GET.get("placement", "").split("/")
+    return (parts[0], parts[1], parts[2]) if len(parts) == 3 and parts[0] and parts[2] else None
+
+
+def _list_findings(request: HttpRequest, cluster: Cluster) -> list[Finding]:
+    return [finding for finding in get_audit(cluster).findings if finding.id == request.GET.get("finding")]
 
 
 def _find_remedies(request: HttpRequest, cluster: Cluster, seq: int) -> list[Remedy]:
@@ -82,8 +125,11 @@ def _find_remedies(request: HttpRequest, cluster: Cluster, seq: int) -> list[Rem
     if "pod" in request.GET:
         with store.reading(cluster.pk, seq) as simulation:
             return [find_pod_remedy(simulation, request.GET["pod"][:400], request.GET.get("fix", ""))]
+    if workload := _read_workload(request):
+        with store.reading(cluster.pk, seq) as simulation:
+            return [find_placement_remedy(simulation, workload, request.GET.get("remedy", ""))]
     then, asked = as_of(cluster, seq), request.GET.get("remedy")
-    findings = (finding for finding in get_audit(then).findings if finding.id == request.GET.get("finding"))
+    findings = _list_findings(request, then)
     remedies = [remedy for finding in findings for remedy in get_remedies(then, finding) if remedy.is_playable]
     if not any(remedy.id == asked for remedy in remedies):
         raise Refused("This fix no longer applies.")

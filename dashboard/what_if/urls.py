@@ -10,6 +10,7 @@ cluster_patterns = [
     path("what-if/compare/", branch_views.compare, name="what-if-compare"),
     path("what-if/replay/", branch_views.replay, name="what-if-replay"),
     path("what-if/fix/", fix_views.show_fix_result, name="fix-result"),
+    path("what-if/fix/try/", fix_views.try_fix, name="fix-try"),
     path("what-if/fix/replay/", fix_views.replay_fix, name="fix-replay"),
     path("what-if/<int:number>/", views.show_job, name="what-if-job"),
     path("what-if/<int:number>/progress.json", views.get_progress, name="what-if-progress"),
@@ -19,6 +20,7 @@ cluster_patterns = [
     path("what-if/<int:number>/cancel/", views.cancel_job, name="what-if-cancel"),
     path("what-if/<int:number>/delete/", views.delete_job, name="what-if-delete"),
     path("what-if/<int:number>/branch/", branch_views.open_branch, name="what-if-branch"),
+    path("what-if/<int:number>/try/", views.try_job, name="what-if-try"),
     path("what-if/<int:number>/rerun/", views.rerun_job, name="what-if-rerun"),
     path("what-if/<int:number>/replay/", branch_views.replay_job, name="what-if-job-replay"),
 ]

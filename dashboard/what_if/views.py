@@ -15,7 +15,7 @@ from django.views.decorators.http import require_POST
 from dashboard.access import may_read_imported
 from dashboard.common.autoscaler_fields import convert_uploads
 from dashboard.common.downloads import download
-from dashboard.common.results import may_branch
+from dashboard.common.tries import may_try, try_and_open_board
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters, profile_form
 from dashboard.what_if.picker import build_picker
@@ -31,6 +31,8 @@ from scheduler.selectors.edits import load_edits
 from scheduler.services import what_if
 from scheduler.services.access import mask_for_user, may_delete, may_write
 from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.tries import TriedChange
+from scheduler.services.what_if_cases import build_case_change, build_suggested_change, has_case
 from scheduler.services.what_if_storage import MAX_STORED_JOBS
 from scheduler.services.withholding import screen_job
 from scheduler.what_if.question import OPTIONS, Question
@@ -124,6 +126,21 @@ def rerun_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBa
     return redirect("what-if-job", cluster, job.pk)
 
 
+@require_POST
+def try_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
+    """Try the job's shown case, its posted `profile`, or its posted `fix`, which is an index."""
+    row = cluster_or_404(cluster)
+    job = get_job(request, row, number)
+
+    def build_change() -> TriedChange:
+        if "fix" in request.POST:
+            return build_suggested_change(job, parse_whole_number(request.POST["fix"]))
+        return build_case_change(job, request.POST.get("profile", ""))
+
+    again_url = reverse("what-if", args=(cluster,), query={"edit": number})
+    return try_and_open_board(request, row, build_change, reverse("what-if-job", args=(cluster, number)), again_url)
+
+
 def _describe(error: Exception) -> str:
     if not isinstance(error, Invalid) or not error.path:
         return str(error)
@@ -167,7 +184,6 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
     objects = job.question.get("release", {}).get("objects", [])
     may_rerun = request.user.is_authenticated and not what_if.has_dropped_values(job)
     may_rerun = may_rerun and what_if.may_reuse_release(job, request.user)
-    may_replay = may_branch(request) and not job.is_withheld
     return show(
         request,
         "what_if/result.html",
@@ -185,7 +201,10 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
         may_cancel=_may_cancel(request, job),
         may_delete=_may_delete(request, job),
         has_dropped_values=what_if.has_dropped_values(job),
-        replay_url=may_replay and reverse("what-if-job-replay", args=(cluster.name, number)),
+        try_url=may_try(request, cluster)
+        and not job.is_withheld
+        and reverse("what-if-try", args=(cluster.name, number)),
+        has_case=has_case(job),
         rerun_url=may_rerun and reverse("what-if-rerun", args=(cluster.name, number)),
         **context,
     )

@@ -90,13 +90,19 @@ class Remedy:
     is_extra: bool = False
     loses_data: bool = False
     drawbacks: tuple[str, ...] = ()
+    _original_id: str = field(default="", compare=False)
 
     def __hash__(self) -> int:
         return hash((self.title, self.commands))  # edits can hold mappings
 
     @property
     def id(self) -> str:
-        return sha256(ascii((self.title, self.commands)).encode()).hexdigest()[:12]
+        return self._original_id or sha256(ascii((self.title, self.commands)).encode()).hexdigest()[:12]
+
+    def add_context(self, context: str) -> Self:
+        """Return the remedy with this kubeconfig context in its commands, and with the id by which it is found."""
+        commands = tuple(add_context(line, context) for line in self.commands)
+        return replace(self, commands=commands, _original_id=self.id)
 
     @property
     def is_playable(self) -> bool:

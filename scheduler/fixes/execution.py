@@ -80,6 +80,28 @@ def apply_plan(state: Simulation, key: str, plan: Plan, handle: Callable[[Comman
     handle(ActivatePods(tuple(pod for pod in dict.fromkeys((*rivals, *keys)) if state.queued(pod))))
 
 
+def awaits_controllers(plan: Plan) -> bool:
+    """Return whether a step waits for what only a controller does, so that the next would be wrong without that."""
+    waits = (step for step in plan.steps if isinstance(step, Wait))
+    return any(
+        step.until == "rescheduled" or (step.until, step.key[0]) == ("observed", "UnitedDeployment") for step in waits
+    )
+
+
+def apply_as_edit(state: Simulation, plan: Plan, handle: Callable[[Command], object], pod: str = "") -> None:
+    """Do `apply_plan` for `pod`, or else `apply_steps`, but leave to Run what no step waits for."""
+    takes_time = awaits_controllers(plan)
+
+    def handle_at_once(command: Command) -> None:
+        if takes_time or not isinstance(command, AdvanceClock):
+            handle(command)
+
+    if pod:
+        apply_plan(state, pod, plan, handle_at_once)
+    else:
+        apply_steps(state, plan.steps, handle_at_once)
+
+
 def apply_steps(state: Simulation, steps: Sequence[Step], handle: Callable[[Command], object]) -> None:
     """Apply a plan's steps through `handle`, and let the controllers react. Raises PodiumError."""
     execution = _Execution(state, handle)

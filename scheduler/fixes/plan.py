@@ -132,6 +132,11 @@ def plan_fix(state: Simulation, key: str, edits: Sequence[Edit], original: Simul
     return _Planner(state, state.pods[key], original).build(edits)
 
 
+def plan_edits(state: Simulation, edits: Sequence[Patch | Clone | Delete]) -> Plan:
+    """Plan edits that need no other steps. Those of objects that are gone are left out."""
+    return Plan([edit for edit in edits if edit.key[0] == NODE_GROUP or state.cluster.get(*edit.key)])
+
+
 class _Planner:
     def __init__(self, state: Simulation, pod: Pod, original: Simulation) -> None:
         self.state, self.pod, self.original, self.plan = state, pod, original, Plan()

@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from functools import partial
 from itertools import count
-from typing import Literal
+from typing import Any, Literal
 
 from django.db import DatabaseError, DataError, connection, transaction
 
@@ -91,13 +91,14 @@ def write(
     tell: bool = True,
     is_step: bool = False,
     is_drain: bool = False,
+    purpose: dict[str, Any] | None = None,
 ) -> Committed:
     """Call `decide` on the cluster's latest state and commit the events that it returns, retrying after a conflict.
 
     If the cluster is running at a set speed, its virtual clock is first advanced to the present. `by_run` marks the
     runner's own writes, which set the time themselves and yield to other writers. `tell=False` skips notifying
     browsers, for when another write follows at once. `is_step` means that the simulation only advances, so a demo
-    cluster stays marked as a demo, and no edit is recorded. `is_drain` is stored with the edit.
+    cluster stays marked as a demo, and no edit is recorded. `is_drain` and `purpose` are stored with the edit.
     Raises `ReadOnly`, `Busy`.
     """
     if not by_run:  # a mirror is never set to run
@@ -107,7 +108,7 @@ def write(
         for attempt in count(1):
             try:
                 with get_lock(cluster_id, "write"):
-                    return _write_once(cluster_id, decide, actor, by_run, tell, is_step=is_step, is_drain=is_drain)
+                    return _write_once(cluster_id, decide, actor, by_run, tell, None, is_step, is_drain, purpose)
             except _ConflictError:
                 if attempt >= ATTEMPTS and (by_run or time.monotonic() - began > PATIENCE_SECONDS):
                     break
@@ -167,6 +168,7 @@ def _write_once(
     also: Callable[[], None] | None = None,
     is_step: bool = False,
     is_drain: bool = False,
+    purpose: dict[str, Any] | None = None,
 ) -> Committed:
     present_us = None if by_run else live_clock.present_us(cluster_id)
     identity, simulation = store.borrow(cluster_id)
@@ -191,7 +193,7 @@ def _write_once(
         return Committed(expected + 1, expected)
     if is_edit:
         _refuse_placeholders(events)
-        also = partial(mark_edit, cluster_id, events[len(passed) :], is_drain, journal)
+        also = partial(mark_edit, cluster_id, events[len(passed) :], is_drain, journal, purpose)
     name = Cluster.objects.values_list("name", flat=True).get(pk=cluster_id)  # a branch's state has its parent's name
     try:
         _append(cluster_id, simulation, expected, events, actor, by_run, also, is_step)

@@ -35,9 +35,15 @@ def is_applied_fix(cluster: Cluster, edit: Edit) -> bool:
     return bool(cluster.applied_fix) and edit.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1
 
 
-def mark_edit(cluster_id: int, events: Sequence[Event], is_drain: bool = False, journal: _Journal = ()) -> None:
+def mark_edit(
+    cluster_id: int,
+    events: Sequence[Event],
+    is_drain: bool = False,
+    journal: _Journal = (),
+    purpose: dict[str, Any] | None = None,
+) -> None:
     """Record the events of a user's command as an edit, if they change an object or a setting."""
-    if any(event.kind in _CHANGES or _starts_termination(event) for event in events):
+    if any(map(is_change, events)):
         last = events[-1].seq
         Edit.objects.create(
             cluster_id=cluster_id,
@@ -46,7 +52,13 @@ def mark_edit(cluster_id: int, events: Sequence[Event], is_drain: bool = False, 
             end_seq=last,
             is_drain=is_drain,
             commands=_list_commands(journal, events),
+            purpose=purpose,
         )
+
+
+def is_change(event: Event) -> bool:
+    """Return whether the event changes an object or a setting, and so makes its command an edit."""
+    return event.kind in _CHANGES or _starts_termination(event)
 
 
 def _list_commands(journal: _Journal, events: Sequence[Event]) -> list[tuple[int | None, dict[str, Any]]] | None:

@@ -1,35 +1,104 @@
-"""Applies a suggested fix to a fork of the cluster, or to a new branch."""
+"""Applies a suggested fix as an edit, to a fork of the cluster, or to a new branch."""
 
+import re
+import textwrap
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from functools import partial
 
 from scheduler import store
 from scheduler.analysis.causes import Remedy
+from scheduler.analysis.placement.workloads import explain_workload_placement
 from scheduler.analysis.settling import play_to_end
-from scheduler.analysis.workloads import find_pod_controller, find_top_owner
+from scheduler.analysis.stepping import LoadFacts, force_controllers
+from scheduler.analysis.withdrawn_pods import restore_withdrawn_pod
+from scheduler.analysis.workloads import find_pod_controller, find_top_owner, summarize_workloads
 from scheduler.engine.commands import AddObject, Command, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.formatting import strip_markup
-from scheduler.engine.framework.fixes.change import Fix
+from scheduler.engine.formatting import capitalize, strip_markup
+from scheduler.engine.framework.fixes.change import Clone, Delete, Fix
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.fixes.execution import apply_edits, apply_plan, enable_autoscalers, enable_controllers
-from scheduler.fixes.plan import Plan, Recreate, Resize, plan_fix
+from scheduler.fixes.execution import (
+    apply_as_edit,
+    apply_edits,
+    apply_plan,
+    awaits_controllers,
+    enable_autoscalers,
+    enable_controllers,
+)
+from scheduler.fixes.placement import find_pattern_fixes
+from scheduler.fixes.plan import Plan, Recreate, Resize, Step, plan_edits, plan_fix
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.scaling import needs_autoscaler
-from scheduler.fixes.search import Search
+from scheduler.fixes.search import Search, Tried
 from scheduler.manifests.admit import Admission
 from scheduler.models import Cluster
 from scheduler.services.branch import BranchEdit, cluster_branch
 from scheduler.services.past import load_settled_state
+from scheduler.services.pods import get_pod_key
+from scheduler.services.purposes import Purpose, Target
 from scheduler.services.settling import MAX_STEPS
+from scheduler.services.tries import Outdated, TriedChange
 from scheduler.store.visibility import reveal_values, select_visible
 from scheduler.what_if.comparison import compare_with_settled
 from scheduler.what_if.result import Result
 
 TITLE_LENGTH = 120
-_OUTDATED = "This fix no longer applies. Reload the pod page."
+_OUTDATED = "This fix no longer applies."
+_CONDITION = re.compile(r"^If [^,]*, ")
+_EDIT_TITLE_LENGTH = 80
+
+
+def build_fix_change(cluster: Cluster, seq: int, remedy: Remedy, others: Iterable[ObjectKey] = ()) -> TriedChange:
+    """Return a remedy that was found at event `seq` as a change for Try. Raises `Refused`.
+
+    `others` are further top-level workloads that it is meant to help.
+    """
+    with reveal_values(), store.reading(cluster.pk, seq) as state:
+        keys = list(list_edited_keys(_plan_remedy(state, remedy).steps))
+        targets = tuple(_list_targets(state, dict.fromkeys([remedy.workload, *others])))
+    title = strip_markup((remedy.fix and remedy.fix.short_title) or remedy.title)
+    title = textwrap.shorten(capitalize(_CONDITION.sub("", title)), _EDIT_TITLE_LENGTH, placeholder=" …")
+    keys += [get_pod_key(remedy.pod)] if remedy.pod else []
+    return TriedChange(partial(_make_remedy, remedy), Purpose(title, targets), keys, seq)
+
+
+def list_edited_keys(steps: Iterable[Step]) -> Iterator[ObjectKey]:
+    for step in steps:
+        yield step.key
+        if isinstance(step, Clone):
+            yield step.new_key
+
+
+def _plan_remedy(state: Simulation, remedy: Remedy) -> Plan:
+    if remedy.fix is None:
+        return plan_edits(state, remedy.edits)
+    if remedy.pod not in restore_withdrawn_pod(state, remedy.pod).pods:
+        raise Outdated(f"`{remedy.pod}` does not exist, so its fix was not tried.")
+    return plan_fix(state, remedy.pod, remedy.fix.edits, state)
+
+
+def _list_targets(state: Simulation, owners: Iterable[ObjectKey]) -> Iterator[Target]:
+    """A workload with one Pending pod is known by that pod."""
+    workloads = summarize_workloads(state)
+    for owner in filter(workloads.__contains__, owners):
+        pending = workloads[owner].pending
+        yield Target(owner, pending[0].key if len(pending) == 1 else "")
+
+
+def _make_remedy(remedy: Remedy, state: Simulation, load_facts: LoadFacts) -> list[Happened]:
+    """Change no setting, unless the fix works through an autoscaler or its own steps wait for a controller."""
+    plan, events = _plan_remedy(state, remedy), list[Happened]()
+    is_scaled = remedy.fix is not None and needs_autoscaler(remedy.fix)
+    if (is_scaled or awaits_controllers(plan)) and not state.settings.controllers:
+        events += force_controllers(state, load_facts, wakes_autoscalers=is_scaled)
+    for command in enable_autoscalers(state) if is_scaled else ():
+        events += state.handle(command)
+    apply_as_edit(state, plan, partial(_handle_admitted, state, plan, events), remedy.pod if remedy.fix else "")
+    return events
 
 
 def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = "", *, named: bool = False) -> Cluster:
@@ -73,6 +142,28 @@ def find_pod_remedy(simulation: Simulation, pod: str, fix_id: str) -> Remedy:
     raise Refused(_OUTDATED)
 
 
+def find_placement_remedy(simulation: Simulation, workload: ObjectKey, remedy_id: str) -> Remedy:
+    """Return the remedy with this id among those that place a workload's pods differently. Raises `Refused`."""
+    placement = explain_workload_placement(simulation, workload)
+    for tried in find_pattern_fixes([summary.pattern for summary in placement.replays]) if placement else ():
+        remedy = build_placement_remedy(simulation, tried)
+        if remedy.id == remedy_id and remedy.is_playable:
+            return remedy
+    raise Refused(_OUTDATED)
+
+
+def build_placement_remedy(state: Simulation, tried: Tried) -> Remedy:
+    """It is playable if its trial took steps on the cluster, and did not only schedule the pods anew."""
+    remedy, steps = build_remedy(tried), tried.result.plan.steps
+    pod = next((edit.key for edit in tried.fix.edits if edit.key[0] == "Pod"), None)
+    if not (tried.result.fits and steps and pod):
+        return remedy
+    workload, deletions = find_top_owner(state, pod), tuple(step for step in steps if isinstance(step, Delete))
+    if len(deletions) == len(steps):
+        return replace(remedy, workload=workload, edits=deletions)
+    return replace(remedy, workload=workload, fix=tried.fix, pod="/".join(pod[1:]))
+
+
 def find_fix(simulation: Simulation, pod: str, fix_id: str) -> Fix:
     """Return the pod's candidate fix with this id. Raises `Refused` if there is none."""
     if (fix := Search(simulation, pod).fix(fix_id)) is not None:
@@ -87,16 +178,23 @@ def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None, *, is_st
     events = [event for command in commands for event in state.handle(command)]
     if state.has_grace_periods:  # the branch goes on as the trial did
         events += state.change_settings(state.settings.drop_grace_periods())
-    recreated = {step.key for step in (plan.steps if plan else ()) if isinstance(step, Recreate | Resize)}
 
     def handle(command: Command) -> None:
-        events.extend(state.handle(_admit_command(state, command, recreated) if is_stored else command))
+        if is_stored:
+            _handle_admitted(state, plan or Plan(), events, command)
+        else:
+            events.extend(state.handle(command))
 
     if plan:
         apply_plan(state, remedy.pod, plan, handle)
     else:
         apply_edits(state, remedy.edits, handle)
     return events
+
+
+def _handle_admitted(state: Simulation, plan: Plan, events: list[Happened], command: Command) -> None:
+    recreated = {step.key for step in plan.steps if isinstance(step, Recreate | Resize)}
+    events += state.handle(_admit_command(state, command, recreated))
 
 
 def _admit_command(state: Simulation, command: Command, recreated: set[ObjectKey]) -> Command:

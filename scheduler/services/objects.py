@@ -155,14 +155,16 @@ def objects_change(cluster_id: int, keys: Iterable[ObjectKey], edit: Edit, actor
 
     Nothing is written for an object that `edit` leaves as it is.
     """
-    wanted = list(keys)
+    return write(cluster_id, partial(change_manifests, keys=list(keys), edit=edit), actor=actor)
 
-    def decide(simulation: Simulation) -> list[Happened]:
-        stored = [manifest_of(cluster_id, key) for key in wanted]
-        manifests = [edited for manifest in stored if (edited := edit(deepcopy(manifest))) != manifest]
-        return [event for index, one in enumerate(manifests) for event in _apply_one(simulation, index, one, None)]
 
-    return write(cluster_id, decide, actor=actor)
+def change_manifests(simulation: Simulation, keys: list[ObjectKey], edit: Edit) -> list[Happened]:
+    """Do `objects_change` to a simulation that has its stored manifests, and return the events without storing them."""
+    if missing := next((key for key in keys if simulation.cluster.get(*key) is None), None):
+        raise Refused(f"{missing[0]} {format_name(missing)} not found.")
+    stored = [simulation.get_manifest(key) for key in keys]
+    manifests = [edited for manifest in stored if (edited := edit(deepcopy(manifest))) != manifest]
+    return [event for index, one in enumerate(manifests) for event in _apply_one(simulation, index, one, None)]
 
 
 def manifest_of(cluster_id: int, key: ObjectKey) -> dict[str, Any]:

@@ -1,10 +1,13 @@
 """Reads what a tried edit was for, and says what became of that."""
 
 from collections import defaultdict
+from collections.abc import Collection
+from enum import StrEnum
 
 import msgspec
 
 from scheduler import store
+from scheduler.analysis.workload_changes import list_lost_nodes
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
 from scheduler.engine.formatting import format_name, join_words, list_names
 from scheduler.engine.objects import ObjectKey
@@ -12,10 +15,54 @@ from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
+from scheduler.what_if.result import VERDICTS
 
 _ON_NODES, _PENDING = ("is on a node", "are on nodes"), ("is still Pending", "are still Pending")
-_SHORT, _GONE = ("lacks pods on nodes", "lack pods on nodes"), ("has no pod", "have no pods")
+_SHORT, _GONE = ("is short of pods", "are short of pods"), ("has no pod left", "have no pods left")
+_UNPLACED, _STRANDED = ("is Pending", "are Pending"), ("is on a lost node", "are on lost nodes")
+_DELETED = ("is gone", "are gone")
 _WHOLE = ("has all its pods on nodes", "have all their pods on nodes")
+
+
+class Assumed(StrEnum):
+    """What a what-if can take for granted, where Run does otherwise. The values are stored."""
+
+    EARLIER_STATE = "earlier-state"
+    SETTLED = "settled"
+    NO_SCENARIO = "no-scenario"
+    STAND_INS = "stand-ins"
+    PODS_STOP_AT_ONCE = "pods-stop-at-once"
+    PODS_KEEP_RUNNING = "pods-keep-running"
+    AUTOSCALERS_RUN = "autoscalers-run"
+    NO_AUTOSCALER = "no-autoscaler"
+    DAEMONS_FIRST = "daemons-first"
+    WITHIN_BUDGET = "within-budget"
+    FORCE = "force"
+    KUBECTL_REFUSES = "kubectl-refuses"
+    HOOK_STOPS = "hook-stops"
+    WORST_TIES = "worst-ties"
+
+
+_EITHER_WAY = {
+    Assumed.EARLIER_STATE: "the cluster is as it was when the question was asked",
+    Assumed.SETTLED: "the waiting pods are scheduled before the change",
+    Assumed.NO_SCENARIO: "the cluster's scenario and unfinished drains are not played",
+    Assumed.STAND_INS: "a controller that is not simulated replaces its pods",
+}
+_HOPEFUL = {
+    Assumed.PODS_STOP_AT_ONCE: "deleted pods stop at once",
+    Assumed.AUTOSCALERS_RUN: "the autoscalers are on",
+    Assumed.DAEMONS_FIRST: "DaemonSet pods get their room on a new node first",
+    Assumed.WITHIN_BUDGET: "a workload may stay degraded within its disruption budget",
+    Assumed.FORCE: "pods without a controller may be lost",
+}
+_CAUTIOUS = {
+    Assumed.PODS_KEEP_RUNNING: "no pod finishes",
+    Assumed.NO_AUTOSCALER: "no autoscaler adds a node",
+    Assumed.KUBECTL_REFUSES: "kubectl refuses a node that has an unmanaged pod or local data",
+    Assumed.HOOK_STOPS: "the release stops at a hook that does not run",
+    Assumed.WORST_TIES: "ties fall the worst way that it tried",
+}
 
 
 class Target(msgspec.Struct, frozen=True, array_like=True):
@@ -28,13 +75,13 @@ class Target(msgspec.Struct, frozen=True, array_like=True):
 class Purpose(msgspec.Struct, frozen=True, omit_defaults=True):
     """What `Edit.purpose` holds. Every reader of the cluster sees it, so it has names but no values.
 
-    `verdict` is that of the what-if that was tried. `assumptions` are those of it that applied, each as a clause.
+    `verdict` is that of the what-if that was tried. `assumptions` are those of it that applied.
     """
 
     title: str = ""
     targets: tuple[Target, ...] = ()
     verdict: str = ""
-    assumptions: tuple[str, ...] = ()
+    assumptions: tuple[Assumed, ...] = ()
 
 
 def read_purpose(edit: Edit) -> Purpose:
@@ -52,29 +99,40 @@ def describe_purpose(cluster: Cluster, edit: Edit, state_seq: int) -> str:
         workloads: dict[ObjectKey, WorkloadSummary] = {}
         for namespace in {target.owner[1] for target in targets}:
             workloads |= summarize_workloads(state, namespace)
-        for name, fate in dict.fromkeys(_find_fate(state, target, workloads.get(target.owner)) for target in targets):
+        lost = list_lost_nodes(state)
+        for name, fate in (_find_fate(state, target, workloads.get(target.owner), lost) for target in targets):
             names[fate].append(name)
-    fates = (fate for fate in (_PENDING, _SHORT, _GONE, _ON_NODES, _WHOLE) if fate in names)
+    fates = (
+        fate for fate in (_PENDING, _UNPLACED, _STRANDED, _SHORT, _GONE, _DELETED, _ON_NODES, _WHOLE) if fate in names
+    )
     return " ".join(f"{list_names(names[fate])} {fate[len(names[fate]) > 1]}." for fate in fates)
 
 
 def describe_assumptions(edit: Edit, forecast_verdict: str) -> str:
     """Say what the tried what-if assumed, if its verdict is not the forecast's. Otherwise return ""."""
     purpose = read_purpose(edit)
-    if purpose.verdict in ("", forecast_verdict):
+    if purpose.verdict in ("", forecast_verdict) or forecast_verdict not in VERDICTS:
         return ""
-    said = f"The what-if's verdict was “{purpose.verdict}”"
-    return f"{said}: it assumed that {join_words(purpose.assumptions)}." if purpose.assumptions else f"{said}."
+    ranks: dict[str, int] = {verdict: rank for rank, verdict in enumerate(VERDICTS)}
+    clauses = _EITHER_WAY | (_HOPEFUL if ranks[purpose.verdict] > ranks[forecast_verdict] else _CAUTIOUS)
+    assumed = join_words([clauses[assumption] for assumption in purpose.assumptions if assumption in clauses])
+    said = f"The what-if said “{purpose.verdict}”"
+    return f"{said}; it assumed that {assumed}." if assumed else f"{said}."
 
 
-def _find_fate(state: Simulation, target: Target, workload: WorkloadSummary | None) -> tuple[str, tuple[str, str]]:
+def _find_fate(
+    state: Simulation, target: Target, workload: WorkloadSummary | None, lost: Collection[str]
+) -> tuple[str, tuple[str, str]]:
     """Return the name to show, and what to say of it in the singular and the plural."""
     pod = state.pod(target.pod) if target.pod else None
-    if pod and is_active(pod):
+    if pod and is_active(pod) and pod.node_name not in lost:
         return pod.key, _ON_NODES if pod.node_name else _PENDING
     name = format_name(target.owner)
     if workload is None or not (workload.pods or workload.desired):
-        return name, _GONE
-    if workload.scheduled < workload.desired or len(workload.pending) > len(workload.reserved):
+        return name, _DELETED if target.owner[0] == "Pod" else _GONE
+    stranded = sum(member.node_name in lost for member in workload.pods)
+    if target.owner[0] == "Pod":
+        return name, _STRANDED if stranded else _UNPLACED if workload.pending else _ON_NODES
+    if workload.scheduled - stranded < workload.desired or len(workload.pending) > len(workload.reserved):
         return name, _SHORT
-    return name, _ON_NODES if target.owner[0] == "Pod" else _WHOLE
+    return name, _WHOLE

@@ -171,5 +171,6 @@ def _mark_rerun(cluster_id: int, change: store.EventRange, end_seq: int, replace
         end_seq=end_seq,
         replaced_seq=replaced_seq,
         is_drain=any(edit.is_drain for edit in writes),
+        purpose=writes[0].purpose if writes else None,
         commands=[command for edit in writes for command in edit.commands] if has_commands else None,
     )

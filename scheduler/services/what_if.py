@@ -395,27 +395,42 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: boo
     `target` selects one of the analyzed failure domains or profiles. With `named`, the branch is named after the
     question. Raises Refused.
     """
+    question, steps = _read_case(job, target)
+    if not steps and job.verdict == "unknown":
+        raise Refused("This analysis made no change that a branch could repeat.")
+    _check_placeholders(job, steps)
+    question, steps = _unmask_case(job, question, steps)
+    title = f"{job.title} ({target})" if target else job.title
+    inputs, change = question.autoscaler_inputs, f"{question.kind} {target}" if named else ""
+    edit = BranchEdit(
+        lambda state: start_branch(state, steps, "what-if", inputs, question.scenario), title, f"What-if: {title}"[:120]
+    )
+    return cluster_branch(job.cluster_id, job.seq, actor=actor, change=change, edit=edit)
+
+
+def load_case(job: WhatIfJob, target: str = "") -> tuple[Question, list[Step]]:
+    """Return the question, and the steps of the run that its result shows or `target` names. Raises Refused.
+
+    They have the real values even if the job was masked, so they must not be shown.
+    """
+    return _unmask_case(job, *_read_case(job, target))
+
+
+def _read_case(job: WhatIfJob, target: str) -> tuple[Question, list[Step]]:
     if job.is_withheld:
         raise Refused(WITHHELD)
     tasks = job.tasks.filter(target=[target], seed=0) if target else job.tasks.filter(is_main=True)
     task = tasks.first() if job.state == WhatIfState.DONE else None
     if task is None:
         raise Refused(f'This result has no domain "{target[:100]}".' if target else "This analysis has no result.")
-    steps = msgspec.convert(task.steps, list[Step])
-    if not steps and job.verdict == "unknown":
-        raise Refused("This analysis made no change that a branch could repeat.")
-    _check_placeholders(job, steps)
-    title = f"{job.title} ({target})" if target else job.title
-    question = msgspec.convert(job.question, Question)
-    scenario = question.scenario
-    if job.is_masked:
-        steps = _unmask_steps(job, question, steps)
-        scenario = scenario and _unmask_scenario(job, question, scenario)
-    inputs, change = question.autoscaler_inputs, f"{question.kind} {target}" if named else ""
-    edit = BranchEdit(
-        lambda state: start_branch(state, steps, "what-if", inputs, scenario), title, f"What-if: {title}"[:120]
-    )
-    return cluster_branch(job.cluster_id, job.seq, actor=actor, change=change, edit=edit)
+    return msgspec.convert(job.question, Question), msgspec.convert(task.steps, list[Step])
+
+
+def _unmask_case(job: WhatIfJob, question: Question, steps: list[Step]) -> tuple[Question, list[Step]]:
+    if not job.is_masked:
+        return question, steps
+    scenario = question.scenario and _unmask_scenario(job, question, question.scenario)
+    return replace(question, scenario=scenario), _unmask_steps(job, question, steps)
 
 
 def _unmask_steps(job: WhatIfJob, question: Question, steps: list[Step]) -> list[Step]:

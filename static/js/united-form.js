@@ -1,5 +1,5 @@
 // @ts-check
-// The unsaved edits of a UnitedDeployment: its fields, the replica slider, and Apply and Discard.
+// The unsaved edits of a UnitedDeployment: its fields, the replica slider, and Try and Discard.
 import { h, setProp } from './dom.js';
 import { keepFocus } from './refocus.js';
 
@@ -57,7 +57,7 @@ function showState() {
   if (!(apply instanceof HTMLButtonElement)) return;
   const error = document.querySelector('.ud-page .field-error:not(:empty)')?.textContent?.trim();
   apply.disabled = !isEdited || Boolean(error);
-  apply.title = error ? `Cannot apply: ${error}` : '';
+  apply.title = error ? `Cannot try: ${error}` : '';
 }
 
 /** @param {() => void} preview */

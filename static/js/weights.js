@@ -6,7 +6,7 @@
  * @typedef {{name: string, title: string, weight: number, state: string}} Column
  * @typedef {(number[] | null)[]} Layer
  * @typedef {{names: string[], zones: string[], bins: number[], raw: Layer, normalized: Layer, totals: number[] | null}} Rows
- * @typedef {{number: number, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows,
+ * @typedef {{number: number, pod: string, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows,
  *   node_rows?: {is_grouped: boolean}}} Cycle
  * @typedef {{key: string, texts: Record<string, string>}} Draft what was typed for the cycle with this key
  * @typedef {{cycle: Cycle | null, past?: boolean, draft?: Draft | null, allScores?: {key: string, rows: Rows | null},
@@ -42,7 +42,7 @@ export function getProfileWeights({ cluster }, { profile, algorithms }) {
 export const isValidWeight = (text) => /^\d+$/.test(text) && Number(text) <= MAX_WEIGHT;
 
 /**
- * The edit in progress, or null. It starts from the profile's current weights, so that it previews what Rerun would use.
+ * The edit in progress, or null. It starts from the profile's current weights, so that it previews what Try would use.
  * `changes` are the weights that differ from those.
  * @param {State} state
  */

@@ -5,7 +5,6 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from scheduler.analysis.causes import Remedy
-from scheduler.analysis.kubectl_context import add_context
 from scheduler.analysis.lives.ownership import Ownership, read_version
 from scheduler.analysis.node_tiles import PodGroup, list_tiles
 from scheduler.analysis.placement.workloads import WorkloadPlacement
@@ -15,11 +14,12 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.fixes.placement import find_pattern_fixes
-from scheduler.fixes.report import build_remedy, list_changes
+from scheduler.fixes.report import list_changes
 from scheduler.fixes.trial import build_lookup
 from scheduler.manifests.diff import diff_change
 from scheduler.reports.node_map import MapLayout, arrange_maps
 from scheduler.selectors.edits import EditLog
+from scheduler.services.fixes import build_placement_remedy
 
 
 def map_placement(
@@ -61,12 +61,13 @@ def present_fixes(state: Simulation, placement: WorkloadPlacement, context: str)
     """Return each fix, with its YAML diff if it has no commands. `context` is the kubeconfig context for those."""
     fixes = []
     for tried in find_pattern_fixes([summary.pattern for summary in placement.replays]):
-        commands = tuple(add_context(line, context) for line in tried.commands)
         changes = (
-            () if commands or not tried.result.fits else list_changes(tried.result.plan.changes, build_lookup(state))
+            ()
+            if tried.commands or not tried.result.fits
+            else list_changes(tried.result.plan.changes, build_lookup(state))
         )
         diff = "\n".join(line for change in changes for line in diff_change(change, masked=True))
-        remedy = replace(build_remedy(tried), commands=commands)
+        remedy = build_placement_remedy(state, tried).add_context(context)
         if remedy.works and remedy.is_workaround:  # the pods ran before, so that they all get a node is no success
             remedy = replace(remedy, works=None)
         fixes.append((remedy, diff))

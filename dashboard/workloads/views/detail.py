@@ -1,5 +1,7 @@
 """The page of a workload, and the replay and the simulated drain that it loads afterwards."""
 
+from urllib.parse import urlencode
+
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
@@ -7,6 +9,7 @@ from django.urls import reverse
 from dashboard.common.findings import present_findings
 from dashboard.common.links import NO_NAMESPACE, get_object_url
 from dashboard.common.manifests import load_yaml
+from dashboard.common.tries import may_try
 from dashboard.common.views import PageNotFound, describe_last_seen, past_view, show
 from dashboard.workloads.presenters import page, survival
 from dashboard.workloads.presenters.placement import map_placement, present_fixes
@@ -132,5 +135,7 @@ def show_placement(request: HttpRequest, cluster: Cluster, kind: str, namespace:
         workload=workload,
         placement=placement,
         remedies=remedies,
+        may_try=may_try(request, cluster),
+        fix_query=urlencode({"event": cluster.seq, "placement": "/".join(workload.key)}),
         caveat=REPLAY_CAVEAT,
     )

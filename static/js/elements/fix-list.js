@@ -1,5 +1,6 @@
 // What would make a waiting pod fit: changes that were each tried by a simulated run on a copy, the best first.
 // Every request tries a few; the rows grow until all are told.
+import { isMirror } from '../commands.js';
 import { announce, h, icon, meter, setMeter } from '../dom.js';
 import { better, summary } from '../fixes.js';
 import { fetchWithRetry } from '../retry.js';
@@ -16,7 +17,7 @@ class FixList extends HTMLElement {
   connectedCallback() {
     if (this.says) return;
     this.words = h('p', { tabindex: '-1' });
-    this.again = h('button', { class: 'button', type: 'button', hidden: true, onclick: () => this.once(() => this.load()) }, icon('run'), 'Try again');
+    this.again = h('button', { class: 'button', type: 'button', hidden: true, onclick: () => this.once(() => this.load()) }, icon('run'), 'Ask again');
     this.progress = meter(0);
     this.says = h('div', { class: 'fix-says' }, this.words, this.again, this.progress);
     this.rows = h('ol', { class: 'fixes', 'aria-label': 'Evaluated changes' });
@@ -31,7 +32,7 @@ class FixList extends HTMLElement {
   // The page's live state, where there is one. While a cluster runs, every moment is a new one: the person asks again.
   update({ cluster, past }) {
     if (past || !this.seq || cluster.seq === this.seq || this.dataset.state === 'trying') return;
-    if (this.dataset.state === 'done' && this.again.hidden) this.words.append(' The cluster has changed since this dry run.');
+    if (this.dataset.state === 'done' && this.again.hidden) this.words.append(' The cluster has changed since.');
     this.again.hidden = false;
     clearTimeout(this.timer);
     if (cluster.wanted !== 'running') this.timer = setTimeout(() => this.load(), PAUSE_MS);
@@ -55,6 +56,7 @@ class FixList extends HTMLElement {
   // `answer`: Fixes of dashboard/pods/schemas.py.
   take(answer) {
     this.seq = answer.seq;
+    this.mayTry = isMirror() ? answer.can_branch : 'mayEdit' in document.documentElement.dataset;
     this.found = [...(this.found ?? []), ...answer.fixes].sort(better);
     if (answer.next !== null) this.tell({ trying: answer.next, total: answer.total });
     else this.end(answer);
@@ -93,7 +95,7 @@ class FixList extends HTMLElement {
     const useful = this.found.filter(({ outcome }) => outcome === 'fits');
     const useless = this.found.filter(({ outcome }) => outcome !== 'fits');
     const shown = all ? this.found : [...useful.slice(0, SHOWN), ...useless.slice(0, SHOWN_USELESS)];
-    if (!keepRows(this.rows, shown, (fix) => this.resultUrl(fix))) this.words.focus();
+    if (!keepRows(this.rows, shown, (fix) => this.resultUrl(fix), this.mayTry)) this.words.focus();
     this.more.hidden = shown.length === this.found.length || this.dataset.state === 'trying';
     this.more.textContent = `Show all ${count(this.found.length)}`;
   }
@@ -107,7 +109,7 @@ class FixList extends HTMLElement {
 
   resultUrl(fix) {
     const query = new URLSearchParams({ event: this.seq, pod: this.dataset.pod, fix: fix.id });
-    return this.dataset.pod ? `${document.documentElement.dataset.base}what-if/fix/?${query}` : '#';
+    return this.dataset.pod ? `${document.documentElement.dataset.base}what-if/fix/${this.mayTry ? 'try/' : ''}?${query}` : '#';
   }
 }
 

@@ -1,4 +1,5 @@
 // One tried change: its verdict, what it is, what it costs, and the objects before and after.
+import { csrf } from '../commands.js';
 import { h, icon } from '../dom.js';
 import { podLinks } from '../fixes.js';
 import { rich } from '../rich.js';
@@ -11,9 +12,9 @@ const VERDICTS = {
 const WORKAROUND = ['chip-warn', 'tick', 'workaround'];
 const ACTIONS = { change: '', add: 'new', delete: 'deleted', restart: 'recreated' };
 
-export function fixRow(fix, { open, url }) {
+export function fixRow(fix, { open, url, mayTry }) {
   const [look, sign, word] = fix.outcome === 'fits' && fix.drawbacks?.length ? WORKAROUND : VERDICTS[fix.outcome];
-  const button = fix.outcome === 'fits' ? h('a', { class: 'button', href: url, rel: 'nofollow' }, 'Show result') : null;
+  const button = fix.outcome === 'fits' ? (mayTry ? createTryForm(url) : h('a', { class: 'button', href: url, rel: 'nofollow' }, 'Compare')) : null;
   const links = podLinks(fix, document.documentElement.dataset.base);
   return h(
     'li',
@@ -25,6 +26,12 @@ export function fixRow(fix, { open, url }) {
     details(fix, open),
     button && h('div', { class: 'fix-do' }, button),
   );
+}
+
+// past-edits.js fills in `rewind`.
+function createTryForm(url) {
+  const fields = Object.entries({ csrfmiddlewaretoken: csrf(), rewind: '' }).map(([name, value]) => h('input', { type: 'hidden', name, value }));
+  return h('form', { method: 'post', action: url }, ...fields, h('button', { class: 'button' }, 'Try'));
 }
 
 function details(fix, open) {

@@ -1,6 +1,6 @@
 // @ts-check
-// The line below a cycle's scores: what edited weights would do, with Rerun and Discard.
-import { isMirror, postCommand, postPastEdit } from '../commands.js';
+// The line below a cycle's scores: what edited weights would do, with Try and Discard.
+import { isMirror, postPastEdit } from '../commands.js';
 import { announce, h, sentence } from '../dom.js';
 import { morph } from '../morph.js';
 import { describeInvalid, describePreview, describeProfileChange, suggestWeight } from '../weight-sentences.js';
@@ -16,12 +16,12 @@ const { dataset } = document.documentElement;
 /** What a real scheduler did, or what led to the snapshot, cannot be replaced. @param {Draft['cycle']} cycle */
 const needsBranch = (cycle) => isMirror() || cycle.popped_seq <= Number(dataset.snapshot);
 
-/** Why this user cannot rerun the cycle, or ''. @param {State} state @param {Draft['cycle']} cycle */
+/** Why this user cannot try the weights, or ''. @param {State} state @param {Draft['cycle']} cycle */
 function describeObstacle(state, cycle) {
   if (!getProfileWeights(state, cycle)) return describeProfileChange(cycle, null);
-  if (!dataset.user) return 'Log in to rerun it.';
-  if (!('mayEdit' in dataset)) return 'A rerun needs the “Can change cluster” permission.';
-  return needsBranch(cycle) && !document.querySelector('[data-branch]') ? 'A rerun needs the “Can add cluster” permission.' : '';
+  if (!dataset.user) return 'Log in to try it.';
+  if (!('mayEdit' in dataset)) return 'Try needs the “Can change cluster” permission.';
+  return needsBranch(cycle) && !document.querySelector('[data-branch]') ? 'Try needs the “Can add cluster” permission.' : '';
 }
 
 class WeightPreview extends HTMLElement {
@@ -56,8 +56,8 @@ class WeightPreview extends HTMLElement {
     if (draft) return this.showDraft(state, draft);
     const saved = getProfileWeights(state, cycle);
     const change = describeProfileChange(cycle, saved);
-    const rerun = change && saved && !describeObstacle(state, cycle) ? [this.createRerun(cycle, saved)] : [];
-    if (change) this.show('saved', '', change, ...rerun);
+    const buttons = change && saved && !describeObstacle(state, cycle) ? [this.createTryButton(cycle, saved)] : [];
+    if (change) this.show('saved', '', change, ...buttons);
     else this.show('hint', '', suggestWeight(cycle));
   }
 
@@ -65,24 +65,24 @@ class WeightPreview extends HTMLElement {
   showDraft(state, draft) {
     const discard = h('button', { class: 'button', type: 'button', title: 'Discard  Esc', onclick: () => this.endPreview() }, 'Discard');
     const invalid = describeInvalid(draft);
-    if (invalid) return this.show('preview', 'Preview: ', invalid, discard);
+    if (invalid) return this.show('preview', 'Unsaved: ', invalid, discard);
     const preview = getPreview(state);
     if (!preview) {
       const hasFailed = state.allScores?.key === getCycleKey(draft.cycle);
-      return this.show('preview', 'No preview yet: ', hasFailed ? 'the scores could not be loaded. Edit a weight to retry.' : 'loading all scores.', discard);
+      return this.show('preview', 'Unsaved: ', hasFailed ? 'the scores could not be loaded. Edit a weight to retry.' : 'loading all scores.', discard);
     }
     const obstacle = describeObstacle(state, draft.cycle);
-    if (obstacle) return this.show('preview', 'Preview: ', `${describePreview(preview)} ${obstacle}`, discard);
-    this.show('preview', 'Preview: ', describePreview(preview), this.createRerun(draft.cycle, draft.weights), discard);
+    if (obstacle) return this.show('preview', 'Unsaved: ', `${describePreview(preview)} ${obstacle}`, discard);
+    this.show('preview', 'Unsaved: ', describePreview(preview), this.createTryButton(draft.cycle, draft.weights), discard);
   }
 
   /** @param {Draft['cycle']} cycle @param {Draft['weights']} all */
-  createRerun(cycle, all) {
+  createTryButton(cycle, all) {
     const weights = Object.fromEntries(listScored(cycle).map(({ name }) => [name, all[name]]));
-    const command = { command: 'weights', profile: cycle.profile, weights };
-    const title = 'Go back to just before this cycle, and continue with the latest profile and these weights';
-    const onclick = () => this.rerun(cycle, command);
-    return h('button', { class: 'button button-primary', type: 'button', title, onclick }, needsBranch(cycle) ? 'Rerun in a branch' : 'Rerun');
+    const command = { command: 'try-weights', profile: cycle.profile, weights, pod: cycle.pod };
+    const title = 'Go back to just before this cycle, with the latest profile and these weights as an edit';
+    const onclick = () => this.tryWeights(cycle, command);
+    return h('button', { class: 'button button-primary', type: 'button', title, onclick }, needsBranch(cycle) ? 'Try in a branch' : 'Try');
   }
 
   /** @param {string} kind @param {string} label @param {string} text @param {Node[]} buttons */
@@ -98,31 +98,17 @@ class WeightPreview extends HTMLElement {
     setDraft(this.store, null);
   }
 
-  /** Save the weights just before the cycle, schedule its pod again, and show that. @param {Draft['cycle']} cycle @param {object} command */
-  async rerun(cycle, command) {
+  /** Make the weights an edit just before the cycle, and show its forecast. @param {Draft['cycle']} cycle @param {object} command */
+  async tryWeights(cycle, command) {
     if (this.isSaving) return;
     this.isSaving = true;
-    const base = await this.saveBefore(cycle, command);
-    if (base) this.report(await postCommand(base, { command: 'next' }));
+    const { ok, error = '', address } = await postPastEdit(this.base, cycle.popped_seq - 1, command);
     this.isSaving = false;
-    if (!base) return;
-    this.endPreview();
-    if (base === location.pathname) this.stepper.goTo(null);
-    else location.assign(base);
-  }
-
-  /** Return the address of the cluster that has the weights, or '' after an error. @param {Draft['cycle']} cycle @param {object} command */
-  async saveBefore(cycle, command) {
-    const seq = cycle.popped_seq - 1;
-    if (!needsBranch(cycle)) return this.report(await postPastEdit(this.base, seq, command)) ? this.base : '';
-    const branch = await postCommand(this.base, { command: 'branch', seq });
-    return this.report(branch) && this.report(await postCommand(branch.address, command)) ? branch.address : '';
-  }
-
-  /** Show an answer's error, and return whether it has none. @param {{ok: boolean, error?: string}} answer */
-  report({ ok, error = '' }) {
     this.store.dispatch({ type: 'command', command: { error } });
-    return ok;
+    if (!ok) return;
+    this.endPreview();
+    if (address === location.pathname) this.stepper.goTo(null);
+    else location.assign(address);
   }
 }
 

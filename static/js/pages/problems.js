@@ -40,6 +40,6 @@ document.addEventListener('swapped', observeFindings);
 document.addEventListener('submit', ({ submitter }) => {
   if (!submitter?.closest('.remedy')) return;
   const label = submitter.textContent;
-  submitter.textContent = 'Simulating…';
+  submitter.textContent = 'Trying…';
   addEventListener('pageshow', () => submitter.replaceChildren(label ?? ''), { once: true }); // Back restores the page as it was left
 });
