@@ -46,13 +46,12 @@ def try_and_open_board(
     if not may_try(request, cluster):
         raise PermissionDenied(MAY_NOT)
     try:
-        change = build_change()
-        edited = try_and_announce(request, cluster, change, read_moment(request))
+        edited = try_and_announce(request, cluster, build_change(), read_moment(request))
     except PodiumError as error:
         context = {"refusal": str(error), "is_outdated": isinstance(error, Outdated)}
         context["url"] = again_url if context["is_outdated"] else back_url
         response = show(request, "what_if/not_tried.html", "", cluster_or_404(cluster.name), **context)
         response.status_code = 409
         return response
-    messages.success(request, f"{change.purpose.title}.", extra_tags="spoken")
+    messages.success(request, "The change is now an edit.", extra_tags="spoken")
     return redirect(edited)

@@ -1,7 +1,5 @@
 """Applies a suggested fix as an edit, to a fork of the cluster, or to a new branch."""
 
-import re
-import textwrap
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial
@@ -16,7 +14,7 @@ from scheduler.analysis.workloads import find_pod_controller, find_top_owner, su
 from scheduler.engine.commands import AddObject, Command, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.formatting import capitalize, strip_markup
+from scheduler.engine.formatting import strip_markup
 from scheduler.engine.framework.fixes.change import Clone, Delete, Fix
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.fork import fork
@@ -48,7 +46,6 @@ from scheduler.what_if.result import Result
 
 TITLE_LENGTH = 120
 _OUTDATED = "This fix no longer applies."
-_CONDITION = re.compile(r"^If [^,]*, ")
 _EDIT_TITLE_LENGTH = 80
 
 
@@ -60,10 +57,15 @@ def build_fix_change(cluster: Cluster, seq: int, remedy: Remedy, others: Iterabl
     with reveal_values(), store.reading(cluster.pk, seq) as state:
         keys = list(list_edited_keys(_plan_remedy(state, remedy).steps))
         targets = tuple(_list_targets(state, dict.fromkeys([remedy.workload, *others])))
-    title = strip_markup((remedy.fix and remedy.fix.short_title) or remedy.title)
-    title = textwrap.shorten(capitalize(_CONDITION.sub("", title)), _EDIT_TITLE_LENGTH, placeholder=" …")
     keys += [get_pod_key(remedy.pod)] if remedy.pod else []
-    return TriedChange(partial(_make_remedy, remedy), Purpose(title, targets), keys, seq)
+    purpose = Purpose(_name_edit(remedy), targets, fixed=remedy.workload if remedy.is_playable else None)
+    return TriedChange(partial(_make_remedy, remedy), purpose, keys, seq)
+
+
+def _name_edit(remedy: Remedy) -> str:
+    """Return "" if the title is long or has a condition. The edit is then named after its events, like any other."""
+    title = strip_markup((remedy.fix and remedy.fix.short_title) or remedy.title)
+    return "" if len(title) > _EDIT_TITLE_LENGTH or title.startswith("If ") else title
 
 
 def list_edited_keys(steps: Iterable[Step]) -> Iterator[ObjectKey]:

@@ -20,6 +20,7 @@ from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.history import is_in_lineage
+from scheduler.services.purposes import read_purpose
 from scheduler.services.reruns import list_skipped_edits, plan_later_edits
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.steps import load_snapshot_facts
@@ -114,6 +115,7 @@ def play_edits(
         before, history, shared = _mask_inputs(before, history, shared)
     by_seq = {event.seq: event for event in history}
     changes = [[by_seq[seq] for seq in range(edit.first_seq, edit.last_seq + 1)] for edit in edits]
+    purposes = [read_purpose(edit) for edit in edits]
     planned = PlannedEdit(
         before,
         history,
@@ -122,6 +124,8 @@ def play_edits(
         changes=[event for change in changes for event in change],
         drains=[event for edit, change in zip(edits, changes, strict=True) if edit.is_drain for event in change],
         shared=shared,
+        targets={target.owner for purpose in purposes for target in purpose.targets},
+        fixed=[purposes[-1].fixed] if purposes[-1].fixed else [],
     )
     return forecast_edit(planned, MAX_STEPS, progress)
 

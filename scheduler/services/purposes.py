@@ -76,12 +76,14 @@ class Purpose(msgspec.Struct, frozen=True, omit_defaults=True):
     """What `Edit.purpose` holds. Every reader of the cluster sees it, so it has names but no values.
 
     `verdict` is that of the what-if that was tried. `assumptions` are those of it that applied.
+    `fixed` is the workload that a fix was found for.
     """
 
     title: str = ""
     targets: tuple[Target, ...] = ()
     verdict: str = ""
     assumptions: tuple[Assumed, ...] = ()
+    fixed: ObjectKey | None = None
 
 
 def read_purpose(edit: Edit) -> Purpose:

@@ -66,7 +66,7 @@ def apply_case(state: Simulation, load_facts: LoadFacts, question: Question, ste
             handle(command)
     changes = select_changes(question, steps)
     now, later = _split_steps(changes)
-    if fixes and question.kind == "outage":  # the fix must have taken effect when the nodes are lost
+    if question.restarts or (fixes and question.kind == "outage"):  # these start from a cluster at rest
         now, later = [], [_SETTLE, *changes]
     for step in now:
         for command in _build_commands(state, step):
@@ -83,7 +83,7 @@ def select_changes(question: Question, steps: Sequence[Step]) -> list[Step]:
     """Return the steps that change objects or wait, without a release's hooks that come and go."""
     steps = [step for step in steps if step.action not in ("amend", "configure", "pause")]
     if question.restarts:  # what has no rollout was replaced pod by pod, under names that only that run had
-        return [step for step in steps if step.action not in ("add", "delete")]
+        return [step for step in steps if step.action in ("patch", "settle")]
     dropped: set[int] = set()
     added = {}
     for index, step in enumerate(steps):

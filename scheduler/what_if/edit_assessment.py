@@ -6,6 +6,7 @@ from msgspec import Struct
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.coverage import list_input_notices
+from scheduler.analysis.settling import list_stuck_drains
 from scheduler.analysis.workload_changes import is_updated, list_lost_nodes
 from scheduler.analysis.workloads import find_controller
 from scheduler.engine.admission.requests import Request
@@ -15,11 +16,13 @@ from scheduler.engine.events import (
     ObjectAdded,
     ObjectDeleted,
     ObjectUpdated,
+    ScenarioLoaded,
 )
 from scheduler.engine.formatting import list_names
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
 from scheduler.engine.state.evictions import PodEviction, plan_drain
@@ -88,6 +91,8 @@ class EditAssessment(Assessment):
         cordoned = [get_written_key(update)[2] for update in updates if update.object_kind == "Node"]
         blocked = [change.node for change in changes if isinstance(change, DrainBlocked)]
         self._drained = list(dict.fromkeys(cordoned + blocked))
+        steps = (step for change in changes if isinstance(change, ScenarioLoaded) for step in change.steps)
+        self._plans_drains = any(get_action_name(step) == "drain" for step in steps)
         self.edited_owners: set[ObjectKey] = set()
         self.corrections: dict[ObjectKey, Correction] = {}
         self.staying: dict[ObjectKey, str] = {}
@@ -191,7 +196,8 @@ class EditAssessment(Assessment):
         state = self.run.after
         if deleted := [key[2] for key in self.deleted if key[0] == "Node"]:
             yield from judge_control_plane(self, deleted)
-        for name in self._drained:
+        planned = (name for name in list_stuck_drains(state) if name not in self.run.before.node_timers.drains.blocked)
+        for name in dict.fromkeys([*self._drained, *(planned if self._plans_drains else ())]):
             node = state.cluster.get("Node", "", name)
             if not isinstance(node, Node) or not node.spec.unschedulable:  # a later step has ended the drain
                 continue

@@ -80,9 +80,17 @@ class _Side:
         return Counter(cause if cause in ("preempted", "evicted") else "" for cause in causes)
 
     def count_unplaced(self) -> int:
-        """Count the pods that wait to the end, or until the scenario deletes them or their owner."""
-        abandoned = (life for life in self.lives if not life.node and life.cause in ("", "owner deleted"))
-        return len(self.end.pending) + len(list(abandoned))
+        """Count the pods that wait to the end, or until they or their owner are deleted, and nothing replaces them."""
+        last_creation_us = max((life.created_us for life in self.lives if life.created_us is not None), default=None)
+
+        def is_abandoned(life: PodLife) -> bool:
+            if life.node or life.deletion is None:
+                return False
+            is_recreated = last_creation_us is not None and last_creation_us >= life.deletion.at_us
+            is_replaced = is_recreated and life.created_us is None
+            return life.cause == "owner deleted" or (life.cause == "" and not is_replaced)
+
+        return len(self.end.pending) + sum(map(is_abandoned, self.lives))
 
 
 class Differences:

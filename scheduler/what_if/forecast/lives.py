@@ -6,7 +6,15 @@ from itertools import chain
 from typing import NamedTuple, cast
 
 from scheduler.analysis.workloads import find_pod_controller, find_top_owner
-from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDeleted, ObjectPatched, read_termination
+from scheduler.engine.events import (
+    CycleFinished,
+    Event,
+    ObjectAdded,
+    ObjectDeleted,
+    ObjectPatched,
+    ObjectUpdated,
+    read_termination,
+)
 from scheduler.engine.objects import ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
@@ -60,6 +68,10 @@ class PodLives:
             case CycleFinished() if change.decision["outcome"] == "bound":
                 for life in self.track(change.pod)[-1:]:
                     life.node, life.bound_us = change.decision["node"], event.at_us
+            case ObjectUpdated(object_kind="Pod") if node := change.manifest["spec"].get("nodeName"):
+                for life in self.track("/".join(key_of("Pod", change.manifest)[1:]))[-1:]:
+                    if not life.node:  # a fix binds the pods that it moves
+                        life.node, life.bound_us = node, event.at_us
             case ObjectDeleted(object_kind="Pod"):
                 self._note_deletion(change, _Deletion(change.cause, change.by, event.at_us, event.seq))
             case ObjectPatched(object_kind="Pod") if termination := read_termination(change.patch):

@@ -1,6 +1,6 @@
 """Plays a cluster with an edit and without it, and judges the difference."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.review import list_launches
@@ -33,7 +33,8 @@ class PlannedEdit(NamedTuple):
     """The state `before` one or more edits, and the `history` from there to the end of the last.
 
     Of that, `changes` are the edits' own events, and `drains` those of drains. The run without them starts with
-    `shared`, which plans the later edits after an edit in the past.
+    `shared`, which plans the later edits after an edit in the past. `targets` are the top-level owners that
+    the edits were tried for, and `fixed` those of them that a fix has promised to make whole.
     """
 
     before: Simulation
@@ -43,6 +44,8 @@ class PlannedEdit(NamedTuple):
     changes: Sequence[Event]
     drains: Sequence[Event] = ()
     shared: Sequence[Event] = ()
+    targets: Collection[ObjectKey] = ()
+    fixed: Collection[ObjectKey] = ()
 
 
 def forecast_edit(edit: PlannedEdit, max_steps: int, progress: Progress | None = None) -> "RunPair":
@@ -74,7 +77,7 @@ class RunPair:
         first: "RunPair | None" = None,
     ) -> None:
         self.edited = ForecastRun(edit.before, edit.load_facts, max_steps, progress, seed)
-        runs = [self.edited]
+        self.targets, runs = edit.targets, [self.edited]
         if first and not first.without.bound:  # no order matters to it
             self.without, self.baseline = first.without, first.baseline
         else:
@@ -95,6 +98,9 @@ class RunPair:
         if self.without in runs:
             self._align_runs()
             self.baseline.conclude()
+        for key, summary in self.baseline.replicas.items():
+            if summary.owner in edit.fixed and self.edited.after.cluster.get(*key):
+                self.assessment.required.setdefault(key, "recovers")
         self.differences = Differences(self.without, self.edited, self.assessment.required, self._list_reviewed())
         self._prepare_assessment()
         task = self.assessment.finish()

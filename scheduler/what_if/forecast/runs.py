@@ -87,7 +87,8 @@ class ForecastRun(Run):
                 continue
             name = life.pod.key
             self.deleted[name] = ObjectDeleted(*get_key("Pod", life.pod), deletion.cause, deletion.by)
-            self.deleted_seq.setdefault(name, deletion.seq)
+            if life.node:  # one that was Pending leaves no gap
+                self.deleted_seq.setdefault(name, deletion.seq)
             if deletion.cause in ("evicted", "preempted"):
                 self.disrupted.setdefault(name, life.pod)
             if deletion.cause == "preempted":

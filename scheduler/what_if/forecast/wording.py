@@ -105,10 +105,11 @@ class _Wording:
         return next(filter(None, map(make_clause, clauses)), "")
 
     def _choose_lead(self) -> tuple[str, list[Effect]]:
-        """Return the first clause and the effects that it covers: the edited workload's, or else the most notable."""
+        """Return the first clause and its effects: the edited workload's, a Try's targets', or the most notable."""
         effects, tense = self._effects, self._tense
         own = find_own_row(self._pair.assessment, self._result)
         told = [effect for effect in effects if own and effect.owner == own.key]
+        intended = [effect for effect in effects if effect.owner in self._pair.targets]
         resizes = [effect for effect in told if effect.fate in _RESIZES]
         if own and own.kind != "Pod" and own.after >= own.desired != own.before:
             change = f"{tense.inflect('shrink')} to"
@@ -119,7 +120,8 @@ class _Wording:
             return describe_ready_replicas(own, tense), resizes
         if (saving := self._describe_saving()) and all(effect.fate >= Fate.ELSEWHERE for effect in effects):
             return saving, []
-        told = told or [effect for effect in effects if effect.fate is effects[0].fate]
+        notable = [effect for effect in intended if effect.fate is Fate.PLACED] or intended or effects
+        told = told or [effect for effect in notable if effect.fate is notable[0].fate]
         return "; ".join(list_clauses(self._result, told, tense)), told
 
     def _complete_lead(self) -> str:
