@@ -22,6 +22,7 @@ _SHORT, _GONE = ("is short of pods", "are short of pods"), ("has no pod left", "
 _UNPLACED, _STRANDED = ("is Pending", "are Pending"), ("is on a lost node", "are on lost nodes")
 _DELETED = ("is gone", "are gone")
 _WHOLE = ("has all its pods on nodes", "have all their pods on nodes")
+_WORST_FIRST = (_PENDING, _UNPLACED, _STRANDED, _SHORT, _GONE, _DELETED, _ON_NODES, _WHOLE)
 
 
 class Assumed(StrEnum):
@@ -37,10 +38,10 @@ class Assumed(StrEnum):
     NO_AUTOSCALER = "no-autoscaler"
     DAEMONS_FIRST = "daemons-first"
     WITHIN_BUDGET = "within-budget"
-    FORCE = "force"
     KUBECTL_REFUSES = "kubectl-refuses"
     HOOK_STOPS = "hook-stops"
     WORST_TIES = "worst-ties"
+    ALL_PENDING = "all-pending"
 
 
 _EITHER_WAY = {
@@ -54,7 +55,6 @@ _HOPEFUL = {
     Assumed.AUTOSCALERS_RUN: "the autoscalers are on",
     Assumed.DAEMONS_FIRST: "DaemonSet pods get their room on a new node first",
     Assumed.WITHIN_BUDGET: "a workload may stay degraded within its disruption budget",
-    Assumed.FORCE: "pods without a controller may be lost",
 }
 _CAUTIOUS = {
     Assumed.PODS_KEEP_RUNNING: "no pod finishes",
@@ -62,7 +62,10 @@ _CAUTIOUS = {
     Assumed.KUBECTL_REFUSES: "kubectl refuses a node that has an unmanaged pod or local data",
     Assumed.HOOK_STOPS: "the release stops at a hook that does not run",
     Assumed.WORST_TIES: "ties fall the worst way that it tried",
+    Assumed.ALL_PENDING: "the pods that are Pending anyway must get a node too",
 }
+_DECISIVE = {Assumed.WITHIN_BUDGET, Assumed.KUBECTL_REFUSES, Assumed.HOOK_STOPS, Assumed.ALL_PENDING}
+"""Each of these has set the verdict wherever it applied. The others only can have."""
 
 
 class Target(msgspec.Struct, frozen=True, array_like=True):
@@ -104,9 +107,9 @@ def describe_purpose(cluster: Cluster, edit: Edit, state_seq: int) -> str:
         lost = list_lost_nodes(state)
         for name, fate in (_find_fate(state, target, workloads.get(target.owner), lost) for target in targets):
             names[fate].append(name)
-    fates = (
-        fate for fate in (_PENDING, _UNPLACED, _STRANDED, _SHORT, _GONE, _DELETED, _ON_NODES, _WHOLE) if fate in names
-    )
+    fates = [fate for fate in _WORST_FIRST if fate in names]
+    if len(fates) > 2:  # there is no room for the good news
+        fates = [fate for fate in fates if fate not in (_ON_NODES, _WHOLE)]
     return " ".join(f"{list_names(names[fate])} {fate[len(names[fate]) > 1]}." for fate in fates)
 
 
@@ -117,7 +120,9 @@ def describe_assumptions(edit: Edit, forecast_verdict: str) -> str:
         return ""
     ranks: dict[str, int] = {verdict: rank for rank, verdict in enumerate(VERDICTS)}
     clauses = _EITHER_WAY | (_HOPEFUL if ranks[purpose.verdict] > ranks[forecast_verdict] else _CAUTIOUS)
-    assumed = join_words([clauses[assumption] for assumption in purpose.assumptions if assumption in clauses])
+    relevant = [assumption for assumption in purpose.assumptions if assumption in clauses]
+    decisive = [assumption for assumption in relevant if assumption in _DECISIVE]
+    assumed = join_words([clauses[assumption] for assumption in decisive or relevant])
     said = f"The what-if said “{purpose.verdict}”"
     return f"{said}; it assumed that {assumed}." if assumed else f"{said}."
 

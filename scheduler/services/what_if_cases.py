@@ -25,7 +25,7 @@ from scheduler.services.withholding import WITHHELD
 from scheduler.store.visibility import reveal_values
 from scheduler.what_if.case import apply_case, select_changes
 from scheduler.what_if.question import Question
-from scheduler.what_if.result import Result
+from scheduler.what_if.result import FAILING, Result
 from scheduler.what_if.run import Step, needs_copy
 
 _ASSUMED_BY_CAVEAT = {
@@ -165,7 +165,8 @@ def _list_assumptions(job: WhatIfJob, state: Simulation, question: Question, res
         yield Assumed.DAEMONS_FIRST
     if question.within_budget and result.budgets_hold:
         yield Assumed.WITHIN_BUDGET
-    if question.force and any(row.kind == "Pod" and row.after < row.before for row in result.workloads):
-        yield Assumed.FORCE
-    if result.depends_on_ties:
+    stuck = {problem.key for problem in result.existing_problems}
+    if question.kind == "scale-up" and any(row.status in FAILING and row.key in stuck for row in result.workloads):
+        yield Assumed.ALL_PENDING
+    if result.depends_on_ties and len(set(result.seeds)) > 1:
         yield Assumed.WORST_TIES

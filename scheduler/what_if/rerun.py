@@ -13,7 +13,7 @@ from scheduler.what_if.result import SuggestedFix
 def build_rerun(question: Question, fix: SuggestedFix) -> Question:
     """Return the question whose answer, on the same state, the fix promises. Raises Refused if it has none."""
     if (amendment := fix.amendment) is None:
-        raise Refused("This fix was not simulated, so it cannot be rerun.")
+        raise Refused("This fix was not simulated, so the question cannot be asked with it.")
     release = question.release
     for edit in amendment.manifest_edits:
         release = _patch_release(release, edit)

@@ -128,6 +128,7 @@ def test_nothing_is_recommended_without_evidence():
         ([], "Restarts replace no pod"),
         ([deployment("full", 3, "3")], "No waiting pod gets"),
         ([*(pod(f"on-{on}", on) for on in ("a1", "b1", "c1")), pod("pending")], "none could move"),
+        ([*(pod(f"on-{on}", on) for on in ("a1", "b1", "c1")), *running(deployment("web", 1), "a1")], "could free one"),
     ):
         result = ask([*zoned_nodes(), *workloads], "profile", restarts=1, profiles=PACKING)
         assert (result.verdict, result.summary) == ("unknown", "There is nothing to compare.")

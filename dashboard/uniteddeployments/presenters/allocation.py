@@ -81,7 +81,7 @@ def build_allocation(read: PageData, opened: Container[str]) -> dict[str, Any]:
         "readiness": facts.summarize_readiness(
             total["ready"], total["pods"], _get_desired_replicas(view.ud, total), total["planned"]
         ),
-        "bars": subsets.build_bars(rows, "asked" if read.number and not read.has_valid_edits else "plan"),
+        "bars": subsets.build_bars(rows, "asked" if read.number and not read.has_valid_edits else "next"),
         **_build_heading(read, rows),
         "derivation": _explain_allocation(read.planned, done, read.told),
         "workload_fault": facts.find_workload_warning(read.cluster, read.key[1], done.existing.values())
@@ -146,7 +146,7 @@ def _write_summary(read: PageData, rows: list[dict[str, Any]]) -> str:
     if view.wish.is_wrong:
         pods = sum(row["pods"] for row in rows)
         held = f"`{key[1]}/{key[2]}` has {count(pods, 'pod') if pods else 'no pods'}"
-        return f"{held}. Your changes are invalid and are not part of the plan below."
+        return f"{held}. Your changes are invalid and are left out below."
     if view.wish.is_changed:
         rollout = view.rehearsed
         effects = len(rollout.gone), rollout.shortfall, rollout.updated_in_place

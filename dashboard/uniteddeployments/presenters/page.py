@@ -184,13 +184,13 @@ def _build_strip(read: PageData, due: str | None) -> dict[str, Any]:
     """
     done, simulation = read.done, read.simulation
     if read.has_valid_edits:
-        title, note = "Preview", "not applied"
+        title, note = "With your changes", "unsaved"
     elif read.number:
         title, note = f"Reconcile {read.number}", f"at {read.moment.clock}"
     elif not simulation.settings.controllers:
-        title, note = "Next reconcile", "dry run"
+        title, note = "Next reconcile", "forecast"
     else:
-        title, note = "Next reconcile", "not scheduled" if due is None else "dry run"
+        title, note = "Next reconcile", "not scheduled" if due is None else "forecast"
     is_settled = not (read.has_valid_edits or read.number or done.error or plan.changes_workloads(done))
     is_small = len(simulation.pods) + len(simulation.cluster.infos) <= MAX_OBJECTS
     workloads = [f"{one.kind.label}/{read.key[1]}/{one.workload}" for one in done.existing.values()]

@@ -47,9 +47,9 @@ def write_title(
     if moment.number and not is_wished:
         return f"Result of reconcile {moment.number}"
     if before != after:
-        return f"Plan from {before:,} to {after:,}"
+        return f"From {before:,} to {after:,}"
     if is_wished:
-        return "Plan"
+        return "With your changes"
     if not is_still:
         return "Next reconcile"
     if turn is not None:
@@ -220,12 +220,12 @@ def describe_plan(
         ready, wanted = shortfall
         tail = f"; only {ready:,} of {wanted:,} would be ready" if ready < wanted else "; the rollout would not finish"
     numbers = ", ".join(str(row["planned"]) for row in rows) if len(rows) <= 8 else f"over {count(len(rows), 'subset')}"
-    in_place = f"updates {count(updated_in_place, 'pod')} in place" if updated_in_place else ""
+    in_place = f"update {count(updated_in_place, 'pod')} in place" if updated_in_place else ""
     if any(row["change"] for row in rows):
         tail = f", and {in_place}{tail}" if in_place else tail
-        return f"{held}. A plan for {sum(row['planned'] for row in rows):,} splits them {numbers}{tail}."
-    if effects := list(filter(None, (f"replaces {gone} of them" if gone else "", in_place))):
-        return f"{held}. The plan {join_words([*effects, 'keeps the split'])}{tail}."
+        return f"{held}. The next reconcile would split {sum(row['planned'] for row in rows):,} as {numbers}{tail}."
+    if effects := list(filter(None, (f"replace {gone} of them" if gone else "", in_place))):
+        return f"{held}. It would {join_words([*effects, 'keep the split'])}{tail}."
     acts = count(len(done.updates), "workload") if done.updates else "no workload"
-    effect = "moves no pod" if has_dry_run or not done.updates else "keeps the split"
-    return f"{held}. The plan changes {acts} and {effect}{tail}."
+    effect = "move no pod" if has_dry_run or not done.updates else "keep the split"
+    return f"{held}. The next reconcile would change {acts} and {effect}{tail}."

@@ -34,7 +34,7 @@ from scheduler.what_if.over_time.player import find_period_us, play_scenario
 from scheduler.what_if.over_time.recommendation import is_clearly_lower, recommend_profile
 from scheduler.what_if.over_time.restarts import play_restarts
 from scheduler.what_if.over_time.timeline import extend_means
-from scheduler.what_if.over_time.trial import ARRIVALS_PEAK, PODS_REPLACED, Trial
+from scheduler.what_if.over_time.trial import ARRIVALS_PEAK, HELD_NODES, PODS_REPLACED, Trial
 from scheduler.what_if.profile import measure_side
 from scheduler.what_if.question import Question
 from scheduler.what_if.removal.scale_down import simulate_scale_down
@@ -45,6 +45,10 @@ from scheduler.what_if.solver import Part, Solver, Task
 _STEPS_PER_ARRIVAL = 100
 _EKS = frozenset({"EKS", AUTO_MODE.name, FARGATE.name})
 _NO_MOVE = "Restarts replace no pod, so none could move. Play a scenario, or schedule the pods from scratch."
+_ALL_HELD = (
+    "Every node in use has a pod that restarts do not move, so no profile could free one. "
+    "Play a scenario, or schedule the pods from scratch."
+)
 _LISTS = {
     "restart-stuck": "{profiles}, restarts can leave pods Pending or missing: {workloads}.",
     "never-moved": "{profiles}, some pods never moved: {workloads}.",
@@ -167,7 +171,7 @@ def _combine_trials(state: Simulation, question: Question, parts: Sequence[Part]
 def _merge_seeds(current: Contender, contender: Contender, parts: Sequence[Part], run_seconds: int) -> Side:
     results = [result for task, result in parts if task.target == (contender.name,)]
     runs = [result.sides[0] for result in results]
-    names = [name for name in runs[0].metrics if name not in (ARRIVALS_PEAK, PODS_REPLACED)]
+    names = [name for name in runs[0].metrics if name not in (ARRIVALS_PEAK, HELD_NODES, PODS_REPLACED)]
     side = replace(
         runs[0],
         title=contender.title,
@@ -212,11 +216,16 @@ def _explain_no_placement(question: Question, sides: list[Side]) -> str:
 
 def _explain_no_move(parts: Sequence[Part], sides: list[Side]) -> str:
     """Pods that are Pending today can show that profiles differ, but not that they would place the others alike."""
-    if any(result.sides[0].metrics.get(PODS_REPLACED) != [0] for _, result in parts):
+    runs = [result.sides[0].metrics for _, result in parts]
+    if all(run.get(PODS_REPLACED) == [0] for run in runs):
+        reason = _NO_MOVE
+    elif all(run.get(HELD_NODES) == run["nodes_in_use"] and "nodes_after_consolidation" not in run for run in runs):
+        reason = _ALL_HELD
+    else:
         return ""
     metrics = ("nodes_in_use", "cores_in_use", "never_placed")
     differs = any(is_clearly_lower(side, other, name) for side, other in permutations(sides, 2) for name in metrics)
-    return "" if differs else _NO_MOVE
+    return "" if differs else reason
 
 
 def _choose_side(contenders: list[Contender], sides: list[Side], is_eks: bool) -> tuple[Side, str]:

@@ -13,7 +13,7 @@ from scheduler.engine.events import Event
 from scheduler.engine.objects import Pod, UnitedDeployment
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.patch import reset_pod
-from scheduler.engine.objects.pods import is_active
+from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import has_matching_profile, owners_of
@@ -22,7 +22,7 @@ from scheduler.engine.values.draw import draw
 from scheduler.what_if import unknowns
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.over_time.meter import MAX_POINTS, Meter
-from scheduler.what_if.over_time.trial import PODS_REPLACED, UNFINISHED, Trial, count_preempted
+from scheduler.what_if.over_time.trial import HELD_NODES, PODS_REPLACED, UNFINISHED, Trial, count_preempted
 from scheduler.what_if.run import Run, Step, needs_copy
 
 _RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
@@ -64,6 +64,10 @@ def play_restarts(baseline: Baseline, run: Run, rounds: int) -> Trial:
     metrics["never_placed"] = final.pods_waiting  # a stuck rollout replaces its Pending pods in every round
     metrics["peak_nodes"] = max(reading.nodes_in_use for reading in readings)
     metrics[PODS_REPLACED] = metrics["pods_placed"] - placed_before
+    staying = (
+        pod for pod in state.pods.values() if is_active(pod) and not is_node_bound(pod) and pod.key not in run.bound
+    )
+    metrics[HELD_NODES] = len({pod.node_name for pod in staying if pod.node_name})
     points = np.linspace(0, len(readings) - 1, min(len(readings), MAX_POINTS))
     caveats = [run.explain_cut(UNFINISHED)] if run.is_exhausted else list(_judge_workloads(baseline, run))
     return Trial(state, metrics, [readings[round(point)] for point in points], caveats, run.is_exhausted)

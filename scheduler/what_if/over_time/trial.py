@@ -11,6 +11,8 @@ from scheduler.what_if.over_time.meter import Reading
 UNFINISHED = "A run did not end"
 ARRIVALS_PEAK, PODS_REPLACED = "arrivals_peak_nodes", "pods_replaced"
 """Metrics of a task that the answer omits: the peak up to the last arrival, and the running pods that restarted."""
+HELD_NODES = "held_nodes"
+"""The nodes with a pod that no restart has moved. It is not reported."""
 
 
 @dataclass

@@ -55,7 +55,7 @@ def _list_stages(baseline: Baseline, plan: Plan) -> list[tuple[list[Replacement]
 
 def _replay(baseline: Baseline, plan: Plan, seed: int, group_by: str) -> tuple[TaskResult, dict[str, list[Pod]]]:
     """Carry out the plan. Also return the pods of each drained node, up to the first stage that left one Pending."""
-    run = baseline.start_run(f"Replaying the removal of {count(len(plan.nodes), 'node')}", seed)
+    run = baseline.start_run(f"Simulating the removal of {count(len(plan.nodes), 'node')}", seed)
     state, assessment = run.after, Assessment(baseline, run, group_by)
     pods = [info.pod for name in plan.nodes for info in state.cluster.pods_on(name) if not is_node_bound(info.pod)]
     assessment.excused = {

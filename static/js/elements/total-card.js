@@ -6,7 +6,7 @@ import { plural } from '../format.js';
 export function totalCard(opened, open) {
   const { node, total, parts } = opened;
   return [
-    h('div', { class: 'explain-card-head' }, h('h3', {}, opened.isPreview ? 'Preview total' : 'Total'), h('span', { class: 'mono dim' }, node)),
+    h('div', { class: 'explain-card-head' }, h('h3', {}, opened.isPreview ? 'Total with these weights' : 'Total'), h('span', { class: 'mono dim' }, node)),
     h('p', { class: 'total-figure mono' }, String(total)),
     h('p', { class: 'soft' }, place(opened)),
     h(

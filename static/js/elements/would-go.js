@@ -10,7 +10,7 @@ class WouldGo extends HTMLElement {
   connectedCallback() {
     if (this.words) return;
     this.words = h('p', { role: 'status', tabindex: '-1' });
-    this.button = h('button', { class: 'button', type: 'button', onclick: () => this.load() }, icon('play'), h('span', {}, 'Run preview'));
+    this.button = h('button', { class: 'button', type: 'button', onclick: () => this.load() }, icon('play'), h('span', {}, 'Find out'));
     this.says = h('div', { class: 'would-go-says' }, this.words, this.button);
     this.told = h('div');
     this.replaceChildren(this.told, this.says);
@@ -21,20 +21,20 @@ class WouldGo extends HTMLElement {
   // The page's live state: what was found is of one moment, and whoever wants a newer one asks for it.
   update({ cluster, past }) {
     if (past || this.dataset.state !== 'done' || cluster.seq === this.seq) return;
-    this.tell('done', 'The cluster has changed since this dry run.', 'Try again');
+    this.tell('done', 'The cluster has changed since.', 'Ask again');
   }
 
   async load() {
     const since = performance.now();
     const isWalked = document.activeElement === this.button; // by keys: what is told takes the place of the button
-    const wait = () => this.tell('trying', `Running the preview${waited(performance.now() - since)}…`);
+    const wait = () => this.tell('trying', `Simulating${waited(performance.now() - since)}…`);
     wait();
     if (isWalked) this.words.focus();
     const ticks = setInterval(wait, TICK_MS);
     const found = await ask(this.dataset.url);
     clearInterval(ticks);
     if (found.error) {
-      this.tell('failed', found.error, 'Try again');
+      this.tell('failed', found.error, 'Ask again');
       if (isWalked) this.button.focus();
       return;
     }
@@ -48,7 +48,7 @@ class WouldGo extends HTMLElement {
     say.focus({ preventScroll: true });
   }
 
-  tell(state, words, button = 'Run preview') {
+  tell(state, words, button = 'Find out') {
     this.dataset.state = state;
     this.says.hidden = state === 'done' && !words;
     setText(this.words, words);
@@ -67,10 +67,10 @@ async function ask(url) {
     if (answer.status === 404) return { error: 'The pod no longer exists.' };
     const { body } = new DOMParser().parseFromString(await answer.text(), 'text/html');
     const told = body.querySelector('[data-seq]'); // a login page has none
-    if (!answer.ok || !told) return { error: 'Preview failed: server error. Reload the page.' };
+    if (!answer.ok || !told) return { error: 'No answer: server error. Reload the page.' };
     return { piece: body.childNodes, seq: Number(told.dataset.seq) };
   } catch {
-    return { error: late.aborted ? `Preview timed out after ${PATIENCE_MS / 1000} seconds.` : 'Preview failed: the server did not respond.' };
+    return { error: late.aborted ? `No answer within ${PATIENCE_MS / 1000} seconds.` : 'No answer: the server did not respond.' };
   }
 }
 

@@ -30,7 +30,7 @@ function playJourney(diagram, frames) {
     document.getElementById('journey-caption')?.replaceChildren(frames.length > 1 ? `Move ${index + 1} of ${frames.length}: ` : '', ...sentence(frame.sentence));
     if (!nextButton) return;
     backButton.ariaDisabled = String(index === 0);
-    nextButton.textContent = next ? 'Next move' : 'Replay';
+    nextButton.textContent = next ? 'Next move' : 'Start again';
     if (frame.place !== 'backoff' || !next || next.now_us - frame.now_us < SECOND) return;
     const started = performance.now();
     timer = setInterval(() => {

@@ -28,7 +28,7 @@ export function fixSections() {
   return [
     {
       title: 'fix-list',
-      note: 'suggested fixes, checked with dry runs',
+      note: 'suggested fixes, each simulated',
       wide: true,
       columns: 'two',
       specimens: [
@@ -43,14 +43,14 @@ export function fixSections() {
     },
     {
       title: 'would-go',
-      note: 'reschedule preview',
+      note: 'where a pod would go now',
       wide: true,
       columns: 'two',
       specimens: [
         asked('not started', () => {}),
-        asked('trying', (one) => one.tell('trying', 'Running the preview, for 3 seconds…')),
-        asked('out of date', (one) => one.tell('done', 'The cluster has changed since this dry run.', 'Try again')),
-        asked('failed', (one) => one.tell('failed', 'Preview failed: the server did not respond.', 'Try again')),
+        asked('trying', (one) => one.tell('trying', 'Simulating, for 3 seconds…')),
+        asked('out of date', (one) => one.tell('done', 'The cluster has changed since.', 'Ask again')),
+        asked('failed', (one) => one.tell('failed', 'No answer: the server did not respond.', 'Ask again')),
       ],
     },
   ];

@@ -36,7 +36,7 @@ export function buildPhases(scene) {
   if (mode === 'no-fit') return [buildPhase('Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(preemption) : [])];
   const filter = buildPhase('Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
   if (scores) return [filter, ...buildScoringPhases(scene, scores)];
-  if (!number) return [filter, buildPhase('Preview', `the filters for ${attempt.pod.key}, now`, false, 2)];
+  if (!number) return [filter, buildPhase('Forecast', `the filters for ${attempt.pod.key}, now`, false, 2)];
   return [filter, buildPhase('Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase('Sum, Select', '', Boolean(chosen))];
 }
 
@@ -54,7 +54,7 @@ function buildScoringPhases({ layout: { columns }, parts }, scores) {
   return [
     buildPhase('Map, then Reduce', about, isReduced, 1 + columns.length - whole.length, scores.execution),
     whole.length ? buildPhase(scores.has_functions ? 'Function' : 'Whole list', 'all nodes', whole.every((column) => parts.has(getListKey(column))), whole.length) : '',
-    buildPhase(scores.leaders ? 'Preview' : 'Sum, Select', parts.has(TOTALS) ? describeTotals(scores) : '', parts.has(TOTALS)),
+    buildPhase(scores.leaders ? 'Unsaved' : 'Sum, Select', parts.has(TOTALS) ? describeTotals(scores) : '', parts.has(TOTALS)),
   ];
 }
 
