@@ -34,7 +34,7 @@ export function startDryRun(show, describe = () => '') {
     if (whole) return finish(whole);
     if (page) show(page);
     setText(words, FAILED);
-    setText(link, 'Try again');
+    setText(link, 'Load again');
     banner.hidden = link.hidden = false;
     announce(FAILED);
   }

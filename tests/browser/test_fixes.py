@@ -23,7 +23,7 @@ def fragmented(site: Any) -> None:
     elsewhere(services.cycle_step, cluster.pk)
 
 
-def test_a_fix_is_tried_looked_at_and_its_result_opened_by_keys_alone(visit, writer, fragmented):
+def test_a_fix_is_simulated_looked_at_and_tried_by_keys_alone(visit, writer, fragmented):
     page = visit().log_in().open(BIG)
     tried = page.locator("fix-list")
     expect(tried.locator(".fix-says")).to_contain_text("changes evaluated")
@@ -45,10 +45,9 @@ def test_a_fix_is_tried_looked_at_and_its_result_opened_by_keys_alone(visit, wri
     assert "pod_default_big.backup.json) &&\n(error=$(kubectl patch" in page.evaluate("navigator.clipboard.readText()")
     expect(move).to_contain_text("Risk: high.")
     page.keyboard.press("Tab")
-    opens = first.get_by_role("link", name="Show result")
+    opens = first.get_by_role("button", name="Try")
     expect(opens).to_be_focused()
     page.evaluate("document.querySelector('fix-list').draw(false)")
     expect(opens).to_be_focused()
     page.keyboard.press("Enter")
-    expect(page.locator("h1")).to_have_text("Fixed default/big is scheduled.")
-    expect(page.locator('[data-node="n1"] .dot-moved')).to_have_attribute("data-workload", "Pod/default/big")
+    expect(page.locator("#status-sentence")).to_contain_text("default/big would go to n1.")

@@ -1,7 +1,12 @@
-"""From an import to the result of the worst problem's fix."""
+"""From an import to the forecast of the worst problem's fix."""
 
 from playwright.sync_api import expect
 
+from scheduler import store
+from scheduler.models import Cluster
+from scheduler.services.imports import DEMOS
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.dashboard.edits.forecasting import finish_run
 from tests.scheduler.test_diagnose_command import REAL
 
 
@@ -16,5 +21,24 @@ def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(vi
     expect(worst.locator(".cause-box").last).to_contain_text("It needs 11 cpu")
     expect(worst.locator(".cause-box").last).to_be_in_viewport()
     expect(worst.locator(".problem-fix")).to_contain_text("works in simulation", timeout=30_000)
-    worst.get_by_role("link", name="Show result").first.click()
-    expect(page.locator("h1")).to_contain_text("Fixed 3 of 3 replicas of batch/filler scheduled.", timeout=30_000)
+    worst.get_by_role("button", name="Try").first.click()
+    expect(page.locator("#status-sentence")).to_contain_text("batch/filler would", timeout=30_000)
+
+
+def test_a_fix_on_the_demo_is_tried_run_and_undone(visit, writer):
+    demo = elsewhere(DEMOS["demo"])
+    page = visit().log_in().open("/c/demo/problems/?q=disk-benchmark")
+    click_and_load(page.locator(".remedy", has_text="ncordon").get_by_role("button", name="Try").first)
+    assert page.url.endswith("/c/demo/")
+    line = page.locator("status-line")
+    expect(line).to_contain_text("data/disk-benchmark would go to nvme-c-01", timeout=30_000)
+    expect(page.locator(".rows-line", has_text="nvme-c-01")).to_contain_text("+disk-benchmark")
+    elsewhere(finish_run, demo)
+    expect(line).to_contain_text("data/disk-benchmark is on a node.")
+    line.get_by_role("button", name="Undo").click()
+    expect(line).not_to_contain_text("is on a node")
+    state = elsewhere(store.state_at, demo.pk)
+    assert (state.cluster.get("Node", "", "nvme-c-01").spec.unschedulable, elsewhere(Cluster.objects.count)) == (
+        True,
+        1,
+    )

@@ -30,11 +30,12 @@ def test_a_weight_is_tried_on_all_pods_and_replayed(visit, writer):
     assert too_wide(page, (390,)) == []
     page.set_viewport_size(size)
 
-    click_and_load(page.get_by_role("button", name="Replay Custom"))
-    assert page.url.endswith("/c/tour-profile-custom/")
+    click_and_load(page.get_by_role("button", name="Try Custom"))
+    assert page.url.endswith("/c/tour/")
     page.get_by_role("button", name="Step").first.click()
     expect(weight).to_have_value("7")
 
+    seq = elsewhere(lambda: Cluster.objects.get(name="tour").seq)
     visitor.open("/c/tour/profiles/")
     page.get_by_role("button", name="Bin packing").click()
     page.get_by_role("link", name="Try on all pods").click()

@@ -105,7 +105,7 @@ def test_the_tour(demo, visit):
     open_section(page, "UnitedDeployments")
     page.locator("main input[type=range]").fill("5")
     expect(page.locator("[data-subset=spot-pool] > .num")).to_have_text("1")
-    click_and_load(page.get_by_role("button", name="Apply plan").first)
+    click_and_load(page.get_by_role("button", name="Try", exact=True).first)
     wait_until_live(page)
     expect(page.locator("#status-sentence")).to_contain_text("Edit 1")
     choose_speed(page, "10 steps/s")

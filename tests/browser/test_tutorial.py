@@ -110,16 +110,17 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
     click_and_load(page.get_by_role("link", name=next(phrases)))
     expect(page.locator(".problem")).to_contain_text(next(phrases))
     expect(page.locator(".remedy").first).to_contain_text(next(phrases))
-    button = page.get_by_role("link", name=next(phrases))
+    button = page.get_by_role("button", name=next(phrases), exact=True).first
     expect(button).to_be_in_viewport()
     save_picture(page, "cause")
 
     click_and_load(button)
-    expect(page.locator("h1")).to_contain_text(next(phrases))
-    expect(page.locator('.cluster-map [data-state="added"]')).to_be_in_viewport()  # only the one that the fix adds
-    expect(page.locator(".cluster-map")).to_contain_text("added before")
-    expect(page.get_by_role("button", name="Replay on the board")).to_be_visible()
+    line = page.locator("status-line")
+    expect(line).to_contain_text(next(phrases), timeout=30_000)
+    expect(page.locator("node-rows")).to_contain_text("+2 render")
     save_picture(page, "result")
+    line.get_by_role("button", name=next(phrases)).click()
+    expect(line).not_to_contain_text("would be scheduled")
 
     open_section(page, next(phrases))
     click_and_load(page.get_by_role("link", name=next(phrases)))
@@ -165,7 +166,7 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
     page.get_by_label("Image", exact=True).fill("shop/storefront:2.0")
     page.get_by_label("Partition of default-pool").fill("2")
     expect(page.locator("#u-sentence")).to_contain_text("replaces 6")
-    click_and_load(page.get_by_role("button", name="Apply plan"))
+    click_and_load(page.get_by_role("button", name="Try", exact=True))
     for _ in range(6):
         press_and_wait(page, "s")
     expect(page.locator(".ud-legends")).to_contain_text("Terminating")

@@ -90,7 +90,7 @@ def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, ru
     slider.press("ArrowRight")
     expect(page.locator("[data-step=update]")).to_contain_text("elastic-pool 1 → 2")
     expect(slider).to_have_attribute("aria-valuetext", "9 replicas: default-pool 4, spot-pool 3, elastic-pool 2")
-    expect(page.locator("#live")).to_contain_text("A plan for 9 splits them 4, 3, 2")
+    expect(page.locator("#live")).to_contain_text("would split 9 as 4, 3, 2")
     assert (page.evaluate(height), page.evaluate(MOVING)) == (DESK["height"], [])
     for control in (
         "#image",
@@ -141,7 +141,7 @@ def test_a_column_of_the_curve_is_planned(visit, running):
 
 def test_an_invalid_partition_is_explained_and_corrected_in_place(visit, running, writer):
     page = visit().log_in().open(ADDRESS)
-    apply = page.get_by_role("button", name="Apply plan")
+    apply = page.get_by_role("button", name="Try", exact=True)
     field, error = page.get_by_label("Partition of spot-pool"), page.locator("#u-faults")
     field.fill("1x2")
     field.press("ArrowLeft")
@@ -157,10 +157,10 @@ def test_an_invalid_partition_is_explained_and_corrected_in_place(visit, running
 
 def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
     page = visit().log_in().open(ADDRESS)
-    expect(page.get_by_role("button", name="Apply plan")).to_be_hidden()
+    expect(page.get_by_role("button", name="Try", exact=True)).to_be_hidden()
     replicas(page).fill("3")
     expect(planned(page, "default-pool")).to_have_text("3")
-    click_and_load(page.get_by_role("button", name="Apply plan"))
+    click_and_load(page.get_by_role("button", name="Try", exact=True))
     expect(page.locator("#status-sentence")).to_contain_text("Edit 1")
     for _ in range(2):
         elsewhere(services.controllers_step, cluster.pk)
@@ -173,14 +173,14 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     page.get_by_label("Image", exact=True).fill("shop/storefront:2.0")
     page.get_by_label("Partition of default-pool", exact=True).fill("3")
     expect(page.locator("#u-plan")).to_contain_text("its revision differs, partition 0 → 3")
-    click_and_load(page.get_by_role("button", name="Apply plan"))
+    click_and_load(page.get_by_role("button", name="Try", exact=True))
     expect(page.locator("#status-sentence")).to_contain_text("Change")
     elsewhere(run, running.pk, 200)
     expect(page.locator("#u-facts")).to_contain_text("8 of 8 ready")
     old = page.locator(".ud-lanes [data-state=old]")
     expect(old).to_have_count(3)
     page.get_by_label("Partition of default-pool", exact=True).fill("")
-    click_and_load(page.get_by_role("button", name="Apply plan"))
+    click_and_load(page.get_by_role("button", name="Try", exact=True))
     expect(page.get_by_label("Partition of default-pool", exact=True)).to_have_value("")
     elsewhere(run, running.pk, 200)
     expect(old).to_have_count(0)

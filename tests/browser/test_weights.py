@@ -1,4 +1,4 @@
-"""Weights in the score columns' headings: the preview, Rerun and Discard."""
+"""Weights in the score columns' headings: the preview, Try and Discard."""
 
 from playwright.sync_api import expect
 
@@ -15,7 +15,7 @@ def load_cluster(name):
     return elsewhere(lambda: Cluster.objects.get(name=name))
 
 
-def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, writer):
+def test_a_weight_is_previewed_discarded_and_tried_now_or_in_the_past(visit, writer):
     elsewhere(DEMOS["tour"])
     elsewhere(services.cycle_step, load_cluster("tour").pk)
     seq = load_cluster("tour").seq
@@ -25,7 +25,7 @@ def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, wri
     field = page.get_by_role("spinbutton", name="Weight of NodeResourcesFit")
     expect(line).to_contain_text("With resource fit ×2, another node would win")
     field.press("ArrowUp")
-    expect(line).to_contain_text("Preview: node-b1 would win")
+    expect(line).to_contain_text("Unsaved: node-b1 would win")
     expect(first).to_have_text("node-b1")
     assert violations_in_both(page) == []
     page.keyboard.press("Escape")
@@ -36,19 +36,20 @@ def test_a_weight_is_previewed_discarded_and_rerun_now_or_in_the_past(visit, wri
     page.keyboard.type("12", delay=50)
     expect(page.locator(".rows-line[data-state=preview]")).to_contain_text("would win")
     page.keyboard.press("Enter")
-    expect(line.get_by_role("button", name="Rerun")).to_be_focused()
-    expect(line.get_by_role("button")).to_have_text(["Rerun", "Discard"])
+    expect(line.get_by_role("button", name="Try")).to_be_focused()
+    expect(line.get_by_role("button")).to_have_text(["Try", "Discard"])
     assert load_cluster("tour").seq == seq
     page.keyboard.press("Enter")
-    expect(page.locator(".rows-line[data-state=win] .rows-name")).to_have_text("node-b1")
-    expect(page.locator("status-line")).to_contain_text("went back to just before this step")
+    expect(page.locator("#status-sentence")).to_contain_text("shop/checkout would go to node-b1 instead of node-a1")
 
     visitor.open(f"/c/tour/?at={seq}")  # the old run
     expect(page.locator("#status-sentence")).to_contain_text("shop/checkout goes to node-a1")
     expect(line).to_contain_text("was changed to resource fit ×12")
     field.fill("3")
     expect(line).to_have_attribute("data-state", "preview")
-    line.get_by_role("button", name="Rerun").click()
+    line.get_by_role("button", name="Try").click()
+    expect(page.locator("#status-sentence")).to_contain_text("shop/checkout would go to node-b1")
+    page.get_by_role("button", name="Step", exact=True).first.click()
     expect(page.locator("#status-sentence")).to_contain_text("shop/checkout goes to node-b1")
     assert page.url.endswith("/c/tour/")
     field.fill("7")
@@ -69,7 +70,7 @@ def test_anybody_can_preview_a_winner_that_had_no_row(visit):
     line = page.locator("weight-preview")
     page.get_by_role("spinbutton", name="TaintToleration").fill("0")
     expect(page.locator(".rows-line[data-state=preview]")).to_contain_text("largest 1 soft taint")
-    expect(line).to_contain_text("Log in to rerun it.")
+    expect(line).to_contain_text("Log in to try it.")
     expect(line.get_by_role("button")).to_have_text(["Discard"])
     page.get_by_role("spinbutton", name="TaintToleration").fill("2")
     expect(line).to_contain_text("510 nodes would tie")

@@ -66,15 +66,10 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     keep(page, "what-if result")
 
     result = page.url
-    page.get_by_role("button", name="Rerun with this").first.click()
+    page.get_by_role("button", name="Ask with this").first.click()
     expect_short_result(page, "can be replaced")
     page.go_back()
     assert (page.url, elsewhere(Cluster.objects.count)) == (result, 1)
-    for _ in range(2):
-        page.get_by_role("button", name="Replay on the board").click(timeout=60_000)
-        page.wait_for_url("**/c/prod-drain/")
-        page.goto(result)
-    assert elsewhere(Cluster.objects.count) == 2
     click_and_load(page.get_by_role("link", name="Edit question"))
     expect(page.get_by_label("Surge")).to_have_value("7")
     expect(picked).to_have_count(21)

@@ -105,9 +105,9 @@ def test_a_placed_pod_is_compared_with_any_other_node(visit, pods):
     assert first + sum(gains) == last
     again = page.locator("would-go")
     page.route("**/again/*", lambda route: route.fulfill(body="<main>Log in</main>", content_type="text/html"), times=1)
-    again.get_by_role("button", name="Run preview").click()
-    expect(again).to_contain_text("Preview failed: server error.")
-    again.get_by_role("button", name="Try again").click()
+    again.get_by_role("button", name="Find out").click()
+    expect(again).to_contain_text("No answer: server error.")
+    again.get_by_role("button", name="Ask again").click()
     expect(again).to_contain_text("It would be scheduled to ")
     expect(again.get_by_role("region", name="Current top nodes").locator("tbody tr").first).to_have_attribute(
         "data-state", "win"
@@ -166,10 +166,10 @@ def test_the_dry_run_of_a_long_queue_follows_the_page_and_can_be_retried_by_keyb
     visitor = visit(locale="en-US")
     visitor.page.route(re.compile("wait=1"), lambda route: route.abort(), times=1)
     page = visitor.open("/c/demo/pods/default/web-50/")
-    expect(page.locator("#live")).to_contain_text("The dry run could not be loaded")
+    expect(page.locator("#live")).to_contain_text("The forecast could not be loaded")
     expect(page.get_by_role("heading", level=1)).to_contain_text("50 pods are ahead of it")
     assert violations(page, but="target-size") == []
-    page.get_by_role("link", name="Try again").press("Enter")
+    page.get_by_role("link", name="Load again").press("Enter")
     expect(page.locator("#live")).to_contain_text("other pending pods are scheduled first")
     expect(page.get_by_role("heading", level=1)).to_contain_text("other pending pods are scheduled first")
     expect(page.locator("#p-diagnosis")).to_be_visible()

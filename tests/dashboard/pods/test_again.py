@@ -35,7 +35,7 @@ def test_a_pod_that_came_with_its_node_is_told_where_it_would_go(browser, cluste
     assert re.search(r"margin −\d+", text)  # its own node stands first, as in the table above, and is behind
     assert re.search(r"points small huge weight", text)
     assert "small current node" in text
-    assert "Dry run, with the pod removed" in text
+    assert "Simulated with the pod removed" in text
 
 
 def test_a_pod_of_this_scheduler_is_compared_with_the_next_best_where_it_stays(browser, cluster):
@@ -46,7 +46,7 @@ def test_a_pod_of_this_scheduler_is_compared_with_the_next_best_where_it_stays(b
 
 
 def test_what_cannot_be_told_says_why(browser, cluster):
-    assert told(browser, "stranger") == ("Preview unavailable. No scheduler profile matches its schedulerName, other.")
+    assert told(browser, "stranger") == ("No answer. No scheduler profile matches its schedulerName, other.")
     assert browser.get("/c/now/pods/default/nobody/again/").status_code == 404
 
 
@@ -62,5 +62,5 @@ def test_the_page_asks_at_once_only_where_no_attempt_tells_why_it_is_there(brows
         return browser.get(f"/c/now/pods/default/{pod}/").content.decode()
 
     assert "data-auto" in page("came")
-    assert "Reschedule preview</h2>" in page("waits")
+    assert "Where would it go now?</h2>" in page("waits")
     assert "data-auto" not in page("waits")

@@ -134,7 +134,7 @@ def test_a_branch_has_the_change_and_the_pod_goes_where_the_trial_went(cluster, 
 @pytest.mark.parametrize(
     ("body", "status", "error"),
     [
-        ({"fix": "0" * 12, "seq": 0}, 409, "This fix no longer applies. Reload the pod page."),
+        ({"fix": "0" * 12, "seq": 0}, 409, "This fix no longer applies."),
         ({"fix": "x", "seq": 10_000}, 404, "Event 10000 not found: the latest event is "),
         ({"fix": 1, "seq": 1}, 400, "Invalid fix: "),
     ],

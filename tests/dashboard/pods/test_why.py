@@ -159,7 +159,7 @@ def test_a_pod_that_was_never_tried_shows_no_box_without_content(browser):
     page = browser.get("/c/why/pods/default/next/").content.decode()
     assert "waits in ActiveQ for its first attempt: " in page
     came = browser.get("/c/why/pods/default/run-0/").content.decode()
-    assert ("Reschedule preview</h2>" in came, "add a matching profile" in came) == (True, False)
+    assert ("Where would it go now?</h2>" in came, "add a matching profile" in came) == (True, False)
 
 
 def test_only_a_pod_that_waits_asks_for_fixes_and_only_beside_its_last_attempt(browser, cluster):
@@ -234,7 +234,7 @@ def test_what_would_turn_it_was_tried(browser, site_of_two):
     turns = {one["algorithm"]: one["flip"] for one in found["parts"]}
     assert (turns["TaintToleration"], turns["ImageLocality"]) == (0, None)
     page = browser.get("/c/why/pods/default/p/?vs=large").content.decode()
-    assert "TaintToleration 3 → 0</b> (disabled). Dry run: scheduled to <code>large</code>" in page
+    assert "TaintToleration 3 → 0</b> (disabled). It would go to <code>large</code>" in page
 
 
 @pytest.fixture
@@ -513,7 +513,7 @@ def test_a_pod_without_an_attempt_shows_the_filter_results_of_a_dry_run(browser)
     lost = {step["plugin"]: step["lost"] for step in page.context["one"].found.funnel["funnel"] if step["lost"]}
     assert lost == {"TaintToleration": 1, "NodeResourcesFit": 2}
     assert (found["attempt"], found["nodes"]["verdicts"], found["free"]["resource"]) == (None, [1, 1, 1], "cpu")
-    assert "eligible nodes by free cpu, in a dry run" in page.text
+    assert "eligible nodes by free cpu, in the forecast" in page.text
     filters = browser.get(f"{POD}filters.json?node=ml-1").json()["filters"]
     assert [result["plugin"] for result in filters if result["reasons"]] == ["TaintToleration"]
     assert browser.get(f"{POD}filters.json?node=none").status_code == 404

@@ -275,7 +275,7 @@ def test_what_cannot_be_is_not_offered_to_be_applied(cluster, admin_client):
     fields = answer.context["fields"]
     assert fields["replicas"].error.endswith("must be greater than or equal to 0")  # every fault at once
     assert fields["partition.a"].error == "Enter a whole number."
-    assert 'data-apply disabled title="Cannot apply: ' in answer.content.decode()
+    assert 'data-apply disabled title="Cannot try: ' in answer.content.decode()
 
 
 @pytest.mark.database
@@ -338,7 +338,7 @@ def test_a_wish_is_planned_and_nothing_is_written(browser, cluster):
     seq = head(cluster)
     answer = browser.get(ADDRESS, {"replicas": "7"})
     assert {name: (row["planned"], row["change"]) for name, row in rows(answer).items()} == {"a": (3, 1), "b": (4, 2)}
-    assert answer.context["sentence"] == "`default/ud` has 4 pods. A plan for 7 splits them 3, 4."
+    assert answer.context["sentence"] == "`default/ud` has 4 pods. The next reconcile would split 7 as 3, 4."
     assert [(one.title, [line.op for line in one.lines]) for one in answer.context["groups"]] == [
         ("update, batch 1 of 2", ["upd", "add"]),
         ("update, batch 2 of 2", ["upd", "add", "add"]),
@@ -417,10 +417,7 @@ def test_without_a_change_there_is_nothing_to_apply(cluster, admin_client):
     seq = head(cluster)
     page = admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
     assert 'data-apply disabled title="No changes to apply"' in page
-    assert (
-        "data-apply>Apply plan"
-        in admin_client.get(ADDRESS, {"replicas": "5"}, SERVER_NAME="localhost").content.decode()
-    )
+    assert "data-apply>Try" in admin_client.get(ADDRESS, {"replicas": "5"}, SERVER_NAME="localhost").content.decode()
     answer = admin_client.post(ADDRESS, {"form": "apply", "replicas": "4"}, SERVER_NAME="localhost", follow=True)
     assert "No changes to apply." in answer.content.decode()
     assert head(cluster) == seq
@@ -538,13 +535,13 @@ def test_it_is_exported_in_either_version(browser, cluster):
 
 def test_a_wish_without_measure_is_planned_but_not_rehearsed(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "999999999"})
-    assert answer.context["rehearsed"].why_not == "Placement preview is limited to 1,000 replicas."
+    assert answer.context["rehearsed"].why_not == "The forecast is limited to 1,000 replicas."
     assert {name: row["planned"] for name, row in rows(answer).items()} == {"a": 499_999_999, "b": 500_000_000}
 
 
 def test_a_wish_of_many_new_pods_is_not_rehearsed_while_the_page_waits(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "305"})
-    assert answer.context["rehearsed"].why_not == "Placement preview is limited to 300 new pods."
+    assert answer.context["rehearsed"].why_not == "The forecast is limited to 300 new pods."
     assert sum(row["planned"] for row in rows(answer).values()) == 305
 
 

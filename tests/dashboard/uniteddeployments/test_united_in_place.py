@@ -17,7 +17,7 @@ def test_the_plan_and_the_flow_show_it_and_pods_keep_their_other_fields(admin_cl
     cluster = made(template={"cloneSetTemplate": {"metadata": {"labels": {"app": "web"}}, "spec": spec}})
     run(cluster.pk, 5)
     plan = admin_client.get(ADDRESS, {"image": "app:2"}, SERVER_NAME="localhost")
-    assert plan.context["sentence"].endswith("The plan updates 4 pods in place and keeps the split.")
+    assert plan.context["sentence"].endswith("It would update 4 pods in place and keep the split.")
     admin_client.post(ADDRESS, {"image": "app:2"}, SERVER_NAME="localhost")
     run(cluster.pk, 2)
     assert b"1 pod updating in place" in admin_client.get(ADDRESS, SERVER_NAME="localhost").content
@@ -31,7 +31,7 @@ def test_the_plan_and_the_flow_show_it_and_pods_keep_their_other_fields(admin_cl
 
 def test_a_plan_counts_replacements_of_the_same_name(browser):
     run(made(kind="statefulSet").pk, 8)
-    assert "The plan replaces 4 of them" in browser.get(ADDRESS, {"image": "app:2"}).context["sentence"]
+    assert "It would replace 4 of them" in browser.get(ADDRESS, {"image": "app:2"}).context["sentence"]
 
 
 def test_a_download_has_no_internal_annotation(browser):

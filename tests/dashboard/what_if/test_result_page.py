@@ -43,8 +43,8 @@ def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crow
     for address in (from_problems, f"{PAGE}fix/?pod=default/big&fix={fix['id']}"):
         page = viewer.get(address)
         assert read_heading(page) == "Fixed default/big is scheduled."
-        assert ("kubectl" in page.text, "hunter2" in page.text, "Replay on" in page.text) == (True, False, False)
-    replay = operator.get(address).context["replay_url"]
+        assert ("kubectl" in page.text, "hunter2" in page.text, ">Try<" in page.text) == (True, False, False)
+    replay = operator.get(address).context["try_url"].replace("/try/", "/replay/")
     assert (viewer.post(replay).status_code, Cluster.objects.get().seq) == (403, crowded.seq)
     assert operator.post(replay).url == operator.post(replay).url == crowded.branches.get().get_absolute_url()
 

@@ -64,7 +64,6 @@ def test_an_outage_is_played_to_its_end_and_can_be_replayed(admin_client):
     assert admin_client.post("/c/shop-outage/what-if/replay/", marks).url == "/c/shop-outage/"
     with store.reading(Cluster.objects.get(name="shop-outage").pk) as state:
         assert (len(state.pods), state.node_timers.check_us > state.now_us) == (3, True)
-    assert "Replay on the board" not in admin_client.get(response.redirect_chain[-1][0]).text
 
 
 def test_a_branch_in_which_nothing_breaks_does_not_hide_that_the_drain_is_blocked(admin_client):

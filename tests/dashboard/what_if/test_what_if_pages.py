@@ -143,7 +143,7 @@ def test_a_viewer_can_ask_a_mirror_but_sees_no_sensitive_value(cluster):
         file=SimpleUploadedFile("r.yaml", f"{json.dumps(release)}\n---\n{json.dumps(secret)}".encode()),
     )
     page = viewer.get(f"{PAGE}{job.pk}/").text
-    assert (job.verdict, "TOKEN" in page, "Replay on the board" in page) == ("ok", True, False)
+    assert (job.verdict, "TOKEN" in page, ">Try<" in page) == ("ok", True, False)
     assert "canary" not in page + json.dumps(what_if.describe_job(job))
     assert "private" not in json.dumps(job.question)
     assert viewer.post(f"{PAGE}{job.pk}/branch/").status_code == 403

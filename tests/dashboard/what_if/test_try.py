@@ -1,0 +1,257 @@
+"""Try makes one ordinary edit: what it changes, where, for whom, and when it refuses."""
+
+import html
+import json
+import re
+
+import pytest
+from django.contrib.auth.models import Permission
+
+from scheduler import services, store
+from scheduler.engine.settings import Settings
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.models.mirror import Mirror
+from scheduler.selectors.problems import get_audit
+from scheduler.services.edit_wording import describe_edit
+from scheduler.services.imports import DEMOS
+from scheduler.services.objects import manifest_of
+from scheduler.services.purposes import describe_assumptions, describe_purpose
+from scheduler.services.undo import undo
+from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.dashboard.roles import create_user, log_in
+from tests.dashboard.what_if.test_results import read_heading
+from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
+from tests.what_if.manifests import budget, deployment, node, pod, running, zoned_nodes
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+SECRET = [{"name": "TOKEN", "value": "hunter2"}]
+
+
+@pytest.fixture
+def cordoned():
+    return create_shop(node("n1") | {"spec": {"unschedulable": True}}, pod("report"))
+
+
+def create_shop(*objects, **settings):
+    return services.cluster_create("shop", list(objects), settings=Settings(**settings))
+
+
+def with_secret(manifest):
+    spec = manifest["spec"]["template"]["spec"] if "template" in manifest["spec"] else manifest["spec"]
+    spec["containers"][0]["env"] = SECRET
+    return manifest
+
+
+def read_fixes(client, cluster):
+    cluster.refresh_from_db()
+    return client.get(f"/c/shop/problems/{get_audit(cluster).findings[0].id}/fix/").text
+
+
+def find_try_url(client, cluster):
+    return html.unescape(re.search('action="(.*?/fix/try/.*?)"', read_fixes(client, cluster))[1])
+
+
+def find_pod_fix(client, cluster, name, kind):
+    fixes = client.get(f"/c/shop/pods/default/{name}/fixes.json").json()
+    fix = next(fix for fix in fixes["fixes"] if fix["title"].startswith(kind))
+    return f"{PAGE}fix/try/?event={fixes['seq']}&pod=default/{name}&fix={fix['id']}"
+
+
+def try_question(client, **fields):
+    return client.post(f"{PAGE}{answer(client, seeds='1', **fields).pk}/try/")
+
+
+def test_a_fix_is_one_edit_that_changes_no_setting_and_names_its_pod(cordoned, operator):
+    settings = store.state_at(cordoned.pk).settings
+    assert operator.post(find_try_url(operator, cordoned)).url == "/c/shop/"
+    edit = Edit.objects.get()
+    assert (Cluster.objects.count(), store.state_at(cordoned.pk).settings) == (1, settings)
+    assert describe_edit(cordoned, edit).title == "Uncordon: n1"
+    assert forecast_last(cordoned).outcome.heading == "`default/report` would go to `n1`."
+    assert describe_purpose(cordoned, edit, edit.last_seq) == "`default/report` is still Pending."
+    finish_run(cordoned)
+    assert describe_purpose(cordoned, edit, cordoned.seq) == "`default/report` is on a node."
+    assert describe_assumptions(edit, "fails") == ""
+    assert services.cluster_branch(cordoned.pk).edits.get().purpose == edit.purpose
+
+
+def test_another_edit_has_no_purpose(cordoned):
+    services.nodes_cordon(cordoned.pk, ["n1"], cordoned=False)
+    edit = Edit.objects.get()
+    assert (describe_purpose(cordoned, edit, edit.last_seq), describe_assumptions(edit, "ok")) == ("", "")
+
+
+def test_a_replaced_pod_counts_by_its_workload(operator):
+    cluster = create_shop(node("n1"), deployment("web", 1, "5"))
+    finish_run(cluster)
+    (waiting,) = store.state_at(cluster.pk).pods.values()
+    operator.post(find_pod_fix(operator, cluster, waiting.name, "Reduce"))
+    finish_run(cluster)
+    assert describe_purpose(cluster, get_last_edit(cluster), cluster.seq) == "`default/web` has all its pods on nodes."
+
+
+def test_a_recreated_pod_that_would_get_a_node_anyway_is_not_said_to_wait(operator):
+    cluster = create_shop(node("n1"), pod("short", "n1", cpu="3"), pod("big", cpu="3"))
+    url = find_pod_fix(operator, cluster, "big", "Reduce")
+    services.object_delete(cluster.pk, "Pod", "default", "short")
+    operator.post(url)
+    assert forecast_last(cluster).outcome.heading == "No pod would be affected."
+
+
+def test_a_pod_that_a_fix_moves_is_not_said_to_be_deleted(operator):
+    web = running(deployment("web", 2, "1500m"), "n1", "n2")
+    cluster = create_shop(node("n1"), node("n2"), *web, pod("big", cpu="3"))
+    operator.post(find_pod_fix(operator, cluster, "big", "Move"))
+    forecast = forecast_last(cluster).outcome
+    assert re.fullmatch(r"`default/big` would go to `n\d`\.", forecast.heading)
+    assert "would be replaced" in forecast.details
+
+
+def test_a_fix_whose_objects_have_changed_is_refused_until_undo(cordoned, operator):
+    url = find_try_url(operator, cordoned)
+    operator.post(url)
+    again = operator.post(url)
+    assert (again.status_code, read_heading(again)) == (409, "Node n1 changed after this result, so it was not tried.")
+    assert 'href="/c/shop/problems/">Ask again' in again.text
+    assert Edit.objects.count() == 1
+    undo(cordoned.pk)
+    services.object_create(cordoned.pk, pod("unrelated"))
+    assert operator.post(url).status_code == 302
+
+
+@pytest.mark.parametrize("query", ["", "finding=x&remedy=y", "pod=%00", "placement=a/b/c", "placement=//", "event=999"])
+def test_a_fix_that_does_not_exist_changes_nothing(cordoned, operator, query):
+    assert operator.post(f"{PAGE}fix/try/?{query}").status_code in (404, 409)
+    assert not Edit.objects.exists()
+
+
+def test_a_fix_in_the_past_replaces_the_run_unless_the_cluster_is_running(cordoned, operator):
+    url, at = find_try_url(operator, cordoned), cordoned.seq
+    services.object_create(cordoned.pk, pod("later"))
+    cordoned.refresh_from_db()
+    Cluster.objects.update(wanted="running")
+    assert operator.post(url, {"rewind": f"{at}-{cordoned.seq}"}).status_code == 409
+    Cluster.objects.update(wanted="paused")
+    operator.post(url, {"rewind": f"{at}-{cordoned.seq}"})
+    edit = get_last_edit(cordoned)
+    assert (edit.replaced_seq, edit.purpose["fixed"]) == (cordoned.seq, ["Pod", "default", "report"])
+
+
+def test_a_mirror_gets_a_branch_with_an_ordinary_edit(cordoned, operator):
+    Mirror.objects.create(cluster=cordoned, context="prod")
+    seq = cordoned.seq
+    assert operator.post(find_try_url(operator, cordoned)).url == "/c/shop-try/"
+    branch = cordoned.branches.get()
+    assert (branch.applied_fix, Cluster.objects.get(name="shop").seq) == ("", seq)
+    assert forecast_last(branch).outcome.heading == "`default/report` would go to `n1`."
+
+
+def test_a_viewer_gets_compare_instead(cordoned, operator):
+    viewer = log_in(create_user("vera", "viewer"))
+    fixes = read_fixes(viewer, cordoned)
+    assert (">Compare</a>" in fixes, ">Try<" in fixes) == (True, False)
+    assert viewer.post(find_try_url(operator, cordoned)).status_code == 403
+
+
+def test_a_masked_user_keeps_the_values_and_does_not_see_them(operator):
+    cluster = create_shop(node("n1"), with_secret(pod("big", cpu="5")))
+    board = operator.post(find_pod_fix(operator, cluster, "big", "Reduce"), follow=True)
+    assert manifest_of(cluster.pk, ("Pod", "default", "big"))["spec"]["containers"][0]["env"] == SECRET
+    assert "hunter2" not in board.text + json.dumps(Edit.objects.get().purpose)
+
+
+def test_a_release_keeps_the_values_and_the_fields_that_it_does_not_name(operator):
+    web = with_secret(deployment("web", 1))
+    release = json.dumps(web | {"spec": web["spec"] | {"replicas": 2}})
+    cluster = create_shop(node("n1"), web | {"spec": web["spec"] | {"progressDeadlineSeconds": 77}})
+    assert try_question(operator, kind="apply", manifest=release).url == "/c/shop/"
+    spec = manifest_of(cluster.pk, ("Deployment", "default", "web"))["spec"]
+    assert (spec["replicas"], spec["progressDeadlineSeconds"]) == (2, 77)
+    assert spec["template"]["spec"]["containers"][0]["env"] == SECRET
+
+
+def test_a_release_with_a_masked_value_is_refused(cluster, operator):
+    release = json.dumps(with_secret(deployment("api", 1))).replace("hunter2", "<masked>")
+    refusal = try_question(operator, kind="apply", manifest=release)
+    assert read_heading(refusal) == "This would write <masked> to Deployment default/api, so it was not tried."
+    assert ("Ask again" in refusal.text, Edit.objects.exists()) == (True, False)
+
+
+def test_a_refused_try_leaves_no_branch_of_a_mirror(cluster):
+    Mirror.objects.create(cluster=cluster)
+    user = create_user("carl", "viewer")
+    user.user_permissions.set(Permission.objects.filter(codename__in=("change_cluster", "add_cluster")))
+    refusal = try_question(log_in(user), kind="drain", selector="a1")
+    assert "scheduler.delete_pod" in read_heading(refusal)
+    assert Cluster.objects.count() == 1
+
+
+def test_a_what_if_brings_none_of_its_assumptions(operator):
+    cluster = create_shop(*zoned_nodes(), *running(deployment("web", 2), "a1", "b1"), grace_periods=True)
+    settings = store.state_at(cluster.pk).settings
+    try_question(operator, kind="drain", selector="a1")
+    state, edit = store.state_at(cluster.pk), Edit.objects.get()
+    assert (state.settings, describe_edit(cluster, edit).title) == (settings, "Drain a1")
+    assert [found.node_name for found in state.pods.values() if found.is_terminating] == ["a1"]
+    assert describe_assumptions(edit, "ok") == ""
+    assert describe_assumptions(edit, "fails") == "The what-if said “ok”; it assumed that deleted pods stop at once."
+
+
+def test_a_verdict_that_differs_names_only_the_assumption_that_set_it(operator):
+    web = running(deployment("web", 3, "3"), "a1", "b1", "c1")
+    cluster = create_shop(*zoned_nodes(), *web, budget("web", maxUnavailable=1), grace_periods=True)
+    try_question(operator, kind="outage", selector="a1", within_budget="on")
+    verdict = forecast_last(cluster).outcome.verdict
+    assert describe_assumptions(Edit.objects.get(), verdict) == (
+        "The what-if said “ok”; it assumed that a workload may stay degraded within its disruption budget."
+    )
+    finish_run(cluster)
+    assert describe_purpose(cluster, Edit.objects.get(), cluster.seq) == "`default/web` is short of pods."
+
+
+def test_an_upgrade_stops_at_a_later_drain_that_is_blocked(operator):
+    guarded = [*running(deployment("db", 1), "b1"), budget("db", minAvailable=1)]
+    cluster = create_shop(*zoned_nodes(), *running(deployment("web", 1), "a1"), *guarded, grace_periods=True)
+    try_question(operator, kind="drain", selector="a1, b1", surge="1")
+    assert forecast_last(cluster).outcome.verdict == "fails"
+    finish_run(cluster)
+    nodes = {found.name for found in store.state_at(cluster.pk).objects("Node")}
+    assert nodes == {"a1-new-1", "b1", "b1-new-1", "c1"}
+
+
+def test_a_result_that_changes_nothing_has_no_try(cluster, operator):
+    job = answer(operator, kind="scale-up", like="a1", seeds="1")
+    assert ">Try<" not in operator.get(f"{PAGE}{job.pk}/").text
+    for fields in ({}, {"fix": "9"}, {"fix": "x"}, {"profile": "x"}):
+        assert operator.post(f"{PAGE}{job.pk}/try/", fields).status_code == 409
+    assert not Edit.objects.exists()
+
+
+def test_weights_are_tried_just_before_the_cycle_and_the_same_ones_are_refused(operator):
+    cluster = create_shop(*zoned_nodes(), pod("new"))
+    at = cluster.seq
+    head = services.cycle_step(cluster.pk).committed.last_seq
+
+    def try_weight(weight):
+        order = {"command": "try-weights", "profile": "default-scheduler", "pod": "default/new", "at": at, "head": head}
+        order["weights"] = {"NodeResourcesFit": weight}
+        return operator.post("/c/shop/commands/", order, content_type="application/json")
+
+    assert (try_weight(1).status_code, Edit.objects.exists()) == (409, False)
+    assert try_weight(5).json()["address"] == "/c/shop/"
+    edit = Edit.objects.get()
+    assert describe_purpose(cluster, edit, edit.end_seq) == "`default/new` is still Pending."
+
+
+@pytest.mark.parametrize(("is_mirror", "name"), [(False, "rollout"), (True, "rollout-try")])
+def test_replicas_are_tried_here_or_in_a_branch_of_a_mirror(operator, is_mirror, name):
+    cluster = DEMOS["rollout"]()
+    (web,) = store.state_at(cluster.pk).objects("UnitedDeployment")
+    if is_mirror:
+        Mirror.objects.create(cluster=cluster)
+    page = f"uniteddeployments/{web.namespace}/{web.name}/"
+    assert operator.post(f"/c/rollout/{page}", {"try": "1", "replicas": "3"}).url == f"/c/{name}/{page}"
+    edit = Edit.objects.get(cluster__name=name)
+    finish_run(edit.cluster)
+    assert describe_purpose(edit.cluster, edit, edit.cluster.seq).endswith("` has all its pods on nodes.")
