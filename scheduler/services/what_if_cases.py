@@ -23,7 +23,7 @@ from scheduler.services.tries import Outdated, TriedChange
 from scheduler.services.what_if import has_dropped_values, load_case
 from scheduler.services.withholding import WITHHELD
 from scheduler.store.visibility import reveal_values
-from scheduler.what_if.case import apply_case, select_changes
+from scheduler.what_if.case import apply_case, can_restart, select_changes
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING, Result
 from scheduler.what_if.run import Step, needs_copy
@@ -58,18 +58,18 @@ def build_case_change(job: WhatIfJob, profile: str = "") -> TriedChange:
     fixes = [edit for amendment in question.amendments for edit in amendment.edits]
     if not _changes_cluster(question, steps):
         raise Refused("This result changes nothing in the cluster.")
-    if question.is_over_time and all(side.name != profile for side in result.sides):
+    if question.is_over_time and all(side.name != profile for side in result.sides[1:]):
         raise Refused("This result has no such profile.")
     with reveal_values(), store.reading(job.cluster_id, job.seq) as state:
         _check_masks(job, state, question, changes)
+        title = _name_case(state, question, result, changes, profile) + (", with a fix" if fixes else "")
         assumptions = tuple(dict.fromkeys(_list_assumptions(job, state, question, result)))
-    title = _name_case(question, result, changes, profile) + (", with a fix" if fixes else "")
     verdict = "" if question.is_over_time else result.verdict  # that one is about all the compared profiles
-    keys = [*list_edited_keys(fixes), *(step.key for step in changes if step.key[0] and step.action != "recreate")]
+    keys = [*list_edited_keys(fixes), *(step.key for step in changes if step.key[0])]
     return TriedChange(
         partial(apply_case, question=question, steps=steps),
         Purpose(title, _list_targets(result), verdict, assumptions),
-        [*keys, (CONFIGURATION, "", "")] if question.kind == "profile" else keys,
+        [(CONFIGURATION, "", "")] if question.kind == "profile" else keys,
         job.seq,
         is_drain=question.kind in ("drain", "scale-down"),
     )
@@ -104,7 +104,7 @@ def _has_mask(manifest: object) -> bool:
     return MASK.encode() in msgspec.json.encode(manifest)
 
 
-def _name_case(question: Question, result: Result, steps: Sequence[Step], profile: str) -> str:
+def _name_case(state: Simulation, question: Question, result: Result, steps: Sequence[Step], profile: str) -> str:
     def name_nodes(action: str) -> str:
         names = list(dict.fromkeys(step.key[2] for step in steps if (step.action, step.key[0]) == (action, "Node")))
         return list_some(names) if 0 < len(names) <= 2 else count(len(names), "node")
@@ -127,8 +127,10 @@ def _name_case(question: Question, result: Result, steps: Sequence[Step], profil
     if not question.is_over_time:
         return "Schedule all pods again, with the compared profile"
     side = next(side for side in result.sides if side.name == profile)
-    action = "Play the scenario" if question.scenario else "Restart the workloads"
-    return action if side is result.sides[0] else f"{action} with {side.title}"
+    if question.scenario:
+        return f"Use {side.title}, and play the scenario"
+    restarts = any(can_restart(state, step.key) for step in steps if step.key[0])
+    return f"Use {side.title}, and restart workloads" if restarts else f"Use {side.title}"
 
 
 def _list_targets(result: Result) -> tuple[Target, ...]:

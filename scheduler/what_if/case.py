@@ -28,7 +28,7 @@ from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.controllers.initialization import build_add_commands
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
-from scheduler.engine.objects import Pod, api_kind, merge_patch
+from scheduler.engine.objects import ObjectKey, Pod, api_kind, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.rebase import rebase_change
@@ -37,6 +37,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.actions import FILE_ACTIONS, read_manifest
 from scheduler.engine.simulation.autoscaler_inputs import build_autoscaler_commands
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import has_simulated_controller
 from scheduler.fixes.execution import apply_as_edit
 from scheduler.fixes.plan import plan_edits
 from scheduler.what_if.assumptions import AS_RUN
@@ -65,6 +66,8 @@ def apply_case(state: Simulation, load_facts: LoadFacts, question: Question, ste
         for command in _build_configuration(state, question, step):
             handle(command)
     changes = select_changes(question, steps)
+    if question.restarts:
+        changes = [step for step in changes if step.action == "settle" or can_restart(state, step.key)]
     now, later = _split_steps(changes)
     if question.restarts or (fixes and question.kind == "outage"):  # these start from a cluster at rest
         now, later = [], [_SETTLE, *changes]
@@ -82,8 +85,8 @@ def apply_case(state: Simulation, load_facts: LoadFacts, question: Question, ste
 def select_changes(question: Question, steps: Sequence[Step]) -> list[Step]:
     """Return the steps that change objects or wait, without a release's hooks that come and go."""
     steps = [step for step in steps if step.action not in ("amend", "configure", "pause")]
-    if question.restarts:  # what has no rollout was replaced pod by pod, under names that only that run had
-        return [step for step in steps if step.action in ("patch", "settle")]
+    if question.restarts:  # the run has also recorded what the controllers created
+        return [step for step in steps if step.action in ("patch", "delete", "settle")]
     dropped: set[int] = set()
     added = {}
     for index, step in enumerate(steps):
@@ -95,19 +98,25 @@ def select_changes(question: Question, steps: Sequence[Step]) -> list[Step]:
     return [step for index, step in enumerate(steps) if index not in dropped]
 
 
+def can_restart(state: Simulation, key: ObjectKey) -> bool:
+    """Return whether this is a workload, or a pod that a simulated controller would replace."""
+    found = state.cluster.get(*key)
+    return has_simulated_controller(state, found) if isinstance(found, Pod) else found is not None
+
+
 def _split_steps(steps: list[Step]) -> tuple[list[Step], list[Step]]:
     """Return the steps that can be made at once, and the rest. New nodes are not held back for their DaemonSets."""
     now: list[Step] = []
     new_nodes = {step.key for step in steps if step.action == "add" and step.key[0] == "Node"}
     for index, (step, following) in enumerate(pairwise([*steps, _SETTLE])):
-        if step.action == "settle" and now and following.key not in new_nodes:
-            return now, steps[index:]
-        if step.action == "settle" and now and following.action != "patch":
-            return now, steps[index:]
-        if step.action != "settle":
-            now.append(step)
-            if following.action != "settle" and following.at_us > step.at_us:
-                return now, steps[index + 1 :]
+        if step.action == "settle":
+            awaits_daemons = following.action == "patch" and following.key in new_nodes
+            if now and not awaits_daemons:
+                return now, steps[index:]
+            continue
+        now.append(step)
+        if following.action != "settle" and following.at_us > step.at_us:
+            return now, steps[index + 1 :]
     return now, []
 
 

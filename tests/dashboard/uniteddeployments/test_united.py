@@ -99,7 +99,7 @@ def test_the_split_shows_existing_and_planned_pods(browser, cluster):
     page = browser.get(ADDRESS)
     assert [(bar["name"], bar["total"]) for bar in page.context["bars"]] == [("pods", 4)]
     wished = browser.get(ADDRESS, {"replicas": "6"})
-    assert [(bar["name"], bar["total"]) for bar in wished.context["bars"]] == [("pods", 4), ("plan", 6)]
+    assert [(bar["name"], bar["total"]) for bar in wished.context["bars"]] == [("pods", 4), ("next", 6)]
     split = wished.content.decode().partition('id="u-split"')[2].partition("</section>")[0]
     assert split.count("2 → 3") == 2
 
@@ -416,7 +416,7 @@ def test_writing_needs_the_permission(browser, cluster):
 def test_without_a_change_there_is_nothing_to_apply(cluster, admin_client):
     seq = head(cluster)
     page = admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
-    assert 'data-apply disabled title="No changes to apply"' in page
+    assert 'data-apply disabled title="Nothing is changed"' in page
     assert "data-apply>Try" in admin_client.get(ADDRESS, {"replicas": "5"}, SERVER_NAME="localhost").content.decode()
     answer = admin_client.post(ADDRESS, {"form": "apply", "replicas": "4"}, SERVER_NAME="localhost", follow=True)
     assert "No changes to apply." in answer.content.decode()

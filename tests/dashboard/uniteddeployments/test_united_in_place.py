@@ -44,4 +44,4 @@ def test_a_download_has_no_internal_annotation(browser):
 def test_without_a_dry_run_a_plan_does_not_promise_that_pods_stay(browser, monkeypatch):
     monkeypatch.setattr("dashboard.uniteddeployments.presenters.preview.MAX_NEW_PODS", 1)
     run(made().pk, 3)
-    assert browser.get(ADDRESS, {"image": "app:2"}).context["sentence"].endswith("2 workloads and keeps the split.")
+    assert browser.get(ADDRESS, {"image": "app:2"}).context["sentence"].endswith("2 workloads and keep the split.")

@@ -61,7 +61,7 @@ def create_demo(name, has_run):
 
 
 def check_try(client, cluster, url, fields=None):
-    """Try, forecast, run and undo. Return the forecast's outcome."""
+    """Try, forecast, run and undo. With -s, print what the status line would say."""
     response = client.post(url, fields)
     assert (response.status_code, response.get("Location")) == (302, f"/c/{cluster.name}/"), response.context["refusal"]
     edit = get_last_edit(cluster)
@@ -77,7 +77,6 @@ def check_try(client, cluster, url, fields=None):
     assert list_steps(foreseen) == list_steps(played)
     undo_to(cluster.pk, edit.undo_seq, "", cluster.seq)
     cluster.refresh_from_db()
-    return outcome
 
 
 def list_try_urls(client, url):
@@ -121,7 +120,6 @@ def test_a_tried_what_if_gives_what_its_forecast_said(admin_client, name, has_ru
     job = what_if.submit_question(cluster, fields)
     run_waiting_tasks(job.pk)
     result, url = WhatIfJob.objects.get(pk=job.pk).result, f"/c/{name}/what-if/{job.pk}/"
-    print(f"\n{name} {kind} {has_run}: {result['verdict']}: {result['summary']}")
     page = admin_client.get(url).text
     buttons = re.findall(r'/try/">.*?<button class="[^"]*"(?: name="(\w+)" value="([^"]*)")?', page, re.DOTALL)
     assert buttons[:1] == [("", "")] or not (result["nodes_removed"] or result["nodes_added"] or result["moves"])
