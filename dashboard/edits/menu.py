@@ -12,7 +12,7 @@ from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.services.edit_removal import find_removable
 from scheduler.services.history import is_in_lineage
-from scheduler.services.withholding import screen_outcome
+from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
 from scheduler.what_if.edit_outcome import EditOutcome
 
 
@@ -112,6 +112,8 @@ def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played_us: int |
     if row.forecast is None:
         return _Result()
     outcome = screen_outcome(cluster, row)
+    if outcome is WITHHELD_OUTCOME:
+        return _Result(outcome, outcome.heading)
     if "end_us" not in row.forecast:  # an earlier release worded forecasts as facts
         return _Result(outcome, f"Forecast: {outcome.heading}")
     end_us = row.forecast["end_us"]

@@ -9,28 +9,27 @@ from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.history import History, Position
 from scheduler.services.commit import check_writable
 from scheduler.services.edit_removal import remove_edit
-from scheduler.services.reversals import apply_reversal, save_reversal
+from scheduler.services.reversals import Reversal, apply_reversal, save_reversal
 from scheduler.services.undo import check_paused, undo_to
 
 
-@transaction.atomic
 def restore(cluster_id: int, target: str, seen_edit: int, actor: str) -> str:
     """Go back to a target of `restore_state`, and return a sentence about it. Raises `Refused`."""
-    cluster = Cluster.objects.lock().get(pk=cluster_id)
-    if target == "reversal":
-        return apply_reversal(cluster, actor)
+    cluster = Cluster.objects.get(pk=cluster_id)
     log = load_edits(cluster_id, cluster.seq)
     if seen_edit != (log.last.first_seq if log.last else 0):
         raise Refused("The edits have changed since this page was loaded; nothing was undone.")
+    if target == "reversal":
+        return apply_reversal(cluster, actor)
     if target == "undone" and log.restorable:
         undo_to(cluster_id, cluster.seq - 1, actor, cluster.seq)
         return f"Restored {count(log.restorable, 'edit')}."
     if target in ("snapshot", "start"):
-        text, label = _reset(cluster, log, log.start_seq if target == "start" else log.snapshot_seq, actor), "Undo"
+        reversal = _reset(cluster, log, log.start_seq if target == "start" else log.snapshot_seq, actor)
     else:
-        text, label = _undo_edit(cluster, log, target, actor), "Redo"
-    save_reversal(cluster_id, text, label, to_seq=cluster.seq)
-    return text
+        reversal = _undo_edit(cluster, log, target, actor)
+    save_reversal(cluster_id, reversal)
+    return reversal.text
 
 
 @transaction.atomic
@@ -50,28 +49,30 @@ def move_start(cluster_id: int, seq: int | None) -> str:
         return "This is the start already."
     Cluster.objects.filter(pk=cluster_id).update(start_seqs=[*(cluster.start_seqs or ()), start_seq])
     text = "The start has moved." if has_moved else "The start stays here, and later edits follow it."
-    save_reversal(cluster_id, text, "Undo")
+    save_reversal(cluster_id, Reversal(text, "Undo", cluster.seq))
     return text
 
 
-def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
+def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> Reversal:
     scope, _, first_seq = target.partition("-")
     edit = log.last if target == "last" else next((one for one in log.edits if str(one.first_seq) == first_seq), None)
     if edit is None or scope not in ("last", "only", "from"):
         raise Refused("Nothing to undo.")
     steps = ", with the steps after it" if log.is_stepped else ""
     if scope == "only":
-        remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
-        return f"“{' '.join(filter(None, (edit.action, edit.subject)))}” is undone{steps}."
-    undo_to(cluster.pk, edit.undo_seq, actor, cluster.seq)
+        head = remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
+        title = f"{edit.action} {edit.subject}".strip()
+        return Reversal(f"“{title}” is undone{steps}.", "Redo", head, cluster.seq)
+    head = undo_to(cluster.pk, edit.undo_seq, actor, cluster.seq).last_seq
     if edit is log.last:
-        return f"Edit {edit.number:,} is undone{steps}."
-    return f"Undo took back {log.name_edits_from(edit)}."
+        return Reversal(f"Edit {edit.number:,} is undone{steps}.", "Redo", head, cluster.seq)
+    return Reversal(f"Undo took back {log.name_edits_from(edit)}.", "Redo", head, cluster.seq)
 
 
-def _reset(cluster: Cluster, log: EditLog, seq: int, actor: str) -> str:
+def _reset(cluster: Cluster, log: EditLog, seq: int, actor: str) -> Reversal:
     if seq >= log.state_seq:
         raise Refused("Nothing to undo.")
     removed = log.standing - load_edits(cluster.pk, seq).standing
-    undo_to(cluster.pk, seq, actor, cluster.seq)
-    return f"Reset removed {count(removed, 'edit')}." if removed > 0 else "Reset took back the steps."
+    head = undo_to(cluster.pk, seq, actor, cluster.seq).last_seq
+    text = f"Reset removed {count(removed, 'edit')}." if removed > 0 else "Reset took back the steps."
+    return Reversal(text, "Undo", head, cluster.seq)

@@ -53,9 +53,9 @@ def get_navigation(context: template.Context) -> Navigation:
 @register.simple_tag(takes_context=True)
 def run_number(context: template.Context, number: int) -> int:
     """Return the number that pages give to a cycle of the page's cluster."""
-    if CycleNumbers not in context.render_context:
-        context.render_context[CycleNumbers] = load_cycle_numbers(context["cluster"].pk, context["cluster"].seq)
-    numbers: CycleNumbers = context.render_context[CycleNumbers]
+    if "cycle_numbers" not in context.render_context:
+        context.render_context["cycle_numbers"] = load_cycle_numbers(context["cluster"].pk, context["cluster"].seq)
+    numbers: CycleNumbers = context.render_context["cycle_numbers"]
     return numbers.count(number)
 
 

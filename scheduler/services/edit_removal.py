@@ -41,8 +41,8 @@ def _is_repeatable(edit: Edit, lineage: list[store.EventRange]) -> bool:
 
 
 @transaction.atomic
-def remove_edit(cluster_id: int, first_seq: int, actor: str, head: int) -> None:
-    """Go back to before the edit that begins at event `first_seq`, and make the later edits again.
+def remove_edit(cluster_id: int, first_seq: int, actor: str, head: int) -> int:
+    """Take back the edit that begins at event `first_seq`, repeat the later ones, and return the new head.
 
     Raises `Refused`, and changes nothing, if one of those needs it or `head` is no longer the latest event.
     """
@@ -57,11 +57,12 @@ def remove_edit(cluster_id: int, first_seq: int, actor: str, head: int) -> None:
     for edit, step in zip(later, steps, strict=True):
         repeated = write(cluster_id, partial(_repeat_step, step), actor, is_drain=edit.is_drain)
         rows.filter(first_seq=repeated.first_seq).update(purpose=edit.purpose)
+    return store.identity_of(cluster_id)[1]
 
 
 def _repeat_step(step: ScenarioStep, state: Simulation) -> list[Event]:
     try:
-        journal = repeat_edit(state, step.get_edit(), separate_arrival)
+        journal = [(command, state.take_emitted()) for command in repeat_edit(state, step.get_edit(), separate_arrival)]
     except Refused as refusal:
         raise Refused(f"“{step.name}” could not be repeated without it, so nothing was undone: {refusal}.") from None
     if state.journal is not None:

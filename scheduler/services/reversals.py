@@ -2,7 +2,6 @@
 
 import msgspec
 
-from scheduler import store
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster
 from scheduler.services.undo import undo_to
@@ -30,19 +29,18 @@ def find_reversal(cluster: Cluster) -> Reversal | None:
     return reversal if reversal and reversal.head == cluster.seq else None
 
 
-def save_reversal(cluster_id: int, text: str, label: str, to_seq: int | None = None) -> None:
-    """Call it in the transaction that did what `text` says."""
-    reversal = Reversal(text, label, store.identity_of(cluster_id)[1], to_seq)
-    Cluster.objects.filter(pk=cluster_id).update(reversal=msgspec.to_builtins(reversal))
+def save_reversal(cluster_id: int, reversal: Reversal) -> None:
+    Cluster.objects.filter(pk=cluster_id, seq=reversal.head).update(reversal=msgspec.to_builtins(reversal))
 
 
 def apply_reversal(cluster: Cluster, actor: str) -> str:
-    """Take back what the locked cluster's reversal names, and return a sentence about it. Raises `Refused`."""
+    """Take back what the cluster's reversal names, and return a sentence about it. Raises `Refused`."""
     reversal = find_reversal(cluster)
     if reversal is None:
         raise Refused("Nothing to undo.")
     if reversal.to_seq is None:
-        Cluster.objects.filter(pk=cluster.pk).update(start_seqs=cluster.start_seqs[:-1], reversal=None)
+        unchanged = Cluster.objects.filter(pk=cluster.pk, start_seqs=cluster.start_seqs)
+        unchanged.update(start_seqs=cluster.start_seqs[:-1], reversal=None)
         return "Undone."
     undo_to(cluster.pk, reversal.to_seq, actor, reversal.head)
     return "Redone." if reversal.label == "Redo" else "Undone."

@@ -1,6 +1,6 @@
 """Plays the edits that an edit in the past has carried over from the old run. Each plays whole or not at all."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import cast
 
 import msgspec
@@ -10,7 +10,7 @@ from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.updates import find_update_errors, keep_identity
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.events import Event, ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
+from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import KubernetesObject, api_kind, get_kind, key_of
 from scheduler.engine.objects.base import Manifest
@@ -42,11 +42,12 @@ def play_edits(state: SimulationState, separate_arrival: _SeparateArrival) -> No
 
 def repeat_edit(
     state: SimulationState, edit: CarriedEdit, separate_arrival: _SeparateArrival
-) -> list[tuple[commands.Command, list[Event]]]:
-    """Play an edit that is in no plan, and return each command with its events. Raises `Refused`."""
+) -> Iterator[commands.Command]:
+    """Play an edit that is in no plan, and yield each command once it has emitted its events. Raises `Refused`."""
     if refusal := edit.refusal or _find_refusal(state, 0, edit):
         raise Refused(refusal)
-    return [(_play_command(state, 0, carried, separate_arrival), state.take_emitted()) for carried in edit.commands]
+    for carried in edit.commands:
+        yield _play_command(state, 0, carried, separate_arrival)
 
 
 def _is_due(state: SimulationState, step: ScenarioStep) -> bool:

@@ -11,7 +11,7 @@ from scheduler import services, store
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.services import forecasts
+from scheduler.services import forecasts, withholding
 from scheduler.services.reruns import edit_at
 from tests.dashboard.edits.test_edits import list_actions, list_messages, read_log, restore
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -188,6 +188,14 @@ def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_bu
     services.nodes_cordon(cluster.pk, ["a"])
     assert re.match(r"6 edits .* Fails default/large", read_menu(browser))
     assert "would" not in read_menu(browser)
+
+
+def test_the_menu_withholds_a_forecast_that_may_depend_on_masked_values(cluster, browser, monkeypatch):
+    save_forecast(cluster)
+    monkeypatch.setattr(withholding, "outcome_reads_values", lambda state, outcome: True)
+    assert "default/two would go to" in read_menu(browser)
+    browser.force_login(User.objects.create_user("viewer"))
+    assert re.search(r"Add default/two 0s Unknown This result is withheld[^.]*\. Compare", read_menu(browser))
 
 
 def test_a_forecast_of_an_earlier_release_does_not_read_as_a_fact(cluster, browser):
