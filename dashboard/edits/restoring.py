@@ -9,7 +9,7 @@ from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.history import History, Position
 from scheduler.services.commit import check_writable
 from scheduler.services.edit_removal import remove_edit
-from scheduler.services.reversals import Reversal, apply_reversal, save_reversal
+from scheduler.services.reversals import Reversal, apply_reversal, save_reversal, undo_reversibly
 from scheduler.services.undo import check_paused, undo_to
 
 
@@ -25,11 +25,8 @@ def restore(cluster_id: int, target: str, seen_edit: int, actor: str) -> str:
         undo_to(cluster_id, cluster.seq - 1, actor, cluster.seq)
         return f"Restored {count(log.restorable, 'edit')}."
     if target in ("snapshot", "start"):
-        reversal = _reset(cluster, log, log.start_seq if target == "start" else log.snapshot_seq, actor)
-    else:
-        reversal = _undo_edit(cluster, log, target, actor)
-    save_reversal(cluster_id, reversal)
-    return reversal.text
+        return _reset(cluster, log, log.start_seq if target == "start" else log.snapshot_seq, actor)
+    return _undo_edit(cluster, log, target, actor)
 
 
 @transaction.atomic
@@ -53,26 +50,30 @@ def move_start(cluster_id: int, seq: int | None) -> str:
     return text
 
 
-def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> Reversal:
+def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
     scope, _, first_seq = target.partition("-")
     edit = log.last if target == "last" else next((one for one in log.edits if str(one.first_seq) == first_seq), None)
     if edit is None or scope not in ("last", "only", "from"):
         raise Refused("Nothing to undo.")
     steps = ", with the steps after it" if log.is_stepped else ""
     if scope == "only":
-        head = remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
         title = f"{edit.action} {edit.subject}".strip()
-        return Reversal(f"“{title}” is undone{steps}.", "Redo", head, cluster.seq)
-    head = undo_to(cluster.pk, edit.undo_seq, actor, cluster.seq).last_seq
-    if edit is log.last:
-        return Reversal(f"Edit {edit.number:,} is undone{steps}.", "Redo", head, cluster.seq)
-    return Reversal(f"Undo took back {log.name_edits_from(edit)}.", "Redo", head, cluster.seq)
+        text = f"“{title}” is undone{steps}."
+        with transaction.atomic():
+            head = remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
+            save_reversal(cluster.pk, Reversal(text, "Redo", head, cluster.seq))
+        return text
+    text = f"Edit {edit.number:,} is undone{steps}."
+    if edit is not log.last:
+        text = f"Undo took back {log.name_edits_from(edit)}."
+    undo_reversibly(cluster, edit.undo_seq, actor, text, "Redo")
+    return text
 
 
-def _reset(cluster: Cluster, log: EditLog, seq: int, actor: str) -> Reversal:
+def _reset(cluster: Cluster, log: EditLog, seq: int, actor: str) -> str:
     if seq >= log.state_seq:
         raise Refused("Nothing to undo.")
     removed = log.standing - load_edits(cluster.pk, seq).standing
-    head = undo_to(cluster.pk, seq, actor, cluster.seq).last_seq
     text = f"Reset removed {count(removed, 'edit')}." if removed > 0 else "Reset took back the steps."
-    return Reversal(text, "Undo", head, cluster.seq)
+    undo_reversibly(cluster, seq, actor, text, "Undo")
+    return text

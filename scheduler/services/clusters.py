@@ -125,10 +125,13 @@ def cluster_describe(cluster_id: int, description: str) -> None:
     Cluster.objects.filter(pk=cluster_id).update(description=row.description)
 
 
-def cluster_reset(cluster_id: int, to_seq: int, actor: str = "", head: int | None = None) -> Committed:
+def cluster_reset(
+    cluster_id: int, to_seq: int, actor: str = "", head: int | None = None, *, also: Callable[[], None] | None = None
+) -> Committed:
     """Restore the state at event `to_seq` by appending a `Reset` event. The undone events stay in the log.
 
     Raises `Refused` unless `to_seq` precedes the latest event, or if `head` is given and is no longer the latest.
+    `also` is called in the same transaction.
     """
 
     def decide(simulation: Simulation) -> list[Happened]:
@@ -137,7 +140,7 @@ def cluster_reset(cluster_id: int, to_seq: int, actor: str = "", head: int | Non
         check_reset_target(to_seq, simulation.seq)
         return simulation.reset(load_settled_state(cluster_id, to_seq))
 
-    return write(cluster_id, decide, actor=actor)
+    return write(cluster_id, decide, actor=actor, also=also)
 
 
 def check_reset_target(to_seq: int, head: int) -> None:

@@ -92,6 +92,7 @@ def write(
     is_step: bool = False,
     is_drain: bool = False,
     purpose: dict[str, Any] | None = None,
+    also: Callable[[], None] | None = None,
 ) -> Committed:
     """Call `decide` on the cluster's latest state and commit the events that it returns, retrying after a conflict.
 
@@ -99,7 +100,7 @@ def write(
     runner's own writes, which set the time themselves and yield to other writers. `tell=False` skips notifying
     browsers, for when another write follows at once. `is_step` means that the simulation only advances, so a demo
     cluster stays marked as a demo, and no edit is recorded. `is_drain` and `purpose` are stored with the edit.
-    Raises `ReadOnly`, `Busy`.
+    `also` is called in the transaction that stores the events. Raises `ReadOnly`, `Busy`.
     """
     if not by_run:  # a mirror is never set to run
         check_writable(cluster_id)
@@ -108,7 +109,7 @@ def write(
         for attempt in count(1):
             try:
                 with get_lock(cluster_id, "write"):
-                    return _write_once(cluster_id, decide, actor, by_run, tell, None, is_step, is_drain, purpose)
+                    return _write_once(cluster_id, decide, actor, by_run, tell, also, is_step, is_drain, purpose)
             except _ConflictError:
                 if attempt >= ATTEMPTS and (by_run or time.monotonic() - began > PATIENCE_SECONDS):
                     break
@@ -191,12 +192,13 @@ def _write_once(
     if not events:
         store.restore(identity, simulation)
         return Committed(expected + 1, expected)
+    extras = [also] if also else []
     if is_edit:
         _refuse_placeholders(events)
-        also = partial(mark_edit, cluster_id, events[len(passed) :], is_drain, journal, purpose)
+        extras.append(partial(mark_edit, cluster_id, events[len(passed) :], is_drain, journal, purpose))
     name = Cluster.objects.values_list("name", flat=True).get(pk=cluster_id)  # a branch's state has its parent's name
     try:
-        _append(cluster_id, simulation, expected, events, actor, by_run, also, is_step)
+        _append(cluster_id, simulation, expected, events, actor, by_run, extras, is_step)
     except DatabaseError as error:
         if not isinstance(error, DataError):  # a bad value says nothing about the database's health
             write_failures.record_failure(cluster_id, expected)
@@ -228,7 +230,7 @@ def _append(
     events: Sequence[Happened],
     actor: str,
     by_run: bool,
-    also: Callable[[], None] | None,
+    extras: Sequence[Callable[[], None]],
     is_step: bool,
 ) -> None:
     if events[0].seq != expected + 1 or events[-1].seq != simulation.seq:
@@ -246,8 +248,8 @@ def _append(
             raise _ConflictError
         log.append(cluster_id, events, actor)
         rows.write()
-        if also is not None:
-            also()
+        for save in extras:
+            save()
 
 
 def _prepare_rows(cluster_id: int, simulation: Simulation, events: Sequence[Happened]) -> Rows:

@@ -55,8 +55,7 @@ def remove_edit(cluster_id: int, first_seq: int, actor: str, head: int) -> int:
     steps = collect_later_edits(cluster_id, [store.EventRange(edit.first_seq - 1, edit.last_seq) for edit in later])
     undo_to(cluster_id, first_seq - 1, actor, head)
     for edit, step in zip(later, steps, strict=True):
-        repeated = write(cluster_id, partial(_repeat_step, step), actor, is_drain=edit.is_drain)
-        rows.filter(first_seq=repeated.first_seq).update(purpose=edit.purpose)
+        write(cluster_id, partial(_repeat_step, step), actor, is_drain=edit.is_drain, purpose=edit.purpose)
     return store.identity_of(cluster_id)[1]
 
 

@@ -1,10 +1,13 @@
 """Remembers how to take back the latest Undo, Reset or move of the start, until the cluster's next event."""
 
+from functools import partial
+
 import msgspec
 
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster
-from scheduler.services.undo import undo_to
+from scheduler.services.clusters import cluster_reset
+from scheduler.services.undo import check_paused, undo_to
 
 
 class Reversal(msgspec.Struct, frozen=True):
@@ -30,7 +33,14 @@ def find_reversal(cluster: Cluster) -> Reversal | None:
 
 
 def save_reversal(cluster_id: int, reversal: Reversal) -> None:
-    Cluster.objects.filter(pk=cluster_id, seq=reversal.head).update(reversal=msgspec.to_builtins(reversal))
+    Cluster.objects.filter(pk=cluster_id).update(reversal=msgspec.to_builtins(reversal))
+
+
+def undo_reversibly(cluster: Cluster, to_seq: int, actor: str, text: str, label: str) -> None:
+    """Undo everything after event `to_seq`, and save the way back with it. Raises `Refused`."""
+    check_paused(cluster.pk)
+    reversal = Reversal(text, label, cluster.seq + 1, cluster.seq)
+    cluster_reset(cluster.pk, to_seq, actor, cluster.seq, also=partial(save_reversal, cluster.pk, reversal))
 
 
 def apply_reversal(cluster: Cluster, actor: str) -> str:
