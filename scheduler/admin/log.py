@@ -79,7 +79,8 @@ class EventAdmin(ReadOnlyAdmin):
         return event
 
     def get_list_display(self, request: HttpRequest) -> tuple[str, ...]:
-        return (*self.list_display, "undo") if may_write(request.user) else self.list_display
+        leading, rest = self.list_display[:4], self.list_display[4:]
+        return (*leading, "undo", *rest) if may_write(request.user) else self.list_display
 
     def get_changelist_instance(self, request: HttpRequest) -> Any:
         changelist = super().get_changelist_instance(request)

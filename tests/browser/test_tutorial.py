@@ -205,7 +205,7 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
         point_and_click(page.locator("#board-edit > summary"))
         point_and_click(page.locator("#board-edit").get_by_text("Add a node"))
         point_and_click(page.get_by_role("button", name="Save", exact=True))
-        expect(page.locator("#status-sentence")).to_contain_text("no longer preempted", timeout=30_000)
+        expect(page.locator("#status-sentence")).to_contain_text("no longer be preempted", timeout=30_000)
         expect(page.get_by_text("Without the edit", exact=True)).to_be_visible(timeout=30_000)
         page.wait_for_timeout(3_000)
     animation.save(path := Path(PICTURES) / "podium.gif")

@@ -53,6 +53,6 @@ function buildLabel({ key, owner, priority }, width, { showsPriority }) {
   const name = splitKey(key)[1];
   const label = [name, splitKey(owner)[1], name.split('-')[0]].find(fits);
   if (!label) return null;
-  const marks = showsPriority ? [` priority ${count(priority)}`, ` prio ${count(priority)}`, ` p${count(priority)}`] : [];
+  const marks = showsPriority ? [` priority ${count(priority)}`, ` prio ${count(priority)}`] : [];
   return [h('span', {}, label), marks.find((mark) => fits(label + mark))];
 }
