@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, capitalize, count, format_name, join_sentences, list_names
+from scheduler.engine.formatting import age, capitalize, count, format_name, join_sentences, list_names, list_some
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.autoscalers import KIND as AUTOSCALER_KIND
@@ -147,7 +147,8 @@ class _Wording:
 
     def _describe_downtime(self) -> Iterator[str]:
         if down := [row.key for row in merge_by_owner(self._result.workloads) if row.down_seconds is not None]:
-            yield f"{list_names(map(format_name, down))} {self._tense.inflect('be', len(down))} down for a while"
+            names = list_some((f"`{format_name(key)}`" for key in down), 1 if down[2:] else 2)
+            yield f"{names} {self._tense.inflect('be', len(down))} down for a while"
 
     def _describe_waits(self) -> Iterator[str]:
         """Yield how long new pods wait for a node, which the end of the run does not show."""
