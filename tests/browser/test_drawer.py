@@ -40,7 +40,7 @@ def choose_on_board(page: Page, action: str) -> None:
 
 
 @pytest.mark.quick
-def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_eight_clicks_and_step_places_them(visit):
+def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_nine_clicks_and_step_places_them(visit):
     elsewhere(create_users)
     page = visit().log_in("operator").open("/")
     click_and_load(page.get_by_role("link", name="New cluster"))
