@@ -57,7 +57,7 @@ class ForecastBar:
 
 
 def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> ForecastBar | None:
-    """Return the bar for the log's last edit, or for all from event `since` on. Nothing is simulated."""
+    """Return the forecast for the log's last edit, or for all from event `since` on. Nothing is simulated."""
     if log.last is None:
         return None
     edits = list_edits_since(cluster, since or log.last.first_seq, log.state_seq)

@@ -45,6 +45,7 @@ class EditMenu:
     """
 
     entries: list[_Entry]
+    latest: _Result
     markers: list[Marker]
     before_start: int | None
     can_be_start: bool
@@ -65,6 +66,7 @@ def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
     reset_target = "start" if log.state_seq > log.start_seq else "snapshot"
     return EditMenu(
         entries,
+        latest=results[-1],
         markers=list_markers(results[-1].outcome, log, results[-1].skipped) if log.is_stepped else [],
         before_start=before_start if is_start_listed else None,
         can_be_start=log.state_seq != log.start_seq or (log.is_changed and not is_start_chosen),

@@ -7,6 +7,7 @@ from django.urls import reverse
 from dashboard.common.forecasts import ForecastBar
 from dashboard.common.links import get_object_url
 from dashboard.cycles.presenters.loading import load_latest_cycle
+from dashboard.edits.menu import build_edit_menu
 from dashboard.status.markers import CUT_SHORT, PAST, list_markers
 from dashboard.status.schemas import State, StatusLine, StatusPage
 from scheduler import store
@@ -19,9 +20,7 @@ from scheduler.selectors.history import Position
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Outlook, Steps, format_wait
 from scheduler.services.purposes import describe_assumptions, describe_purpose
-from scheduler.services.withholding import screen_outcome
 from scheduler.store.visibility import reveal_values
-from scheduler.what_if.edit_outcome import EditOutcome
 
 _NAMED_OBJECTS = 2
 
@@ -129,30 +128,32 @@ def _describe_next(outlook: Outlook) -> str:
 
 
 def _add_edit(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:
-    """Add the latest edit's outcome. After the next step it is in the edits menu, where the page has one."""
+    """Add the latest edit's outcome. After the next step, the edits menu has it, but the admin has no such menu."""
     log, edit = line.log, line.log.last
     if edit is None:
         return
-    forecast = bar.forecast if bar else None
     is_saved = bar is None or bar.edits[-1].forecast is not None
-    is_in_menu = log.is_stepped and is_saved and line.page.kind != "admin" and line.state != "forecast"
-    if is_in_menu:
+    is_in_menu = log.is_stepped and is_saved and line.state != "forecast"
+    if is_in_menu and line.page.kind != "admin":
         return
-    outcome = _find_outcome(cluster, edit, bar)
-    line.markers += list_markers(outcome, log, len(forecast.skipped) if forecast else 0)
-    line.awaits_forecast = bar is not None and forecast is None and not bar.failure
-    if bar is None:
-        line.details[f"Edit {edit.number}"] = outcome.text if outcome else ""
+    if bar is None or is_in_menu:
+        _add_stored_outcome(line, cluster, edit)
         return
+    if bar.forecast:
+        line.markers += list_markers(bar.forecast.outcome, log, len(bar.forecast.skipped))
+    elif is_saved:
+        _add_stored_outcome(line, cluster, edit)
+    line.awaits_forecast = bar.forecast is None and not bar.failure
     _add_forecast(line, cluster, edit, bar)
 
 
-def _find_outcome(cluster: Cluster, edit: ListedEdit, bar: ForecastBar | None) -> EditOutcome | None:
-    if bar is None:
-        return edit.outcome
-    if bar.forecast:
-        return bar.forecast.outcome
-    return screen_outcome(cluster, bar.edits[-1]) if bar.edits[-1].forecast else None
+def _add_stored_outcome(line: StatusLine, cluster: Cluster, edit: ListedEdit) -> None:
+    result = build_edit_menu(cluster, line.log).latest
+    label, action = _name_edits(edit, 1)
+    line.markers += list_markers(result.outcome, line.log, result.skipped)
+    line.details[label] = join_sentences(f"{action}.", result.sentence)
+    if line.page.kind == "admin":
+        line.compare_url = reverse("edit-compare", args=(cluster.name,), query={"since": edit.first_seq})
 
 
 def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: ForecastBar) -> None:

@@ -58,8 +58,8 @@ def remember_cluster(request: HttpRequest, response: HttpResponseBase) -> None:
     shown = request.__dict__.get("podium_cluster")
     cluster_id = request.__dict__.get("podium_edited_cluster") or (shown and shown.pk)
     if cluster_id and request.COOKIES.get(_COOKIE) != str(cluster_id):
-        options = {"path": reverse("admin:index"), "secure": settings.SESSION_COOKIE_SECURE}
-        response.set_cookie(_COOKIE, str(cluster_id), httponly=True, samesite="Lax", **options)
+        path, is_secure = reverse("admin:index"), settings.SESSION_COOKIE_SECURE
+        response.set_cookie(_COOKIE, str(cluster_id), path=path, secure=is_secure, httponly=True, samesite="Lax")
 
 
 def recall_cluster(request: HttpRequest) -> Cluster | None:

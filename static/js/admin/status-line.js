@@ -26,7 +26,7 @@ class AdminStatusLine extends StatusView {
     return undefined;
   }
 
-  /** @param {string} action */
+  /** @override @param {string} action */
   async act(action) {
     this.showRefusal('');
     if (action === 'dismiss' || (this.isActing && action !== 'pause')) return;

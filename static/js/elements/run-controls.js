@@ -33,7 +33,9 @@ class RunControls extends HTMLElement {
   start(_store, { stepper }) {
     const actions = [() => stepper.restart(), () => stepper.back(), () => stepper.step(), () => stepper.toggleRun()];
     this.buttons.forEach((button, index) => {
-      button.onclick = () => button.title === AT_END || actions[index]();
+      button.onclick = () => {
+        if (button.title !== AT_END) actions[index]();
+      };
     });
     this.byPhase.onchange = () => stepper.setByPhase(this.byPhase.checked);
     this.speeds.onchange = (/** @type {any} */ { target }) => stepper.setPace(Number(target.value));

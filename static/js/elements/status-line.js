@@ -35,7 +35,7 @@ function getHeadline(state) {
   if (!cycle) return '';
   const text = cycle.headline || cycle.sentence;
   const isEarlier = state.step_rows && !isPlaying(state);
-  return isEarlier ? `Earlier, in cycle ${cycle.run_number ?? cycle.number}: ${text}` : text;
+  return isEarlier ? `Earlier, in cycle ${cycle.run_number}: ${text}` : text;
 }
 
 /** Return the sentence and the note of a run that is under way. @param {any} state */
@@ -68,7 +68,7 @@ class StatusLine extends StatusView {
     this.completeForecast(buildQuery(store.state));
   }
 
-  /** @param {string} action */
+  /** @override @param {string} action */
   act(action) {
     const { store, room } = this;
     if (action === 'latest') room.stepper.goTo(null);
@@ -87,9 +87,8 @@ class StatusLine extends StatusView {
     setProps(this, { 'aria-busy': String(Boolean(isStale || isUnderWay)), 'data-running': isRunning(state) });
     this.showRefusal(command.error);
     const [text, note] = isRunning(state) ? describeRun(state) : [this.chooseHeadline(state, isStale), null];
-    const lead = text ?? (isPlaying(state) ? 'Running.' : null);
-    const isWaiting = state.isPageWaiting && isPlaying(state);
-    this.replaceText(this.sentence, isWaiting ? `${PAGE_WAITS} ${lead}` : text);
+    const isPageBehind = state.isPageWaiting && isPlaying(state);
+    this.replaceText(this.sentence, isPageBehind ? `${PAGE_WAITS} ${text ?? ''}`.trim() : text);
     this.replaceText(this.querySelector('#status-note'), note);
   }
 
@@ -102,7 +101,10 @@ class StatusLine extends StatusView {
     this.querySelector('.marker[data-tone=plain]')?.remove();
   }
 
-  /** Return the board's own sentence while the server's is on its way or about another step. @param {any} state @param {boolean} isStale */
+  /**
+   * Return the board's own sentence while the server's is on its way or about another step, or else null.
+   * @param {any} state @param {boolean} isStale
+   */
   chooseHeadline(state, isStale) {
     const isFlipped = state.step_rows && state.ui.flippedAt === state.cluster.seq;
     const isOwn = isFlipped || (isStale && !state.step_rows) || (isMirror() && !state.past);
@@ -129,7 +131,8 @@ class StatusLine extends StatusView {
     this.isLoading = true;
     await new Promise((resolve) => setTimeout(resolve, PICTURE_MS));
     const { state } = this.store;
-    const [position, before] = [identifyPosition(state), this.position && this.store.state.status?.text];
+    const position = identifyPosition(state);
+    const before = state.status?.text;
     if (!isRunning(state)) await this.load(buildQuery(state));
     this.isLoading = false;
     Object.assign(this, { position, seq: state.cluster.seq });
@@ -144,7 +147,7 @@ class StatusLine extends StatusView {
     return `${this.readHead()} ${this.querySelector('#status-note')?.textContent ?? ''}`.trim();
   }
 
-  /** @param {boolean} hasNewForecast */
+  /** @override @param {boolean} hasNewForecast */
   showChanged(hasNewForecast) {
     this.replaced.clear();
     if (!this.isLoading) this.publish();
