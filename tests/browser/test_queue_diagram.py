@@ -129,7 +129,7 @@ def test_the_diagram_is_one_tab_stop_whose_cursor_follows_a_pod(visit, site, wri
     for key in ("Tab", "ArrowDown", "s"):
         page.keyboard.press(key)
     expect(page.locator("[data-box=unschedulable]").locator(cursor)).to_have_text("default/big")
-    expect(page.locator("#live")).to_contain_text("moves to Unschedulable")
+    expect(page.locator("#live")).to_contain_text("default/big is unschedulable")
     page.keyboard.press("Enter")
     expect(page.locator("pod-moves")).to_be_focused()
     expect(page.locator("pod-moves li")).to_have_count(3)
