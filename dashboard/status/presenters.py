@@ -44,8 +44,10 @@ def present_status(
     if steps:
         _add_steps(line, cluster, past, steps)
     _add_edit(line, cluster, bar)
-    if end:
+    if steps and end:
         _add_end(line, cluster, bar, end)
+        if steps.cycle and line.state == "end" and not _list_troubled(end)[0]:
+            line.note = f"Last step: {line.details['Last step']}"
     elif cluster.wanted_reason and not past:
         line.details["Run"] = cluster.wanted_reason
     if line.state == "running":

@@ -101,7 +101,7 @@ def test_a_rollout_of_200_replicas_shows_its_versions_its_progress_and_its_end(v
     expect(page.locator(".lanes-flags")).to_have_text("Change containers: default/front")
     page.keyboard.press("Space")
     expect(page.locator(".status-text")).to_contain_text(
-        re.compile(r"(?s)Running.*: (?!1 )\d+ of 200 new pods placed"), timeout=30_000
+        re.compile(r"Running[\s\S]*: (?!1 )\d+ of 200 new pods placed"), timeout=30_000
     )
     choose_speed(page, "at once")
     ending = "The rollout of default/front finished: 200 of 200 pods Ready."

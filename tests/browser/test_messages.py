@@ -30,7 +30,12 @@ def test_messages_go_when_dismissed_or_read_and_the_theme_says_what_is_next(visi
     click_and_load(page.locator("#status-undo"))
     page.clock.run_for(200)
     expect(page.locator("#live")).to_contain_text("Edit 1 is undone.")
-    expect(message.get_by_role("button", name="Redo")).to_be_visible()
+    expect(page.locator("#status-sentence")).to_have_text("Edit 1 is undone.")
+    expect(page.locator("#status-undo")).to_have_text("Redo")
+    page.locator("#status-toggle").click()
+    click_and_load(page.get_by_role("button", name="Branch from here"))
+    page.clock.run_for(200)
+    expect(message).to_be_visible()
     page.locator("h1").click()
     expect(message).to_be_visible()  # nobody has read it in that time
     page.clock.fast_forward(7000)

@@ -21,7 +21,7 @@ def test_a_long_sentence_and_a_refusal_leave_the_marker_in_sight(visit, writer, 
     visitor = visit().log_in()
     line = visitor.open("/c/test/nodes/").locator("status-line")
     expect(line.locator("#status")).to_be_hidden()
-    elsewhere(services.object_create, cluster.pk, a_pod(LONG_NAME, cpu="900"))
+    elsewhere(services.object_create, cluster.pk, a_pod("huge", cpu="900") | {"metadata": {"name": LONG_NAME}})
     marker, page = line.locator(".marker"), visitor.page
     expect(marker).to_have_text("Fails")
     assert line.bounding_box()["height"] == 36
