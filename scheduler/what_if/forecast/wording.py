@@ -140,10 +140,10 @@ class _Wording:
 
     def _describe_no_effect(self) -> str:
         tense, differences = self._tense, self._pair.differences
-        change = "gained or lost" if tense is Tense.PAST else "would gain or lose"
+        verb = "gained or lost" if tense is Tense.PAST else "would gain or lose"
         if differences.moves_daemons:
-            return f"only DaemonSets {change} pods"
-        return f"no workload {change} a pod" if differences.effects else f"no pod {tense.inflect('be')} affected"
+            return f"only DaemonSets {verb} pods"
+        return f"no workload {verb} a pod" if differences.effects else f"no pod {tense.inflect('be')} affected"
 
     def _describe_downtime(self) -> Iterator[str]:
         if down := [row.key for row in merge_by_owner(self._result.workloads) if row.down_seconds is not None]:

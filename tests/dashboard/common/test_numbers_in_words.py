@@ -23,7 +23,7 @@ GUARDED = re.compile(r"[=!]= [12]\b|> 1\b")  # the line knows that it is not one
 FREE = re.compile(
     r"^[A-Z_]+\b|^(self\.)?limits\.|(most(_objects)?|max_attempts):,$|name$|^words"
     r"|^(algorithm|cluster|names|owner|rule\.selects|verb|who)$"
-    r"|^(join_words|name_workloads)\(|^(count|plural)\(.*,.*,|counted:.*,"  # it brings its verb along
+    r"|^(join_words|name_workloads|tense\.inflect)\(|^(count|plural)\(.*,.*,|counted:.*,"  # it brings its verb along
 )
 OTHERS_WORDS = (
     "0/{node_count} nodes are available",
