@@ -12,6 +12,7 @@ import { startFocus } from './refocus.js';
 import { startMessages } from './messages.js';
 import { startClusterMaps } from './cluster-map.js';
 import { startOrigin } from './origin.js';
+import './elements/node-bar.js';
 
 const base = document.documentElement.dataset.base;
 
