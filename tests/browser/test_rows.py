@@ -36,6 +36,11 @@ FIND_SCROLLING = """() => [...document.querySelectorAll('html, .rows-scroll, .ro
   .filter((part) => part.matches('html, .rows-plugin') || getComputedStyle(part).overflowY === 'auto')
   .filter((part) => part.scrollHeight > part.clientHeight + 1 || part.scrollWidth > part.clientWidth + 1)
   .map((part) => `${part.localName}.${part.className}`)"""
+# A cell without room adds a column or a row to its line's grid.
+FIND_OVERFULL_LINES = """(host) => [...host.querySelectorAll('.rows-line')].filter((line) => {
+  const { gridTemplateColumns: columns, gridTemplateRows: rows } = getComputedStyle(line);
+  return columns.split(' ').length !== host.scene.layout.columns.length || rows.includes(' ');
+}).map((line) => line.innerText)"""
 VERDICTS = {"feasible": "passed", "refused": "rejected", "not_reached": "unexamined"}
 
 
@@ -76,6 +81,7 @@ def test_every_number_equals_its_explanation_and_every_step_fits(visit, writer, 
     for step in range(1, 41):
         press_and_wait(page, "s")
         assert page.evaluate(FIND_SCROLLING) == [], step
+        assert rows.evaluate(FIND_OVERFULL_LINES) == [], step
         if number := rows.get_attribute("data-cycle"):
             assert rows.evaluate(READ_ROWS) == elsewhere(explain_cycle, cluster, int(number)), number
             checked.append(int(number))
@@ -126,7 +132,7 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
 
     page.set_viewport_size(PHONE)
     expect(page.locator(".rows-cell")).to_have_count(0)
-    assert too_wide(page, (390,)) + violations(page) == []
+    assert too_wide(page, (390,)) + violations(page) + rows.evaluate(FIND_OVERFULL_LINES) == []
     page.get_by_label("node-b1, total: 100,043").click()
     expect(card).to_contain_text("10 × 10000")
 
@@ -181,6 +187,6 @@ def test_a_large_cluster_opens_its_groups_and_finds_a_node(visit, writer):
     expect(page.locator(".rows-total > b")).to_have_count(54)
     groups.nth(1).click()
     expect(page.locator(".rows-band")).to_contain_text("lacks 490m cpu")
-    assert violations_in_both(page) == []
+    assert violations_in_both(page) + page.locator("node-rows").evaluate(FIND_OVERFULL_LINES) == []
     page.get_by_placeholder("Find a node").fill("node-129")
     expect(names).to_have_text(["node-129"])

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LAST, span } from '../../static/js/rows/columns.js';
 import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
 import { computeLayout } from '../../static/js/rows/layout.js';
 import { describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
@@ -39,6 +40,13 @@ test('the tie-break says what its cards leave out', () => {
 
 const ROWS = { prefix: '', suffix: '', groups: [], attempt: {}, scores: VIEW, nodes: [{ name: 'a', place: 0 }, { name: 'b' }, { name: 'c', place: 1 }] };
 const ROOM = { width: 1000, height: 0 };
+
+test('a span is asked for by key, and an unknown key is an error', () => {
+  const layout = computeLayout(ROWS, ROOM);
+  assert.deepEqual(layout.columns.map(({ key }) => key), ['name', 'bar', 'filter', 'map', 'score A', 'score B', 'score C', 'total']);
+  assert.deepEqual(span(layout, 'map', LAST), { style: 'grid-column: 4 / 9;', 'aria-colspan': 5 });
+  assert.throws(() => span(layout, 'victims'), /no column "victims"/);
+});
 
 test('the heatmap leaves out rejected nodes and unfinished tasks', () => {
   const readShades = (parts) => {

@@ -8,9 +8,6 @@ export const buildCell = (props, ...children) => h('div', { role: 'gridcell', ta
 /** @param {Record<string, unknown>} props @param {unknown[]} children */
 export const buildHeading = (props, ...children) => h('div', { role: 'columnheader', ...props }, ...children);
 
-/** The properties of a cell that takes several columns. @param {number} columns */
-export const spanColumns = (columns) => ({ style: `grid-column:span ${columns}`, 'aria-colspan': columns });
-
 /** @param {string} text */
 export const buildHiddenText = (text) => h('span', { class: 'vh' }, text);
 

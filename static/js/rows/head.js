@@ -4,6 +4,7 @@ import { h, worded } from '../dom.js';
 import { count, plural, splitKey } from '../format.js';
 import { PHASE_SENTENCES } from '../phase-sentences.js';
 import { buildHeading, buildHiddenText } from './cells.js';
+import { LAST, getScoreKey, place } from './columns.js';
 import { buildForecastHeadings } from './forecast.js';
 import { TOTALS, describeTasks, describeTotals, getListKey, getReduceKey } from './parts.js';
 import { buildPreemptionHeadings } from './preemption.js';
@@ -18,43 +19,47 @@ export function buildTitle({ title, version, prefix, suffix, attempt }) {
   return [h('h2', { class: 'clip' }, title), h('small', { class: 'clip', title: about }, about)];
 }
 
-/** @param {string} name @param {string} about @param {boolean} isDone @param {number} columns @param {string} detail */
-function buildPhase(name, about, isDone, columns = 1, detail = about) {
+/** @param {string} style its place @param {string} name @param {string} about @param {boolean} isDone @param {string} detail */
+function buildPhase(style, name, about, isDone, detail = about) {
   const meaning = name.split(/\W+/).filter((word) => word in PHASE_SENTENCES).map((word) => `${word} ${PHASE_SENTENCES[word]}`);
-  const props = { class: 'rows-phase', 'data-done': isDone, style: `grid-column:span ${columns}`, title: [...meaning, detail].join('\n').trim() };
+  const props = { class: 'rows-phase', 'data-done': isDone, style, title: [...meaning, detail].join('\n').trim() };
   return h('p', props, h('b', {}, name), ' ', h('small', { class: 'clip' }, about));
 }
 
 /** @param {Scene} scene */
 export function buildPhases(scene) {
-  const { view, layout: { mode }, chosen } = scene;
-  const { attempt, scores, preemption, changes, changed_nodes: changed } = view;
-  if (mode === 'compact' || !view.nodes.length) return [];
-  if (mode === 'forecast') return [buildPhase('Forecast: when the run ends', view.differing_nodes ? plural(view.differing_nodes, 'node differs', 'nodes differ') : 'no node differs', false, 3)];
-  if (!attempt) return [changes ? buildPhase('This step', changed ? `changed ${plural(changed, 'node')}` : '', true) : buildPhase('No step yet', 'A cycle schedules one pod, from left to right.', false)];
+  const { view, layout, chosen } = scene;
+  const { attempt, scores, preemption, changes, changed_nodes: changed, differing_nodes: differing } = view;
+  if (layout.mode === 'compact' || !view.nodes.length) return [];
+  if (layout.mode === 'forecast') return [buildPhase(place(layout, 'without', LAST), 'Forecast: when the run ends', differing ? plural(differing, 'node differs', 'nodes differ') : 'no node differs', false)];
+  if (!attempt) return [changes ? buildPhase(place(layout, LAST), 'This step', changed ? `changed ${plural(changed, 'node')}` : '', true) : buildPhase(place(layout, LAST), 'No step yet', 'A cycle schedules one pod, from left to right.', false)];
   const { passed, number, note } = attempt;
-  if (mode === 'no-fit') return [buildPhase('Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(preemption) : [])];
-  const filter = buildPhase('Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
+  if (layout.mode === 'no-fit') return [buildPhase(place(layout, 'filter'), 'Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(layout, preemption) : [])];
+  const filter = buildPhase(place(layout, 'filter'), 'Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
   if (scores) return [filter, ...buildScoringPhases(scene, scores)];
-  if (!number) return [filter, buildPhase('Forecast', `the filters for ${attempt.pod.key}, now`, false, 2)];
-  return [filter, buildPhase('Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase('Sum, Select', '', Boolean(chosen))];
+  if (!number) return [filter, buildPhase(place(layout, 'map', 'total'), 'Forecast', `the filters for ${attempt.pod.key}, now`, false)];
+  return [filter, buildPhase(place(layout, 'map'), 'Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase(place(layout, 'total'), 'Sum, Select', '', Boolean(chosen))];
 }
 
-/** @param {import('./types.js').Preemption} preemption */
-function buildPreemptionPhases({ summary, nominated, rules }) {
-  if (!nominated) return [buildPhase('Preempt', summary, true)];
-  return [buildPhase('Preempt', summary, true, 1 + rules.length), buildPhase('Select', rules.at(-1)?.left === 1 ? `by rule ${rules.length}` : '', true)];
+/** @param {Scene['layout']} layout @param {import('./types.js').Preemption} preemption */
+function buildPreemptionPhases(layout, { summary, nominated, rules }) {
+  const last = nominated && rules.length ? `rule ${rules.length}` : 'victims';
+  const preempt = buildPhase(place(layout, 'victims', last), 'Preempt', summary, true);
+  if (!nominated) return [preempt];
+  return [preempt, buildPhase(place(layout, 'result'), 'Select', rules.at(-1)?.left === 1 ? `by rule ${rules.length}` : '', true)];
 }
 
 /** @param {Scene} scene @param {import('./types.js').Scores} scores */
-function buildScoringPhases({ layout: { columns }, parts }, scores) {
-  const whole = columns.filter((column) => column.whole_list);
-  const isReduced = parts.size > 0 && columns.every((column) => !column.normalizes || parts.has(getReduceKey(column)));
+function buildScoringPhases({ layout, parts }, scores) {
+  const mapped = layout.plugins.filter((plugin) => !plugin.whole_list).map(getScoreKey);
+  const whole = layout.plugins.filter((plugin) => plugin.whole_list);
+  const isReduced = parts.size > 0 && layout.plugins.every((plugin) => !plugin.normalizes || parts.has(getReduceKey(plugin)));
+  const isListed = whole.every((plugin) => parts.has(getListKey(plugin)));
   const about = `${scores.has_functions ? 'results[priority][node]' : 'Scores'} from 0 to ${scores.max_score}. ${parts.size ? describeTasks(scores) : ''}`;
   return [
-    buildPhase('Map, then Reduce', about, isReduced, 1 + columns.length - whole.length, scores.execution),
-    whole.length ? buildPhase(scores.has_functions ? 'Function' : 'Whole list', 'all nodes', whole.every((column) => parts.has(getListKey(column))), whole.length) : '',
-    buildPhase(scores.leaders ? 'Unsaved' : 'Sum, Select', parts.has(TOTALS) ? describeTotals(scores) : '', parts.has(TOTALS)),
+    buildPhase(place(layout, 'map', mapped.at(-1)), 'Map, then Reduce', about, isReduced, scores.execution),
+    whole.length ? buildPhase(place(layout, getScoreKey(whole[0]), getScoreKey(whole[whole.length - 1])), scores.has_functions ? 'Function' : 'Whole list', 'all nodes', isListed) : '',
+    buildPhase(place(layout, 'total'), scores.leaders ? 'Unsaved' : 'Sum, Select', parts.has(TOTALS) ? describeTotals(scores) : '', parts.has(TOTALS)),
   ];
 }
 
@@ -74,14 +79,14 @@ function buildLegend({ attempt, nodes }) {
 }
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
-function buildResultHeadings({ view: { scores, preemption, nodes }, layout: { mode, columns } }, buildWeight) {
+function buildResultHeadings({ view: { scores, preemption, nodes }, layout: { mode, plugins } }, buildWeight) {
   const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
   if (mode === 'forecast') return buildForecastHeadings();
   if (nodes[0]?.forecast) return [buildPlain('Difference', 'forecast')];
   if (mode === 'compact' || mode === 'step') return [buildPlain('Result', scores && 'total')];
   if (mode === 'no-fit') return [buildPlain('Filter', nodes.some(({ verdict }) => verdict?.is_short) ? 'hatched: what is missing' : ''), ...(preemption ? buildPreemptionHeadings(preemption) : [])];
   if (!scores) return ['Filter', 'Scores', 'Total'].map((name) => buildPlain(name));
-  const headings = columns.map((column) =>
+  const headings = plugins.map((column) =>
     buildHeading(
       { class: 'rows-column', 'data-framed': hasTask(column), title: column.name },
       h('span', { class: 'rows-plugin' }, worded(column.title)),

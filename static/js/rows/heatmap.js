@@ -1,6 +1,7 @@
 // @ts-check
 // The Plotly heatmaps of the rows, with their cells' edges in the px of layout.js. Pure.
-import { CELL_INSET, FIRST_SCORE, RAW_SHARE, sum } from './layout.js';
+import { getLeft, getScoreKey, getWidth } from './columns.js';
+import { CELL_INSET, RAW_SHARE } from './layout.js';
 import { SHADES, computeShade, hasTask, readScore } from './score-cells.js';
 
 /** @typedef {{token: (name: string) => string, heat: (string | number)[][]}} Look */
@@ -25,17 +26,18 @@ function fillGaps(spans) {
 }
 
 /** @param {import('./types.js').Layout} layout */
-function listColumnSpans({ columns, widths }) {
-  return columns.map((column, at) => {
-    const [left, inset] = [sum(widths.slice(0, FIRST_SCORE + at)), hasTask(column) ? CELL_INSET : 0];
-    return { column, from: left + inset, to: left + widths[FIRST_SCORE + at] - inset, isRaw: false };
+function listColumnSpans(layout) {
+  return layout.plugins.map((column) => {
+    const key = getScoreKey(column);
+    const [left, inset] = [getLeft(layout, key), hasTask(column) ? CELL_INSET : 0];
+    return { column, from: left + inset, to: left + getWidth(layout, key) - inset, isRaw: false };
   });
 }
 
 /** The heatmap under the figures of the rows, or null if no row has any. @param {import('./types.js').Scene} scene @param {Look} look */
 export function buildRowsFigure({ view: { scores }, layout, parts }, look) {
   const lines = layout.lines.flatMap((line) => (line.kind === 'node' && line.node.place !== undefined ? [{ node: line.node, from: line.top, to: line.top + line.height }] : []));
-  if (!scores || !layout.columns.length || !lines.length || !parts.size) return null;
+  if (!scores || !layout.plugins.length || !lines.length || !parts.size) return null;
   const halves = listColumnSpans(layout).flatMap((span) => {
     const middle = span.from + (span.to - span.from) * RAW_SHARE;
     return span.column.normalizes ? [{ ...span, to: middle, isRaw: true }, { ...span, from: middle }] : [span];

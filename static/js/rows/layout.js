@@ -1,5 +1,6 @@
 // @ts-check
 // Where the columns and lines of the rows are, in px at the default font size. The HTML and the heatmap both follow it. Pure.
+import { getScoreKey, sum } from './columns.js';
 import { listColumns } from './parts.js';
 
 /** @typedef {import('./types.js').RowsView} RowsView */
@@ -8,7 +9,6 @@ import { listColumns } from './parts.js';
 /** @typedef {import('./types.js').Mode} Mode */
 /** @typedef {import('./types.js').Layout} Layout */
 
-export const FIRST_SCORE = 4; // the index of its column, after node, bar, filter and map
 export const [CELL_INSET, RAW_SHARE] = [3, 0.38]; // of a column that has a task of its own
 const END_GAP = 16; // before each bar of a forecast, as in node-rows.css
 const DIFFERENCE = 184;
@@ -21,8 +21,6 @@ const LETTER = 7.4;
 
 /** @param {number} least @param {number} value @param {number} most */
 const clamp = (least, value, most) => Math.floor(Math.max(least, Math.min(value, most)));
-/** @param {number[]} values */
-export const sum = (values) => values.reduce((total, value) => total + value, 0);
 /** @param {number} px */
 export const toRem = (px) => `${px / 16}rem`;
 /** A node's name without what all names share. @param {RowsView} view @param {string} name */
@@ -31,10 +29,11 @@ export const shortenName = ({ prefix, suffix }, name) => (name.startsWith(prefix
 /** @param {RowsView} view @param {{width: number, height: number}} room @param {boolean} hasAllScores @returns {Layout} */
 export function computeLayout(view, { width, height }, hasAllScores) {
   const mode = chooseMode(view, width);
-  const columns = mode === 'scores' && view.scores ? listColumns(view.scores) : [];
+  const plugins = mode === 'scores' && view.scores ? listColumns(view.scores) : [];
   const fitting = view.is_grouped ? MIN_ROW : (height - AROUND_ROWS) / view.nodes.length;
   const rowHeight = mode === 'compact' ? MAX_ROW : clamp(MIN_ROW, fitting || 0, MAX_ROW);
-  return { mode, columns, widths: computeWidths(view, mode, columns, width), lines: listLines(view, mode, rowHeight, hasAllScores) };
+  const columns = Object.entries(computeWidths(view, mode, plugins, width)).map(([key, px]) => ({ key, width: Math.floor(px) }));
+  return { mode, columns, plugins, lines: listLines(view, mode, rowHeight, hasAllScores) };
 }
 
 /** @param {Layout} layout @param {number} height */
@@ -48,36 +47,37 @@ function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
   return attempt.passed === 0 ? 'no-fit' : 'unscored';
 }
 
-/** @param {RowsView} view @param {Mode} mode @param {Layout['columns']} columns @param {number} width */
-function computeWidths(view, mode, columns, width) {
-  if (mode === 'compact') return [0.36, 0.35, 0.29].map((share) => Math.floor(share * width));
+/** The mode's columns, from left to right. @param {RowsView} view @param {Mode} mode @param {Layout['plugins']} plugins @param {number} width @returns {Record<string, number>} */
+function computeWidths(view, mode, plugins, width) {
+  if (mode === 'compact') return { name: 0.36 * width, bar: 0.35 * width, result: 0.29 * width };
   const letters = Math.max(0, ...view.nodes.map(({ name }) => shortenName(view, name).length));
   const name = clamp(width * 0.14, letters * LETTER + 12, width * 0.22);
-  const least = columns.map((column) => (column.normalizes ? 74 : column.whole_list || column.weight > 99 ? 66 : 54));
+  const least = plugins.map((plugin) => (plugin.normalizes ? 74 : plugin.whole_list || plugin.weight > 99 ? 66 : 54));
   const scores = Math.max(sum(least), view.is_classic ? CLASSIC_SCORES : USUAL_SCORES);
   const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);
   const rest = width - name - bar;
-  if (mode === 'step') return [name, bar, rest];
-  if (mode === 'forecast') return [name, ...divideForecast(bar, width - name)];
-  if (mode === 'unscored') return [name, bar, FILTER, rest - FILTER - TOTAL, TOTAL];
-  if (mode === 'no-fit') return [name, bar, ...divideNoFit(view, rest)];
+  if (mode === 'step') return { name, bar, result: rest };
+  if (mode === 'forecast') return { name, ...divideForecast(bar, width - name) };
+  if (mode === 'unscored') return { name, bar, filter: FILTER, map: rest - FILTER - TOTAL, total: TOTAL };
+  if (mode === 'no-fit') return { name, bar, ...divideNoFit(view, rest) };
   const stretch = Math.max(1, (rest - FILTER - MAP - TOTAL) / sum(least));
-  return [name, bar, FILTER, MAP, ...least.map((px) => Math.floor(px * stretch)), TOTAL];
+  const scored = Object.fromEntries(plugins.map((plugin, at) => [getScoreKey(plugin), least[at] * stretch]));
+  return { name, bar, filter: FILTER, map: MAP, ...scored, total: TOTAL };
 }
 
-/** The widths of three bars to one scale, and of their difference. @param {number} widest @param {number} width */
+/** Three bars to one scale, and their difference. @param {number} widest @param {number} width */
 function divideForecast(widest, width) {
   const bar = clamp(MIN_BAR, (width - DIFFERENCE - 2 * END_GAP) / 3, widest);
-  return [bar, bar + END_GAP, bar + END_GAP, width - 3 * bar - 2 * END_GAP];
+  return { bar, without: bar + END_GAP, with: bar + END_GAP, difference: width - 3 * bar - 2 * END_GAP };
 }
 
-/** The widths of Filter and of the preemption's columns. @param {RowsView} view @param {number} width */
+/** Filter and the preemption's columns. @param {RowsView} view @param {number} width @returns {Record<string, number>} */
 function divideNoFit({ preemption }, width) {
-  if (!preemption) return [width];
-  const rules = preemption.rules.map(() => Math.min(RULE, Math.floor(330 / preemption.rules.length)));
-  const fixed = preemption.nominated ? [...rules, 76] : [];
-  const half = Math.max(100, Math.floor((width - sum(fixed)) / 2));
-  return [half, half, ...fixed];
+  if (!preemption) return { filter: width };
+  const rules = preemption.rules.map((_, at, all) => [`rule ${at + 1}`, Math.min(RULE, Math.floor(330 / all.length))]);
+  const fixed = preemption.nominated ? { ...Object.fromEntries(rules), result: 76 } : {};
+  const half = Math.max(100, (width - sum(Object.values(fixed))) / 2);
+  return { filter: half, victims: half, ...fixed };
 }
 
 /** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {boolean} hasAllScores */

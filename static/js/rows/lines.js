@@ -2,9 +2,10 @@
 // The lines of the grid: a node from its name to its result, or a group of nodes.
 import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
-import { buildCell, buildHiddenText, spanColumns } from './cells.js';
+import { buildCell, buildHiddenText } from './cells.js';
+import { LAST, getWidth, span } from './columns.js';
 import { buildForecastCells } from './forecast.js';
-import { FIRST_SCORE, shortenName, toRem } from './layout.js';
+import { shortenName, toRem } from './layout.js';
 import { buildPodBar } from './pod-bar.js';
 import { buildPreemptionCells } from './preemption.js';
 import { buildReduceCells, buildScoreCells, buildTotal } from './score-cells.js';
@@ -14,13 +15,12 @@ import { buildReduceCells, buildScoreCells, buildTotal } from './score-cells.js'
 /** @typedef {import('./types.js').Group} Group */
 
 export const [PAGE_ROWS, MAX_ROWS] = [24, 200]; // of an open group, as in dashboard/rows/views.py
-const NARROW_OVERFLOW = 16; // px
 /** @type {Record<string, string>} */
 const SIGNS = { passed: '✓', rejected: '✕', unexamined: '–' };
 
 /** @param {Scene} scene @param {import('./types.js').Line} line */
 export function buildLine(scene, line) {
-  const { view: { scores }, layout: { widths }, chosen } = scene;
+  const { view: { scores }, layout, chosen } = scene;
   const props = { role: 'row', class: 'rows-line', 'data-kind': line.kind, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
@@ -30,37 +30,38 @@ export function buildLine(scene, line) {
   }
   if (line.kind === 'reduce') {
     const about = scores?.algorithms.some((column) => column.normalizes) && `one task per ${scores.is_classic ? 'priority' : 'plugin'} →`;
-    return h('div', props, buildCell(spanColumns(FIRST_SCORE), h('small', { class: 'push' }, about)), scores && buildReduceCells(scene, scores));
+    return h('div', props, buildCell(span(layout, 'name', 'map'), h('small', { class: 'push' }, about)), scores && buildReduceCells(scene, scores));
   }
   const { group } = line;
   if (line.kind === 'group') return h('div', { ...props, 'data-verdict': group.state }, buildGroupCells(scene, group));
   if (line.kind === 'heatmap') {
     const about = `All ${plural(scores?.feasible ?? 0, 'scored node')}, from the best down to the worst →`;
-    return h('div', props, buildCell(spanColumns(FIRST_SCORE), h('small', { class: 'push' }, about)));
+    return h('div', props, buildCell(span(layout, 'name', 'map'), h('small', { class: 'push' }, about)));
   }
   const [rest, canGrow] = [group.count - group.nodes.length, group.nodes.length < MAX_ROWS];
   const text = canGrow ? `Show more (${count(rest)} left)` : `Find a node to see any of the other ${count(rest)}.`;
-  return h('div', props, buildCell({ ...spanColumns(widths.length), class: canGrow ? 'rows-link' : 'dim', 'data-action': canGrow && 'more' }, text));
+  return h('div', props, buildCell({ ...span(layout, 'name', LAST), class: canGrow ? 'rows-link' : 'dim', 'data-action': canGrow && 'more' }, text));
 }
 
 /** @param {Scene} scene @param {Group} group */
 function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) {
-  const { view: { scores }, layout: { mode, widths } } = scene;
-  const props = { 'data-action': 'group', 'data-group': key, 'aria-expanded': String(nodes.length > 0), title: text, ...spanColumns(mode === 'compact' ? 3 : 2) };
+  const { view: { scores }, layout } = scene;
+  const { mode } = layout;
+  const props = { 'data-action': 'group', 'data-group': key, 'aria-expanded': String(nodes.length > 0), title: text, ...span(layout, 'name', mode === 'compact' ? LAST : 'bar') };
   const label = buildCell(props, icon(nodes.length ? 'down' : 'right', 'icon-s'), h('b', {}, count(size)), ' ', h('span', { class: 'clip' }, state === 'rejected' ? `rejected: ${text}` : text));
   if (mode === 'compact' || !state) return [label];
-  const buildNote = (/** @type {number} */ first) => buildCell({ class: 'rows-text', ...spanColumns(widths.length - first) }, h('span', { class: 'clip' }, sentence(note)));
-  if (mode === 'no-fit') return [label, buildNote(2)];
-  const sign = buildCell({ class: 'rows-verdict', 'aria-label': state }, SIGNS[state]);
+  const buildNote = (/** @type {string} */ first) => buildCell({ class: 'rows-text', ...span(layout, first, LAST) }, h('span', { class: 'clip' }, sentence(note)));
+  if (mode === 'no-fit') return [label, buildNote('filter')];
+  const sign = buildCell({ class: 'rows-verdict', 'aria-label': state, ...span(layout, 'filter') }, SIGNS[state]);
   if (state === 'passed' && scores) return [label, sign, buildCell({}), ...buildReduceCells(scene, scores)];
-  return [label, sign, buildNote(3)];
+  return [label, sign, buildNote('map')];
 }
 
 /** A node's state stands beside a short name, and else before its labels. @param {Scene} scene @param {NodeRow} node */
-function buildName({ view, layout: { widths } }, { name, facts, flags, taints, forecast }) {
+function buildName({ view, layout }, { name, facts, flags, taints, forecast }) {
   const [short, state] = [shortenName(view, name), flags.join(', ')];
   const flag = state && h('small', { class: 'rows-flag' }, state);
-  const isBeside = short.length * 7.4 + state.length * 5.8 + 10 < widths[0];
+  const isBeside = short.length * 7.4 + state.length * 5.8 + 10 < getWidth(layout, 'name');
   return buildCell(
     { role: 'rowheader', class: 'rows-node', 'data-action': forecast?.exists !== false && 'node', title: [name, ...flags, ...facts, ...taints].join('\n') },
     h('span', { class: 'clip' }, h('span', { class: 'rows-name' }, short), ' ', isBeside && flag),
@@ -69,17 +70,22 @@ function buildName({ view, layout: { widths } }, { name, facts, flags, taints, f
   );
 }
 
+/** The px that hatching may take beyond the bar. @param {Scene['layout']} layout */
+function computeOverflow(layout) {
+  if (layout.mode === 'no-fit') return getWidth(layout, 'filter') - 8;
+  return layout.mode === 'compact' ? 6 : 16;
+}
+
 /** @param {Scene} scene @param {NodeRow} node */
-function buildBar({ view, layout: { mode, widths }, chosen }, { name, bar, verdict, forecast }) {
+function buildBar({ view, layout, chosen }, { name, bar, verdict, forecast }) {
   if (forecast?.exists === false) return buildCell({ class: 'dim' }, 'no such node');
   const { attempt, preemption } = view;
   const isPlaced = name === chosen && !preemption && attempt?.phase === 'Bind';
-  const hatched = { 'no-fit': widths[2] - 8, compact: 6 }[/** @type {string} */ (mode)] ?? NARROW_OVERFLOW;
   const options = {
-    width: widths[1],
+    width: getWidth(layout, 'bar'),
     incoming: isPlaced || verdict?.state === 'passed' || verdict?.is_short ? attempt?.pod : undefined,
     isPlaced,
-    overflow: verdict?.is_short ? hatched : 0,
+    overflow: verdict?.is_short ? computeOverflow(layout) : 0,
     owner: attempt?.pod.owner,
     isMuted: view.is_grouped && Boolean(attempt),
     showsPriority: Boolean(preemption),
@@ -91,18 +97,19 @@ function buildBar({ view, layout: { mode, widths }, chosen }, { name, bar, verdi
 
 /** @param {Scene} scene @param {NodeRow} node */
 function buildResults(scene, node) {
-  const { view: { attempt, scores, preemption }, layout: { mode, widths }, chosen } = scene;
+  const { view: { attempt, scores, preemption }, layout, chosen } = scene;
+  const { mode } = layout;
   const { verdict, change = '', name } = node;
-  if (node.forecast) return buildForecastCells(scene.layout, node.forecast);
+  if (node.forecast) return buildForecastCells(layout, node.forecast);
   if (!attempt) return [buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null }, change && h('span', {}, sentence(change)))];
-  if (!verdict) return [buildCell(spanColumns(widths.length - 2), buildHiddenText('no verdict'))];
+  if (!verdict) return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];
   const isPassed = verdict.state === 'passed';
   const opens = { 'data-action': attempt.number > 0 && 'filters', title: [verdict.filter, verdict.text].filter(Boolean).join(': ') };
   const reason = buildCell({ class: 'rows-text rows-reason', ...opens }, h('span', {}, verdict.text));
   if (mode === 'compact') return [isPassed && scores?.rows.totals ? buildTotal(scene, scores, node) : reason];
-  if (mode === 'no-fit') return [reason, ...(preemption ? buildPreemptionCells(preemption, node) : [])];
+  if (mode === 'no-fit') return [reason, ...(preemption ? buildPreemptionCells(layout, preemption, node) : [])];
   const sign = buildCell({ class: 'rows-verdict', 'aria-label': `${name}, Filter: ${verdict.state}`, ...opens }, SIGNS[verdict.state]);
-  if (!isPassed) return [sign, buildCell({ class: 'rows-band', ...opens, ...spanColumns(widths.length - 3) }, h('span', { class: 'clip' }, verdict.text), ' ', h('small', {}, verdict.filter))];
+  if (!isPassed) return [sign, buildCell({ class: 'rows-band', ...opens, ...span(layout, 'map', 'total') }, h('span', { class: 'clip' }, verdict.text), ' ', h('small', {}, verdict.filter))];
   if (scores) return [sign, ...buildScoreCells(scene, scores, node)];
   return [sign, buildCell({ class: 'rows-text dim' }, h('span', {}, attempt.note)), buildCell({ class: 'rows-total' }, h('small', {}, name === chosen && 'chosen'))];
 }

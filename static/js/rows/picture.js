@@ -3,10 +3,11 @@
 import { look } from '../charts/plot.js';
 import { h, setProps } from '../dom.js';
 import { morph, morphInert } from '../morph.js';
+import { getLeft, getWidth, place, sum } from './columns.js';
 import { GridCursor } from './cursor.js';
 import { buildHeadings, buildPhases, buildTitle } from './head.js';
 import { buildAllScoresFigure, buildRowsFigure } from './heatmap.js';
-import { computeLayout, fitsHeight, sum, toRem } from './layout.js';
+import { computeLayout, fitsHeight, toRem } from './layout.js';
 import { buildLine } from './lines.js';
 import { buildOutcome, buildSummary } from './outcome.js';
 import { WINNER } from './parts.js';
@@ -68,7 +69,9 @@ export class RowsPicture {
     // Plotly goes first: it measures the page, which is cheap only before the rows change.
     this.plots[0].show(isPassing ? null : buildRowsFigure(scene, look()));
     this.plots[1].show(getAllScores && buildAllScoresFigure(scene, getAllScores(), look()));
-    const style = `--width: ${toRem(sum(layout.widths))}; --columns: ${layout.widths.map(toRem).join(' ')}; --left: ${toRem(sum(layout.widths.slice(0, 2)))};`;
+    const widths = layout.columns.map(({ width }) => width);
+    const style = `--width: ${toRem(sum(widths))}; --columns: ${widths.map(toRem).join(' ')}; --left: ${toRem(getLeft(layout, 'bar') + getWidth(layout, 'bar'))};`;
+    setProps(this.tools, { style: place(layout, 'name', layout.mode === 'compact' ? 'result' : 'bar') });
     setProps(this.sheet, { style, 'data-mode': layout.mode });
     setProps(this.grid, { hidden: !view.nodes.length && !view.is_grouped });
     setProps(this.summary, { 'data-beside': layout.mode === 'step' && !view.nodes.some(({ change }) => change) });

@@ -2,7 +2,7 @@
 // A node's pods to scale, in a thick and a thin bar. dashboard/rows/bars.py gives the data.
 import { h } from '../dom.js';
 import { count, splitKey } from '../format.js';
-import { sum } from './layout.js';
+import { sum } from './columns.js';
 
 /** @typedef {import('./types.js').BarPod} BarPod */
 /**

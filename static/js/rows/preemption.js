@@ -2,7 +2,8 @@
 // A preemption in place of the scores: each node's victims, what the rules compared, and why one node was nominated.
 import { h, sentence } from '../dom.js';
 import { plural, splitKey } from '../format.js';
-import { buildCell, buildHeading, buildHiddenText, buildOrdinal, spanColumns } from './cells.js';
+import { buildCell, buildHeading, buildHiddenText, buildOrdinal } from './cells.js';
+import { LAST, span } from './columns.js';
 
 /** @typedef {import('./types.js').Preemption} Preemption */
 
@@ -13,11 +14,11 @@ export function buildPreemptionHeadings({ rules, nominated }) {
   return [buildHeading({ class: 'rows-text' }, 'Victims'), ...headings, buildHeading({}, buildHiddenText('Result'))];
 }
 
-/** @param {Preemption} preemption @param {import('./types.js').NodeRow} node */
-export function buildPreemptionCells({ rules, nominated }, { name, preemption }) {
+/** @param {import('./types.js').Layout} layout @param {Preemption} preemption @param {import('./types.js').NodeRow} node */
+export function buildPreemptionCells(layout, { rules, nominated }, { name, preemption }) {
   if (!preemption) return [];
   const { victims, text, measures } = preemption;
-  if (!victims.length) return [buildCell({ class: 'rows-text dim', title: text, ...spanColumns(nominated ? rules.length + 2 : 1) }, h('span', {}, text))];
+  if (!victims.length) return [buildCell({ class: 'rows-text dim', title: text, ...span(layout, 'victims', LAST) }, h('span', {}, text))];
   const isNominated = name === nominated;
   const names = victims.length > 2 ? plural(victims.length, 'victim') : victims.map((key) => splitKey(key)[1]).join(', ');
   return [

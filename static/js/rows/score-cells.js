@@ -2,7 +2,8 @@
 // The scoring part of the rows: a Map task for each row, the figures on the heatmap, the totals, and a Reduce task for each column.
 import { h } from '../dom.js';
 import { count, milliseconds } from '../format.js';
-import { buildCell, buildHiddenText, buildOrdinal, spanColumns } from './cells.js';
+import { buildCell, buildHiddenText, buildOrdinal } from './cells.js';
+import { getScoreKey, span } from './columns.js';
 import { TOTALS, WINNER, getListKey, getRangeKey, getReduceKey, getTaskKey } from './parts.js';
 
 /** @typedef {import('./types.js').Scene} Scene */
@@ -36,11 +37,11 @@ export function readScore(scores, parts, node, column) {
 
 /** @param {Scene} scene @param {Scores} scores @param {NodeRow} node */
 export function buildScoreCells(scene, scores, node) {
-  const { parts, layout: { columns } } = scene;
+  const { parts, layout: { plugins } } = scene;
   const index = findRange(scores, node);
-  const hasMap = index >= 0 && columns.some((column) => !column.whole_list);
+  const hasMap = index >= 0 && plugins.some((column) => !column.whole_list);
   const task = hasMap && buildTask(scores, parts, getRangeKey(scores.ranges[index]), `map ${index}`);
-  return [buildCell({ class: 'rows-map' }, task), ...columns.map((column) => buildScore(scores, parts, node, column)), buildTotal(scene, scores, node)];
+  return [buildCell({ class: 'rows-map' }, task), ...plugins.map((column) => buildScore(scores, parts, node, column)), buildTotal(scene, scores, node)];
 }
 
 /** @param {Scores} scores @param {Set<string>} parts @param {NodeRow} node @param {Column} column */
@@ -81,14 +82,14 @@ function buildTask({ tasks }, parts, key, text) {
 }
 
 /** The cells below the score columns. @param {Scene} scene @param {Scores} scores */
-export function buildReduceCells({ parts, layout: { columns } }, scores) {
-  const reducing = columns.filter((column) => column.normalizes);
-  const plain = columns.filter((column) => !hasTask(column));
+export function buildReduceCells({ parts, layout }, scores) {
+  const reducing = layout.plugins.filter((column) => column.normalizes);
+  const plain = layout.plugins.filter((column) => !hasTask(column));
   const final = h('span', {}, plain.length > 2 ? 'no reduce: the raw score is final' : 'no reduce');
-  return columns.map((column) => {
-    if (!hasTask(column)) return column === plain[0] && buildCell({ class: 'rows-final', ...spanColumns(plain.length) }, final);
+  return layout.plugins.map((column) => {
+    if (!hasTask(column)) return column === plain[0] && buildCell({ class: 'rows-final', ...span(layout, getScoreKey(column), getScoreKey(plain[plain.length - 1])) }, final);
     return buildCell(
-      { class: 'rows-reduce', 'data-framed': true },
+      { class: 'rows-reduce', 'data-framed': true, ...span(layout, getScoreKey(column)) },
       column.whole_list && buildTask(scores, parts, getListKey(column), scores.has_functions ? 'function' : 'map all'),
       column.normalizes && buildTask(scores, parts, getReduceKey(column), `reduce ${reducing.indexOf(column)}`),
     );

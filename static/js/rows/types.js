@@ -26,6 +26,6 @@
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
  * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'forecast'} Mode
- * @typedef {{mode: Mode, widths: number[], columns: Column[], lines: Line[]}} Layout
+ * @typedef {{mode: Mode, columns: {key: string, width: number}[], plugins: Column[], lines: Line[]}} Layout
  */
 export {};
