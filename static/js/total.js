@@ -5,9 +5,9 @@
 export function totalOf({ algorithms, rows, leaders }, node) {
   const [row, totals] = [rows.names.indexOf(node), rows.totals ?? []];
   const best = Math.max(...totals);
-  const parts = algorithms.map(({ name, weight }, at) => {
+  const parts = algorithms.map(({ name, title, weight }, at) => {
     const normalized = rows.normalized[at]?.[row] ?? 0;
-    return { name, weight, normalized, weighted: normalized * weight };
+    return { name, title, weight, normalized, weighted: normalized * weight };
   });
   const tied = totals.filter((total) => total === best).length > 1;
   return { node, total: totals[row], rank: rows.rank?.[row], behind: best - totals[row], tied, isPreview: Boolean(leaders), parts };

@@ -60,7 +60,7 @@ def test_a_total_opens_to_its_formula(visit, cluster, writer):
     card = page.locator("explain-card")
     expect(card).to_contain_text("Rank 1")
     expect(card.locator(".total-figure")).to_have_text(total.inner_text())
-    parts = [int(one) for one in card.locator(".total-parts .cell-open").all_inner_texts()]
+    parts = [int(one) for one in card.locator(".explain-part b").all_inner_texts()]
     assert sum(parts) == int(total.inner_text())
     card.get_by_title("Explain NodeResourcesFit").click()
     expect(card.locator(".formula-step").first).to_be_visible()

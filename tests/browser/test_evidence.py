@@ -80,12 +80,17 @@ def test_a_cell_is_explained_by_keyboard_down_to_its_score(visit, cluster, site)
     card = page.locator("explain-card")
     expect(card).to_contain_text("NodeResourcesFit")
     expect(card).to_contain_text(cycle["rows"]["names"][0])
-    for part, layer in (("Map", "raw"), ("Reduce", "normalized"), ("Weight", "weighted")):
-        number = str(cycle["rows"][layer][fit][0])
-        section = card.locator(".explain-part", has=page.get_by_role("heading", name=part, exact=True))
-        expect(section.locator("header b")).to_have_text(number)
-        expect(section.locator(".formula-step").last.locator("> :last-child")).to_have_text(number)
+    raw, normalized, weighted = (cycle["rows"][layer][fit][0] for layer in ("raw", "normalized", "weighted"))
+    expect(card.locator(".formula-step").last.locator("> :last-child")).to_have_text(str(raw))
+    expect(card.locator(".explain-part")).to_contain_text(["Map", "None", f"{normalized} × 1 = {weighted}"])
+    selected = page.locator(".rows-body [aria-selected]")
+    expect(selected).to_have_attribute("data-plugin", "NodeResourcesFit")
+    expect(selected).to_be_in_viewport(ratio=1)
+    assert selected.bounding_box()["y"] + selected.bounding_box()["height"] <= card.bounding_box()["y"]
+    page.get_by_label(f"{cycle['winner']}, Filter").press("Enter")
     expect(card).to_contain_text("passed")
+    page.keyboard.press("Escape")
+    expect(selected).to_have_count(0)
 
 
 def test_single_letters_can_be_switched_off(visit, cluster):

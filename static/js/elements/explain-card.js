@@ -1,71 +1,70 @@
-// A score, opened: raw, normalized, times its weight, each with the sum that led there; then what let the node pass.
-import { h, icon, redraw, sentence } from '../dom.js';
-import { totalCard } from './total-card.js';
+// @ts-check
+// The arithmetic of one cell of the rows: a score from Map to Weight, a total's parts, or a node's filters.
+import { h, redraw, sentence, worded } from '../dom.js';
+import { count } from '../format.js';
 import { filterSteps } from './filter-steps.js';
 import { ledger } from './step-ledger.js';
 
-const HINT = 'Select a score or total to see its calculation.';
-const UNEXAMINED = 'The cycle did not examine this node. The filters would have said:';
+/** @typedef {Record<string, any>} Explained `ExplainedCell` or `ExplainedNode` of dashboard/cycles/schemas.py, as far as it has loaded */
+/** @typedef {ReturnType<typeof import('../total.js').totalOf>} Total */
 
-const figure = (number) => String(number).replace('-', '−');
+/** @param {number} value */
+const formatSigned = (value) => String(value).replace('-', '−');
 
-class ExplainCard extends HTMLElement {
+export class ExplainCard extends HTMLElement {
+  /** @type {(plugin?: string) => void} shows another score of the node, or its total */
+  open = () => {};
+
+  /** @param {{explained: Explained}} state */
   update({ explained }) {
-    const key = explained ?? null;
-    if (key === this.drawn) return;
-    this.drawn = key;
-    this.classList.add('explain-card');
-    if (!key) return this.replaceChildren(h('h3', {}, 'Explain'), h('p', { class: 'soft' }, HINT));
-    if (key.total) return redraw(this, ...totalCard(key.total, (name) => this.open(key.node, name)));
-    const up = h('button', { class: 'button button-quiet push', type: 'button', onclick: () => this.open(key.node) }, icon('up', 'icon-s'), 'Total');
-    const head = h(
-      'div',
-      { class: 'explain-card-head' },
-      h('h3', {}, key.algorithm ?? 'Filter'),
-      h('span', { class: 'mono dim' }, key.node),
-      key.hasTotal && up,
-    );
-    if (key.verdict) return this.replaceChildren(head, key.verdict === 'not_reached' ? h('p', { class: 'soft' }, UNEXAMINED) : '', filterSteps(key.filters));
-    if (key.error) return this.replaceChildren(head, h('p', { class: 'no', role: 'alert' }, key.error));
-    if (!key.steps) return this.replaceChildren(head, ...[80, 60].map((width) => h('div', { class: `skeleton skeleton-${width}` })));
-    return this.replaceChildren(head, layers(key), key.about ? h('p', { class: 'soft' }, sentence(key.about)) : '', ...parts(key));
+    const { node, algorithm, title = algorithm, total } = explained;
+    const subject = total ? 'Total' : title ?? 'Filter';
+    const head = h('div', { class: 'explain-head' }, h('h3', {}, h('b', {}, worded(subject)), ` on ${node}`), h('small', {}, describeSubject(explained)));
+    redraw(this, head, total ? buildTotal(total, this.open) : buildBody(explained, this.open));
   }
 }
 
-// raw → normalised → × weight: what goes in on the left, what counts on the right.
-const layers = ({ raw, normalized, weighted, weight }) =>
-  h(
-    'div',
-    { class: 'layers' },
-    layer('raw', raw),
-    h('i', { 'aria-hidden': 'true' }, '→'),
-    layer('reduced', normalized),
-    h('i', { 'aria-hidden': 'true' }, '→'),
-    layer(`× ${weight}`, weighted),
-  );
-
-const layer = (text, value) =>
-  h('div', {}, h('small', {}, text), h('b', {}, value === null ? '–' : figure(value)));
-
-function parts(key) {
-  const { raw_min: low, raw_max: high } = key;
-  const range = low === high ? 'the same on every node' : `${figure(low)} to ${figure(high)} across nodes`;
-  const found = [part(key.is_function ? 'Function' : 'Map', range, key.raw, key.steps)];
-  if (key.normalized !== null && !key.is_function) found.push(part('Reduce', reduced(key), key.normalized, key.reduce));
-  if (key.weighted !== null) found.push(part('Weight', 'that the cycle ran with', key.weighted, key.weigh));
-  found.push(h('section', { class: 'explain-part' }, h('header', {}, h('h4', {}, 'Filter')), filterSteps(key.filters)));
-  return found;
+/** @param {Explained} explained */
+function describeSubject({ algorithm, about, total, verdict }) {
+  if (total) return describeRank(total);
+  if (verdict === 'not_reached') return 'The cycle did not examine this node. This is what the filters would have said.';
+  return [algorithm, ...sentence(about ? `. ${about}` : '')];
 }
 
-// An algorithm without reduce has one line, which says so.
-const reduced = (cell) => (cell.reduce.length > 1 ? `to 0–${cell.max_score}` : '');
+/** @param {Total} total */
+function describeRank({ rank, behind, tied, isPreview }) {
+  const lead = tied ? 'tied for the highest' : 'the highest';
+  return `Rank ${rank}${isPreview ? ' with the unsaved weights' : ''}, ${behind ? `${count(behind)} below the highest` : lead}`;
+}
 
-const part = (name, how, result, steps) =>
-  h(
-    'section',
-    { class: 'explain-part' },
-    h('header', {}, h('h4', {}, name), h('span', { class: 'dim' }, how), h('b', {}, figure(result))),
-    steps.length ? ledger(`${name}, step by step`, steps) : '',
+/** @param {Total} total @param {ExplainCard['open']} open */
+function buildTotal({ total, parts }, open) {
+  const terms = parts.map(({ name, title, weight, normalized, weighted }) =>
+    h('button', { class: 'explain-part', type: 'button', title: `Explain ${name}`, onclick: () => open(name) }, h('span', {}, title), ' ', h('span', { class: 'mono' }, `${normalized} × ${weight} = `, h('b', {}, weighted))),
   );
+  return h('div', { class: 'explain-terms' }, terms, h('p', { class: 'total-figure' }, count(total)));
+}
+
+/** @param {Explained} cell @param {ExplainCard['open']} open */
+function buildBody(cell, open) {
+  if (cell.verdict) return filterSteps(cell.filters);
+  if (cell.error) return h('p', { class: 'no', role: 'alert' }, cell.error);
+  if (!cell.steps) return h('div', { class: 'skeleton skeleton-60' });
+  const [low, high] = [cell.raw_min, cell.raw_max].map(formatSigned);
+  const range = low === high ? `${low} on every scored node` : `${low} to ${high} across nodes`;
+  const parts = [buildPart(cell.is_function ? 'Function' : 'Map', range, cell.steps.length ? cell.steps : formatSigned(cell.raw))];
+  if (cell.normalized === null) return h('div', { class: 'explain-parts' }, parts);
+  if (cell.normalizes ?? cell.reduce.length > 1) parts.push(buildPart('Reduce', `to 0–${cell.max_score}`, cell.reduce));
+  else if (!cell.is_function) parts.push(buildPart('Reduce', '', 'None: the raw score is final.', true));
+  const weight = buildPart('Weight', '', h('span', { class: 'mono' }, `${cell.normalized} × ${cell.weight} = `, h('b', {}, cell.weighted)));
+  if (cell.hasTotal) weight.append(h('button', { class: 'rows-link', type: 'button', onclick: () => open() }, 'Total'));
+  return h('div', { class: 'explain-parts' }, parts, weight);
+}
+
+/** @param {string} name @param {string} note @param {object[] | string | Node} content steps, or what stands in their place */
+function buildPart(name, note, content, isIdle = false) {
+  const body = Array.isArray(content) ? ledger(`${name}, step by step`, content) : h('p', {}, content);
+  return h('div', { class: 'explain-part', 'data-idle': isIdle }, h('div', {}, h('h4', {}, name), ' ', h('small', {}, note)), body);
+}
 
 customElements.define('explain-card', ExplainCard);

@@ -7,7 +7,7 @@ import { count } from '../format.js';
 import { lostTasks } from '../lost-tasks.js';
 import { morph } from '../morph.js';
 import { RowMenu } from '../rows/actions.js';
-import { ScoreDrawer } from '../rows/drawer.js';
+import { ScoreDock } from '../rows/dock.js';
 import { PAGE_ROWS } from '../rows/lines.js';
 import { RowsLoader } from '../rows/loader.js';
 import { listLeading, listNodes, overlayPreview, overlayProgress } from '../rows/overlays.js';
@@ -41,14 +41,14 @@ export class NodeRows extends HTMLElement {
   loader = new RowsLoader(() => this.render());
   replay = new Replay(() => this.render());
   picture = /** @type {RowsPicture} */ ({});
-  drawer = /** @type {ScoreDrawer} */ ({});
+  dock = /** @type {ScoreDock} */ ({});
   menu = /** @type {RowMenu} */ ({});
   notes = h('p', { class: 'rows-notes' });
   search = h('input', { class: 'input rows-find', type: 'search', placeholder: 'Find a node', 'aria-label': 'Find a node', hidden: true });
 
   connectedCallback() {
     this.picture = new RowsPicture(this, () => this.render());
-    this.drawer = new ScoreDrawer(this);
+    this.dock = new ScoreDock(this.picture, (selection) => this.select(selection));
     this.menu = new RowMenu(this, (command) => send(this.store, this.base, command));
     this.picture.tools.append(...this.querySelectorAll('#board-edit'), this.search);
     this.picture.grid.after(...this.querySelectorAll('.rows-empty'));
@@ -81,7 +81,7 @@ export class NodeRows extends HTMLElement {
       this.position = position;
       this.opened = isMirror() ? { ...this.opened, isToday: false } : CLOSED;
       this.isGradual = state.byPhase && Boolean(this.scene?.view.attempt) && cycle?.number === previous?.number && !reducedMotion();
-      if (cycle !== previous) this.drawer.dialog.close();
+      if (cycle !== previous) this.dock.dialog.close();
       if (cluster.wanted !== 'running') requestAnimationFrame(() => this.picture.revealResult());
     }
     this.render();
@@ -91,7 +91,7 @@ export class NodeRows extends HTMLElement {
   open(change) {
     this.opened = { ...this.opened, ...change };
     this.isGradual = false;
-    this.drawer.dialog.close();
+    this.dock.dialog.close();
     if (this.store && change.isToday) setDraft(this.store, null);
     this.render();
   }
@@ -142,6 +142,7 @@ export class NodeRows extends HTMLElement {
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
       getAllScores: isOwn && this.opened.group === 'passed' ? () => /** @type {any} */ (getDisplayedCycle(this.state)) : null,
     });
+    this.dock.markCell();
     this.fields?.syncValues();
     setProps(this.search, { hidden: !view.is_grouped || !this.store });
     if (this.search !== document.activeElement) this.search.value = ui.find ?? '';
@@ -183,11 +184,15 @@ export class NodeRows extends HTMLElement {
     if (action === 'more') return this.open({ limit: 2 * this.opened.limit });
     const node = listNodes(this.scene.view).find(({ name }) => name === cell.parentElement?.dataset.node);
     if (!node) return;
-    if (action === 'score') this.drawer.showScore(this.locateExplanation(), this.scene, node.name, plugin);
-    else if (action === 'filters') this.drawer.showFilters(this.locateExplanation(), node.name);
+    if (action === 'score' || action === 'filters') this.select({ node: node.name, action, plugin });
     else if (action === 'node') this.menu.showNode(cell, node, this.isCordoned(node.name));
     else if (action === 'victims') this.menu.showPods(cell, `Victims on ${node.name}`, node.bar.pods.filter(({ key }) => node.preemption?.victims.includes(key)));
     else this.openPods(cell, node, target.closest('[data-pod]')?.getAttribute('data-pod'));
+  }
+
+  /** @param {import('../rows/dock.js').Selection} selection */
+  select(selection) {
+    if (this.scene) this.dock.show(selection, this.scene, this.locateExplanation());
   }
 
   /** @param {HTMLElement} cell @param {import('../rows/types.js').NodeRow} node @param {string | null | undefined} clicked */

@@ -36,8 +36,8 @@ export function cycleSections(sample) {
     {
       title: 'explain-card',
       note: 'score calculation',
+      wide: true,
       specimens: [
-        explained('no selection', null),
         explained('loading', cell),
         explained('a score', sample.cell),
         explained('unavailable', { ...cell, error: 'The server did not respond.' }),
