@@ -353,6 +353,7 @@ class RowsView(TypedDict):
     changed_nodes: NotRequired[int]
     changes: NotRequired[list[Change]]
     ends_with_cycle: NotRequired[bool]  # the run has ended, and no row has changed since the last cycle
+    is_pod_page: NotRequired[bool]  # drawn without title and tasks
 
 
 class SpreadDomain(TypedDict):

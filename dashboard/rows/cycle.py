@@ -81,7 +81,8 @@ def _describe_error(attempt: Attempt) -> str:
 
 
 def _explain_missing_scores(attempt: Attempt) -> str:
-    if attempt.record.number and has_verdicts(attempt) and attempt.trace.scoring_bypassed:
+    is_whole = attempt.record.number or attempt.record.decision  # not a preview of the filters alone
+    if is_whole and has_verdicts(attempt) and attempt.trace.scoring_bypassed:
         return f"not scored: {attempt.trace.explain_skipped_scoring()}"
     return ""
 

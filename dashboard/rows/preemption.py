@@ -83,11 +83,14 @@ def present_victims(attempt: Attempt, record: Preemption, node: str, resource: s
         return {"victims": [], "text": _explain_no_victims(attempt, record, node), "measures": []}
     victims = record.candidates[node].pods
     freed = sum(get_request(pod, resource) for pod in victims)
-    verb = "will" if node == record.nominated else "would"
+    verb = "will" if node == record.nominated and attempt.record.number else "would"
+    remarks = [f"{verb} free {describe_amount(resource, freed)}"] if freed else []
+    if protected := [pod.key for pod in victims if pod.key in record.candidates[node].breaking]:
+        remarks.append(f"evicting {list_some(protected)} violates a budget")
     compared = [index for index, comparison in enumerate(record.comparisons) if node in comparison.values]
     return {
         "victims": [pod.key for pod in victims],
-        "text": f"{verb} free {describe_amount(resource, freed)}" if freed else "",
+        "text": "; ".join(remarks),
         "measures": [_format_measure(attempt, record, index, node) for index in compared],
     }
 

@@ -55,6 +55,7 @@ class NodeRow(TypedDict):
     place: NotRequired[int]  # among the feasible nodes, in the order found
     preemption: NotRequired[RowPreemption]
     forecast: NotRequired[_RowForecast]
+    is_named: NotRequired[bool]  # by the sentence of a pod's page
     change: NotRequired[str]  # what the last step did here; names are in backticks
 
 

@@ -8,6 +8,7 @@ import { lostTasks } from '../lost-tasks.js';
 import { morph } from '../morph.js';
 import { RowMenu } from '../rows/actions.js';
 import { ScoreDock } from '../rows/dock.js';
+import { describeSelection } from '../rows/head.js';
 import { PAGE_ROWS } from '../rows/lines.js';
 import { RowsLoader } from '../rows/loader.js';
 import { listLeading, listNodes, overlayPreview, overlayProgress } from '../rows/overlays.js';
@@ -53,7 +54,7 @@ export class NodeRows extends HTMLElement {
     this.picture.tools.append(...this.querySelectorAll('#board-edit'), this.search);
     this.picture.grid.after(...this.querySelectorAll('.rows-empty'));
     this.picture.body.addEventListener('click', (/** @type {MouseEvent} */ event) => this.handleClick(event));
-    this.search.oninput = () => this.store?.dispatch({ type: 'ui', ui: { find: this.search.value } });
+    this.search.oninput = () => this.find(this.search.value);
     this.querySelector('.rows-foot')?.prepend(this.notes);
   }
 
@@ -62,10 +63,19 @@ export class NodeRows extends HTMLElement {
     Object.assign(this, { store, base, fields: new WeightFields(this, store, base) });
   }
 
-  /** Show a view that no step changes. @param {RowsView} view @param {string} base where its `node-rows.json` and `explain.json` are */
-  show(view, base = '') {
-    this.base = base;
-    this.update({ cycle: { node_rows: view }, cluster: {}, ui: {}, upto: view.attempt?.phase });
+  /**
+   * Show a view that no step changes.
+   * @param {RowsView} view @param {string} base where its `node-rows.json` and `explain.json` are @param {number} [seq] the event to ask them about
+   */
+  show(view, base = '', seq) {
+    Object.assign(this, { base, position: '' });
+    this.update({ cycle: { node_rows: view }, cluster: { seq }, past: Boolean(seq), ui: this.state?.ui ?? {}, upto: view.attempt?.phase });
+  }
+
+  /** @param {string} find part of a node's name */
+  find(find) {
+    if (this.store) this.store.dispatch({ type: 'ui', ui: { find } });
+    else this.update({ ...this.state, ui: { find } });
   }
 
   /** @param {any} state */
@@ -144,7 +154,7 @@ export class NodeRows extends HTMLElement {
     });
     this.dock.markCell();
     this.fields?.syncValues();
-    setProps(this.search, { hidden: !view.is_grouped || !this.store });
+    setProps(this.search, { hidden: !view.is_grouped || !(this.store || view.is_pod_page) });
     if (this.search !== document.activeElement) this.search.value = ui.find ?? '';
     const hasWeights = isOwn && this.scene.layout.mode === 'scores' && this.scene.parts.has(WINNER);
     setProps(this, { 'data-cycle': isOwn && cycle.number, 'data-phase': view.attempt?.phase, 'data-weights': hasWeights, 'data-loading': this.loader.isLoading });
@@ -156,6 +166,7 @@ export class NodeRows extends HTMLElement {
     const { cycle, step_rows: stepRows, ui } = this.state;
     const { isToday } = this.opened;
     if (this.loader.answer?.hasFailed) return ['These rows could not be loaded. ', buildLink('Retry', () => this.retry())];
+    if (view.is_pod_page) return [describeSelection(view)];
     if (!cycle || ui.picked) return [];
     const flip = () => this.flip();
     if (!view.attempt) return [buildLink(`Show cycle ${count(cycle.run_number)}`, flip)];
@@ -193,6 +204,7 @@ export class NodeRows extends HTMLElement {
   /** @param {import('../rows/dock.js').Selection} selection */
   select(selection) {
     if (this.scene) this.dock.show(selection, this.scene, this.locateExplanation());
+    this.dispatchEvent(new Event('docked'));
   }
 
   /** @param {HTMLElement} cell @param {import('../rows/types.js').NodeRow} node @param {string | null | undefined} clicked */

@@ -4,7 +4,7 @@ import { h, worded } from '../dom.js';
 import { count, plural, splitKey } from '../format.js';
 import { PHASE_SENTENCES } from '../phase-sentences.js';
 import { buildHeading, buildHiddenText } from './cells.js';
-import { LAST, getScoreKey, place } from './columns.js';
+import { LAST, getAfterFilter, getScoreKey, place } from './columns.js';
 import { buildForecastHeadings } from './forecast.js';
 import { TOTALS, describeTasks, describeTotals, getListKey, getReduceKey } from './parts.js';
 import { buildPreemptionHeadings } from './preemption.js';
@@ -13,9 +13,16 @@ import { hasTask } from './score-cells.js';
 /** @typedef {import('./types.js').Scene} Scene */
 
 /** @param {import('./types.js').RowsView} view */
-export function buildTitle({ title, version, prefix, suffix, attempt }) {
-  const names = (prefix || suffix) && `names are ${prefix}*${suffix}`;
-  const about = [attempt?.number && `Cycle ${count(attempt.run_number)}`, names, `Kubernetes ${version}`].filter(Boolean).join(' · ');
+const describeNames = ({ prefix, suffix }) => (prefix || suffix) && `names are ${prefix}*${suffix}`;
+
+/** What a pod's page, which has a title of its own, needs of the rows'. @param {import('./types.js').RowsView} view */
+export const describeSelection = (view) => [view.is_grouped && view.title, describeNames(view)].filter(Boolean).join(' · ');
+
+/** @param {import('./types.js').RowsView} view */
+export function buildTitle(view) {
+  const { title, version, attempt } = view;
+  if (view.is_pod_page) return [];
+  const about = [attempt?.number && `Cycle ${count(attempt.run_number)}`, describeNames(view), `Kubernetes ${version}`].filter(Boolean).join(' · ');
   return [h('h2', { class: 'clip' }, title), h('small', { class: 'clip', title: about }, about)];
 }
 
@@ -37,7 +44,7 @@ export function buildPhases(scene) {
   if (layout.mode === 'no-fit') return [buildPhase(place(layout, 'filter'), 'Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(layout, preemption) : [])];
   const filter = buildPhase(place(layout, 'filter'), 'Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
   if (scores) return [filter, ...buildScoringPhases(scene, scores)];
-  if (!number) return [filter, buildPhase(place(layout, 'map', 'total'), 'Forecast', `the filters for ${attempt.pod.key}, now`, false)];
+  if (!number && !view.is_pod_page) return [filter, buildPhase(place(layout, 'map', 'total'), 'Forecast', `the filters for ${attempt.pod.key}, now`, false)];
   return [filter, buildPhase(place(layout, 'map'), 'Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase(place(layout, 'total'), 'Sum, Select', '', Boolean(chosen))];
 }
 
@@ -50,14 +57,14 @@ function buildPreemptionPhases(layout, { summary, nominated, rules }) {
 }
 
 /** @param {Scene} scene @param {import('./types.js').Scores} scores */
-function buildScoringPhases({ layout, parts }, scores) {
+function buildScoringPhases({ view, layout, parts }, scores) {
   const mapped = layout.plugins.filter((plugin) => !plugin.whole_list).map(getScoreKey);
   const whole = layout.plugins.filter((plugin) => plugin.whole_list);
   const isReduced = parts.size > 0 && layout.plugins.every((plugin) => !plugin.normalizes || parts.has(getReduceKey(plugin)));
   const isListed = whole.every((plugin) => parts.has(getListKey(plugin)));
-  const about = `${scores.has_functions ? 'results[priority][node]' : 'Scores'} from 0 to ${scores.max_score}. ${parts.size ? describeTasks(scores) : ''}`;
+  const about = `${scores.has_functions ? 'results[priority][node]' : 'Scores'} from 0 to ${scores.max_score}. ${parts.size && !view.is_pod_page ? describeTasks(scores) : ''}`;
   return [
-    buildPhase(place(layout, 'map', mapped.at(-1)), 'Map, then Reduce', about, isReduced, scores.execution),
+    buildPhase(place(layout, getAfterFilter(layout), mapped.at(-1)), 'Map, then Reduce', about, isReduced, scores.execution),
     whole.length ? buildPhase(place(layout, getScoreKey(whole[0]), getScoreKey(whole[whole.length - 1])), scores.has_functions ? 'Function' : 'Whole list', 'all nodes', isListed) : '',
     buildPhase(place(layout, 'total'), scores.leaders ? 'Unsaved' : 'Sum, Select', parts.has(TOTALS) ? describeTotals(scores) : '', parts.has(TOTALS)),
   ];
@@ -79,7 +86,7 @@ function buildLegend({ attempt, nodes }) {
 }
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
-function buildResultHeadings({ view: { scores, preemption, nodes }, layout: { mode, plugins } }, buildWeight) {
+function buildResultHeadings({ view: { scores, preemption, nodes, is_pod_page: isPodPage }, layout: { mode, plugins } }, buildWeight) {
   const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
   if (mode === 'forecast') return buildForecastHeadings();
   if (nodes[0]?.forecast) return [buildPlain('Difference', 'forecast')];
@@ -95,5 +102,5 @@ function buildResultHeadings({ view: { scores, preemption, nodes }, layout: { mo
     ),
   );
   const tasks = scores.ranges.length === scores.feasible ? 'one task per node' : plural(scores.ranges.length, 'range');
-  return [buildPlain('Filter'), buildPlain('Map', tasks), ...headings, buildPlain('Total', 'Σ score×weight')];
+  return [buildPlain('Filter'), ...(isPodPage ? [] : [buildPlain('Map', tasks)]), ...headings, buildPlain('Total', 'Σ score×weight')];
 }

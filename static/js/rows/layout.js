@@ -60,9 +60,10 @@ function computeWidths(view, mode, plugins, width) {
   if (mode === 'forecast') return { name, ...divideForecast(bar, width - name) };
   if (mode === 'unscored') return { name, bar, filter: FILTER, map: rest - FILTER - TOTAL, total: TOTAL };
   if (mode === 'no-fit') return { name, bar, ...divideNoFit(view, rest) };
-  const stretch = Math.max(1, (rest - FILTER - MAP - TOTAL) / sum(least));
+  const tasks = view.is_pod_page ? null : { map: MAP };
+  const stretch = Math.max(1, (rest - FILTER - (tasks?.map ?? 0) - TOTAL) / sum(least));
   const scored = Object.fromEntries(plugins.map((plugin, at) => [getScoreKey(plugin), least[at] * stretch]));
-  return { name, bar, filter: FILTER, map: MAP, ...scored, total: TOTAL };
+  return { name, bar, filter: FILTER, ...tasks, ...scored, total: TOTAL };
 }
 
 /** Three bars to one scale, and their difference. @param {number} widest @param {number} width */
@@ -81,7 +82,7 @@ function divideNoFit({ preemption }, width) {
 }
 
 /** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {boolean} hasAllScores */
-function listLines({ nodes, groups, scores, is_grouped: isGrouped }, mode, rowHeight, hasAllScores) {
+function listLines({ nodes, groups, scores, is_grouped: isGrouped, is_pod_page: isPodPage }, mode, rowHeight, hasAllScores) {
   /** @type {Line[]} */ const lines = [];
   let top = 0;
   const add = (/** @type {Content} */ content, /** @type {number} */ height) => {
@@ -89,7 +90,7 @@ function listLines({ nodes, groups, scores, is_grouped: isGrouped }, mode, rowHe
     top += height;
   };
   nodes.forEach((node, at) => add({ kind: 'node', node, startsZone: !isGrouped && at > 0 && nodes[at - 1].zone !== node.zone }, rowHeight));
-  if (mode === 'scores' && groups[0]?.state !== 'passed') add({ kind: 'reduce' }, REDUCE_ROW);
+  if (mode === 'scores' && !isPodPage && groups[0]?.state !== 'passed') add({ kind: 'reduce' }, REDUCE_ROW);
   for (const group of groups) {
     const isScored = mode === 'scores' && group.state === 'passed';
     add({ kind: 'group', group }, isScored || mode === 'compact' ? REDUCE_ROW : GROUP_ROW);

@@ -3,7 +3,7 @@
 import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { buildCell, buildHiddenText } from './cells.js';
-import { LAST, getWidth, span } from './columns.js';
+import { LAST, getAfterFilter, getWidth, span } from './columns.js';
 import { buildForecastCells } from './forecast.js';
 import { shortenName, toRem } from './layout.js';
 import { buildPodBar } from './pod-bar.js';
@@ -24,7 +24,7 @@ export function buildLine(scene, line) {
   const props = { role: 'row', class: 'rows-line', 'data-kind': line.kind, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
-    const state = scores?.leaders?.includes(node.name) ? 'preview' : (node.name === chosen || node.forecast?.is_edited) && 'win';
+    const state = scores?.leaders?.includes(node.name) ? 'preview' : (node.name === chosen || node.is_named || node.forecast?.is_edited) && 'win';
     const marks = { 'data-node': node.name, 'data-state': state, 'data-verdict': node.verdict?.state, 'data-starts-zone': line.startsZone };
     return h('div', { ...props, ...marks }, buildName(scene, node), buildBar(scene, node), buildResults(scene, node));
   }
@@ -45,7 +45,7 @@ export function buildLine(scene, line) {
 
 /** @param {Scene} scene @param {Group} group */
 function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) {
-  const { view: { scores }, layout } = scene;
+  const { view: { scores, is_pod_page: isPodPage }, layout } = scene;
   const { mode } = layout;
   const props = { 'data-action': 'group', 'data-group': key, 'aria-expanded': String(nodes.length > 0), title: text, ...span(layout, 'name', mode === 'compact' ? LAST : 'bar') };
   const label = buildCell(props, icon(nodes.length ? 'down' : 'right', 'icon-s'), h('b', {}, count(size)), ' ', h('span', { class: 'clip' }, state === 'rejected' ? `rejected: ${text}` : text));
@@ -53,8 +53,8 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
   const buildNote = (/** @type {string} */ first) => buildCell({ class: 'rows-text', ...span(layout, first, LAST) }, h('span', { class: 'clip' }, sentence(note)));
   if (mode === 'no-fit') return [label, buildNote('filter')];
   const sign = buildCell({ class: 'rows-verdict', 'aria-label': state, ...span(layout, 'filter') }, SIGNS[state]);
-  if (state === 'passed' && scores) return [label, sign, buildCell({}), ...buildReduceCells(scene, scores)];
-  return [label, sign, buildNote('map')];
+  if (state === 'passed' && scores && !isPodPage) return [label, sign, buildCell({}), ...buildReduceCells(scene, scores)];
+  return [label, sign, buildNote(getAfterFilter(layout))];
 }
 
 /** A node's state stands beside a short name, and else before its labels. @param {Scene} scene @param {NodeRow} node */
@@ -97,19 +97,19 @@ function buildBar({ view, layout, chosen }, { name, bar, verdict, forecast }) {
 
 /** @param {Scene} scene @param {NodeRow} node */
 function buildResults(scene, node) {
-  const { view: { attempt, scores, preemption }, layout, chosen } = scene;
+  const { view: { attempt, scores, preemption, is_pod_page: isPodPage }, layout, chosen } = scene;
   const { mode } = layout;
   const { verdict, change = '', name } = node;
   if (node.forecast) return buildForecastCells(layout, node.forecast);
   if (!attempt) return [buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null }, change && h('span', {}, sentence(change)))];
   if (!verdict) return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];
   const isPassed = verdict.state === 'passed';
-  const opens = { 'data-action': attempt.number > 0 && 'filters', title: [verdict.filter, verdict.text].filter(Boolean).join(': ') };
+  const opens = { 'data-action': (attempt.number > 0 || isPodPage) && 'filters', title: [verdict.filter, verdict.text].filter(Boolean).join(': ') };
   const reason = buildCell({ class: 'rows-text rows-reason', ...opens }, h('span', {}, verdict.text));
   if (mode === 'compact') return [isPassed && scores?.rows.totals ? buildTotal(scene, scores, node) : reason];
   if (mode === 'no-fit') return [reason, ...(preemption ? buildPreemptionCells(layout, preemption, node) : [])];
   const sign = buildCell({ class: 'rows-verdict', 'aria-label': `${name}, Filter: ${verdict.state}`, ...opens }, SIGNS[verdict.state]);
-  if (!isPassed) return [sign, buildCell({ class: 'rows-band', ...opens, ...span(layout, 'map', 'total') }, h('span', { class: 'clip' }, verdict.text), ' ', h('small', {}, verdict.filter))];
+  if (!isPassed) return [sign, buildCell({ class: 'rows-band', ...opens, ...span(layout, getAfterFilter(layout), 'total') }, h('span', { class: 'clip' }, verdict.text), ' ', h('small', {}, verdict.filter))];
   if (scores) return [sign, ...buildScoreCells(scene, scores, node)];
   return [sign, buildCell({ class: 'rows-text dim' }, h('span', {}, attempt.note)), buildCell({ class: 'rows-total' }, h('small', {}, name === chosen && 'chosen'))];
 }

@@ -22,7 +22,7 @@ export function buildPreemptionCells(layout, { rules, nominated }, { name, preem
   const isNominated = name === nominated;
   const names = victims.length > 2 ? plural(victims.length, 'victim') : victims.map((key) => splitKey(key)[1]).join(', ');
   return [
-    buildCell({ class: 'rows-victims', 'data-action': 'victims', title: victims.join(', ') }, h('span', { class: 'mono clip' }, names), ' ', h('small', { class: 'clip' }, text)),
+    buildCell({ class: 'rows-victims', 'data-action': 'victims', title: `${victims.join(', ')}\n${text}`.trim() }, h('span', { class: 'mono clip' }, names), ' ', h('small', { class: 'clip' }, text)),
     ...rules.map(({ left }, at) => buildCell({ class: 'rows-measure', 'data-state': isNominated && left === 1 && 'win' }, measures[at])),
     buildCell({ class: 'rows-total' }, h('small', {}, isNominated ? 'nominated' : 'spared')),
   ];

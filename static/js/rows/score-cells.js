@@ -37,11 +37,13 @@ export function readScore(scores, parts, node, column) {
 
 /** @param {Scene} scene @param {Scores} scores @param {NodeRow} node */
 export function buildScoreCells(scene, scores, node) {
-  const { parts, layout: { plugins } } = scene;
+  const { view, parts, layout: { plugins } } = scene;
+  const cells = [...plugins.map((column) => buildScore(scores, parts, node, column)), buildTotal(scene, scores, node)];
+  if (view.is_pod_page) return cells;
   const index = findRange(scores, node);
   const hasMap = index >= 0 && plugins.some((column) => !column.whole_list);
   const task = hasMap && buildTask(scores, parts, getRangeKey(scores.ranges[index]), `map ${index}`);
-  return [buildCell({ class: 'rows-map' }, task), ...plugins.map((column) => buildScore(scores, parts, node, column)), buildTotal(scene, scores, node)];
+  return [buildCell({ class: 'rows-map' }, task), ...cells];
 }
 
 /** @param {Scores} scores @param {Set<string>} parts @param {NodeRow} node @param {Column} column */
