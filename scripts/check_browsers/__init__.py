@@ -1,0 +1,1 @@
+"""Opens every kind of page in Firefox, WebKitGTK and Chromium."""
