@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 
-from django.contrib import messages
 from django.core.exceptions import PermissionDenied
 from django.http import Http404, HttpRequest, HttpResponseBase
 from django.shortcuts import redirect
@@ -53,5 +52,4 @@ def try_and_open_board(
         response = show(request, "what_if/not_tried.html", "", cluster_or_404(cluster.name), **context)
         response.status_code = 409
         return response
-    messages.success(request, "The change is now an edit.", extra_tags="spoken")
     return redirect(edited)

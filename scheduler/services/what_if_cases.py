@@ -106,7 +106,8 @@ def _has_mask(manifest: object) -> bool:
 
 def _name_case(state: Simulation, question: Question, result: Result, steps: Sequence[Step], profile: str) -> str:
     def name_nodes(action: str) -> str:
-        names = list(dict.fromkeys(step.key[2] for step in steps if (step.action, step.key[0]) == (action, "Node")))
+        keys = dict.fromkeys(step.key for step in steps if (step.action, step.key[0]) == (action, "Node"))
+        names = [key[2] for key in keys if action == "add" or state.cluster.get(*key)]  # not an autoscaler's future one
         return list_some(names) if 0 < len(names) <= 2 else count(len(names), "node")
 
     match question.kind:

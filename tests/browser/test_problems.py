@@ -22,23 +22,26 @@ def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(vi
     expect(worst.locator(".cause-box").last).to_be_in_viewport()
     expect(worst.locator(".problem-fix")).to_contain_text("works in simulation", timeout=30_000)
     worst.get_by_role("button", name="Try").first.click()
-    expect(page.locator("#status-sentence")).to_contain_text("batch/filler would", timeout=30_000)
+    expect(page.locator("#status-sentence")).to_contain_text("3 pods of batch/filler", timeout=30_000)
 
 
-def test_a_fix_on_the_demo_is_tried_run_and_undone(visit, writer):
+def test_a_fix_on_the_demo_is_tried_undone_tried_again_and_run(visit, writer):
     demo = elsewhere(DEMOS["demo"])
-    page = visit().log_in().open("/c/demo/problems/?q=disk-benchmark")
+    visitor = visit().log_in()
+    page = visitor.open("/c/demo/problems/?q=disk-benchmark")
     click_and_load(page.locator(".remedy", has_text="ncordon").get_by_role("button", name="Try").first)
     assert page.url.endswith("/c/demo/")
     line = page.locator("status-line")
     expect(line).to_contain_text("data/disk-benchmark would go to nvme-c-01", timeout=30_000)
     expect(page.locator(".rows-line", has_text="nvme-c-01")).to_contain_text("+disk-benchmark")
-    elsewhere(finish_run, demo)
-    expect(line).to_contain_text("data/disk-benchmark is on a node.")
-    line.get_by_role("button", name="Undo").click()
-    expect(line).not_to_contain_text("is on a node")
+    click_and_load(line.get_by_role("button", name="Undo"))
     state = elsewhere(store.state_at, demo.pk)
     assert (state.cluster.get("Node", "", "nvme-c-01").spec.unschedulable, elsewhere(Cluster.objects.count)) == (
         True,
         1,
     )
+
+    visitor.open("/c/demo/problems/?q=disk-benchmark")
+    click_and_load(page.locator(".remedy", has_text="ncordon").get_by_role("button", name="Try").first)
+    elsewhere(finish_run, demo)
+    expect(line).to_contain_text("data/disk-benchmark is on a node.", timeout=30_000)

@@ -1,4 +1,4 @@
-"""From a weight on the board, or an unsaved profile, to the comparison and its replay."""
+"""From a weight on the board, or an unsaved profile, to the comparison and its Try."""
 
 from playwright.sync_api import expect
 
@@ -7,13 +7,14 @@ from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import keep, too_wide, violations_in_both
-from tests.what_if.manifests import deployment
+from tests.what_if.manifests import deployment, node
 
 
-def test_a_weight_is_tried_on_all_pods_and_replayed(visit, writer):
+def test_a_weight_is_tried_on_all_pods_and_made_an_edit(visit, writer):
     elsewhere(DEMOS["tour"])
     elsewhere(lambda: services.cycle_step(Cluster.objects.get().pk))
-    elsewhere(lambda: services.object_create(Cluster.objects.get().pk, deployment("restarts", 1, "10m")))
+    movable = [node("spare"), deployment("restarts", 1, "10m")]
+    elsewhere(lambda: services.objects_apply(Cluster.objects.get().pk, movable))
     seq = elsewhere(Cluster.objects.get).seq
     visitor = visit().log_in()
     page = visitor.open("/c/tour/what-if/?question=profile&profile=default-scheduler&weight=NodeResourcesFit:7")
