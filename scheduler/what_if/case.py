@@ -87,15 +87,18 @@ def select_changes(question: Question, steps: Sequence[Step]) -> list[Step]:
     steps = [step for step in steps if step.action not in ("amend", "configure", "pause")]
     if question.restarts:  # the run has also recorded what the controllers created
         return [step for step in steps if step.action in ("patch", "delete", "settle")]
-    dropped: set[int] = set()
-    added = {}
-    for index, step in enumerate(steps):
-        if step.action == "add":
-            added[step.key] = index
-        elif step.action == "delete" and step.key in added and step.key[0] != "Node":
-            dropped |= {added.pop(step.key), index}
-            dropped |= {index - 1} if steps[index - 1].action == "settle" else set()
-    return [step for index, step in enumerate(steps) if index not in dropped]
+    kept: list[Step] = []
+    skipped_us = 0  # spent waiting for hooks
+    for step in steps:
+        additions = (other for other in kept if (other.action, other.key) == ("add", step.key))
+        hook = next(additions, None) if step.action == "delete" and step.key[0] != "Node" else None
+        if hook is None:
+            kept.append(msgspec.structs.replace(step, at_us=step.at_us - skipped_us))
+            continue
+        if kept[-1].action == "settle":
+            skipped_us = step.at_us - kept.pop().at_us
+        kept.remove(hook)
+    return kept
 
 
 def can_restart(state: Simulation, key: ObjectKey) -> bool:

@@ -165,7 +165,7 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
     page.set_viewport_size(DESK)
     page.get_by_label("Image", exact=True).fill("shop/storefront:2.0")
     page.get_by_label("Partition of default-pool").fill("2")
-    expect(page.locator("#u-sentence")).to_contain_text("replaces 6")
+    expect(page.locator("#u-sentence")).to_contain_text("replace 6")
     click_and_load(page.get_by_role("button", name="Try", exact=True))
     for _ in range(6):
         press_and_wait(page, "s")

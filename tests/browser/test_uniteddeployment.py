@@ -161,7 +161,7 @@ def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
     replicas(page).fill("3")
     expect(planned(page, "default-pool")).to_have_text("3")
     click_and_load(page.get_by_role("button", name="Try", exact=True))
-    expect(page.locator("#status-sentence")).to_contain_text("Edit 1")
+    expect(page.locator("#status-sentence")).to_contain_text("would shrink to 3 replicas")
     for _ in range(2):
         elsewhere(services.controllers_step, cluster.pk)
     click_and_load(page.locator(".ud-lanes").get_by_role("link", name="Pending"))
@@ -174,7 +174,7 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     page.get_by_label("Partition of default-pool", exact=True).fill("3")
     expect(page.locator("#u-plan")).to_contain_text("its revision differs, partition 0 → 3")
     click_and_load(page.get_by_role("button", name="Try", exact=True))
-    expect(page.locator("#status-sentence")).to_contain_text("Change")
+    expect(page.locator("#status-sentence")).to_contain_text("would be replaced")
     elsewhere(run, running.pk, 200)
     expect(page.locator("#u-facts")).to_contain_text("8 of 8 ready")
     old = page.locator(".ud-lanes [data-state=old]")

@@ -13,16 +13,19 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.problems import get_audit
+from scheduler.services import what_if
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.imports import DEMOS
 from scheduler.services.objects import manifest_of
 from scheduler.services.purposes import describe_assumptions, describe_purpose
 from scheduler.services.undo import undo
+from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.what_if.question import Question
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.test_results import read_heading
 from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
-from tests.what_if.manifests import budget, deployment, node, pod, running, zoned_nodes
+from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 SECRET = [{"name": "TOKEN", "value": "hunter2"}]
@@ -218,6 +221,28 @@ def test_an_upgrade_stops_at_a_later_drain_that_is_blocked(operator):
     finish_run(cluster)
     nodes = {found.name for found in store.state_at(cluster.pk).objects("Node")}
     assert nodes == {"a1-new-1", "b1", "b1-new-1", "c1"}
+
+
+def test_a_case_includes_the_fix_that_it_was_asked_with(operator):
+    database = running(workload("StatefulSet", "db", 1), "a1")
+    cluster = create_shop(*zoned_nodes(), *database, grace_periods=True)
+    job = what_if.start_job(cluster, Question("outage", nodes=("a1",), seeds=1, out_of_service=True))
+    run_waiting_tasks(job.pk)
+    operator.post(f"{PAGE}{job.pk}/try/")
+    state = store.state_at(cluster.pk)
+    assert [(step.at_us - state.now_us) // 1_000_000 for _, step in state.agenda.steps()] == [300]
+    finish_run(cluster)
+    assert describe_purpose(cluster, Edit.objects.get(), cluster.seq) == "`default/db` has all its pods on nodes."
+
+
+def test_a_release_is_applied_at_once_without_its_completed_hook(cluster, operator):
+    hook = workload("Job", "migrate")
+    hook["metadata"]["annotations"] = {"helm.sh/hook": "pre-install,pre-upgrade"}
+    manifest = f"{json.dumps(hook)}\n---\n{json.dumps(deployment('api', 2))}"
+    try_question(operator, kind="apply", manifest=manifest, tool="helm3")
+    state = store.state_at(cluster.pk)
+    assert (list(state.objects("Job")), len(state.agenda)) == ([], 0)
+    assert forecast_last(cluster).outcome.heading == "`default/api` would fit at **2 replicas**."
 
 
 def test_a_result_that_changes_nothing_has_no_try(cluster, operator):
