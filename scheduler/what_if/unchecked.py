@@ -4,6 +4,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from typing import cast
 
+import msgspec
+
 from scheduler.analysis.caveats import Caveat, format_title
 from scheduler.analysis.preparation import choose_samples
 from scheduler.analysis.restarts import Stranded, find_stranded, list_overcommitted
@@ -11,7 +13,7 @@ from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.controllers.creation import build_pod_request
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectUpdated
 from scheduler.engine.formatting import count, join_words
-from scheduler.engine.objects import Node, ObjectKey, Opaque, PersistentVolumeClaim, Pod, StorageClass
+from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Opaque, PersistentVolumeClaim, Pod, StorageClass
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
@@ -53,6 +55,8 @@ def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey
     """Yield the edited objects on which no simulated controller acts. A release has stand-ins for some of those."""
     for key in keys:
         old, new = before.cluster.get(*key), after.cluster.get(*key)
+        if key[0] == "NodePool" and _changes_only_limits(old, new):
+            continue
         if new and key[0] == "HorizontalPodAutoscaler":
             yield Caveat.about("unknown-controller", key, "its metrics are not simulated.")
         elif (not new and key[0] in ("NodePool", "NodeClaim")) or isinstance(new or old, Opaque):
@@ -61,6 +65,14 @@ def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey
             yield Caveat.about("unknown-controller", key, "what depends on it is not simulated, and may fail later.")
         elif new and key[0] == "CronJob":
             yield Caveat.about("unknown-controller", key, "its next run is not simulated. What-if can apply it.")
+
+
+def _changes_only_limits(old: KubernetesObject | None, new: KubernetesObject | None) -> bool:
+    """Karpenter's limits are simulated. The drift that other changes of a NodePool cause is not."""
+    if not (isinstance(old, Opaque) and isinstance(new, Opaque)):
+        return False
+    was, now = ((msgspec.to_builtins(pool).get("spec") or {}) | {"limits": None} for pool in (old, new))
+    return bool(was == now)
 
 
 def judge_earlier_edit(state: Simulation, originals: Mapping[ObjectKey, Manifest | None]) -> list[Caveat]:

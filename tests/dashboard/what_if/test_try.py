@@ -280,3 +280,10 @@ def test_replicas_are_tried_here_or_in_a_branch_of_a_mirror(operator, is_mirror,
     edit = Edit.objects.get(cluster__name=name)
     finish_run(edit.cluster)
     assert describe_purpose(edit.cluster, edit, edit.cluster.seq).endswith("` has all its pods on nodes.")
+
+
+@pytest.mark.parametrize(("spec", "verdict"), [({"limits": {"cpu": "24"}}, "ok"), ({"weight": 7}, "unknown")])
+def test_only_the_limits_of_a_node_pool_are_known_to_have_no_other_effect(spec, verdict):
+    cluster = DEMOS["autoscaled"]()
+    services.objects_change(cluster.pk, [("NodePool", "", "batch")], lambda old: old | {"spec": old["spec"] | spec})
+    assert forecast_last(cluster).outcome.verdict == verdict
