@@ -31,7 +31,7 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     assert visitor.complaints.pop().startswith("409")
     click_and_load(find_save(page))
     assert page.url.endswith("/c/tour/")
-    expect(other.locator("#status-sentence")).to_contain_text("Add: early. operator went back to make it.")
+    expect(other.locator("#status-details")).to_contain_text("Add: early. operator went back to make it.")
     assert list_cordoned() == []
     press_and_wait(page, "s")
     expect(page.locator("#status-details")).to_contain_text("The edit “Cordon: node-a3” is repeated.")

@@ -118,7 +118,7 @@ def test_restart_deletes_nothing_and_run_goes_on_from_the_end_of_the_history(vis
     assert elsewhere(read_log, cluster) == log
     page.get_by_role("switch", name="By phase").uncheck()
     page.get_by_role("button", name="Run", exact=True).click()
-    expect(page.locator("#status-note")).to_contain_text("3 pods are on nodes.")
+    expect(page.locator("#status-details")).to_contain_text("3 pods are on nodes.")
     assert elsewhere(read_log, cluster)[: len(log)] == log
 
 
