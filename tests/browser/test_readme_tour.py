@@ -80,7 +80,7 @@ def test_the_tour(demo, visit):
     admin.get_by_role("button", name="Save", exact=True).click()
     expect(admin.locator(".messagelist")).to_contain_text("Changed node")
     countdown = find_card("backoff").locator(".meter rect")
-    expect(find_card("backoff")).to_contain_text("Attempt 1: 1s")
+    expect(find_card("backoff")).to_contain_text("First backoff: 1s")
     expect(countdown).to_be_in_viewport()
     before = countdown.get_attribute("width")
     choose_speed(page, "1 step/s")

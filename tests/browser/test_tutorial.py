@@ -85,6 +85,7 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_ku
     save_picture(page, "edit")
     press_and_wait(page, "s")
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
+    page.locator(".edit-chip").click()
     click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
 
     page.get_by_role("banner").locator("summary").first.click()
