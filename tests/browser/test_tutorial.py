@@ -85,6 +85,7 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_ku
     save_picture(page, "edit")
     press_and_wait(page, "s")
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
+    page.locator(".edit-chip").click()
     click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
 
     page.get_by_role("banner").locator("summary").first.click()
@@ -165,7 +166,7 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
     page.set_viewport_size(DESK)
     page.get_by_label("Image", exact=True).fill("shop/storefront:2.0")
     page.get_by_label("Partition of default-pool").fill("2")
-    expect(page.locator("#u-sentence")).to_contain_text("replaces 6")
+    expect(page.locator("#u-sentence")).to_contain_text("replace 6")
     click_and_load(page.get_by_role("button", name="Try", exact=True))
     for _ in range(6):
         press_and_wait(page, "s")
