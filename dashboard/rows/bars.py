@@ -54,6 +54,15 @@ def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 1) -> BarPo
     }
 
 
+def list_free(bar: PodBar, resources: Resources) -> list[str]:
+    """Return what is left of each resource, in words. It is negative on a node that has shrunk under its pods."""
+    amounts = []
+    for index, resource in enumerate(resources):
+        free = bar["allocatable"][index] - sum(pod["amounts"][index] for pod in bar["pods"])
+        amounts.append(("−" if free < 0 else "") + format_compared(resource, abs(free))[0])
+    return amounts
+
+
 def get_request(pod: PodInfo, resource: str) -> int:
     return 1 if resource == PODS else dict(pod.requested).get(resource, 0)
 

@@ -42,6 +42,19 @@ def describe_changes(before: Objects, after: Objects) -> dict[Subject, str]:
     return {subject: "; ".join(texts) for subject, texts in phrases.items() if texts}
 
 
+def find_deleted_pods(before: Objects, after: Objects) -> dict[str, list[Pod]]:
+    """Return by node the pods that gave back their room by being deleted, where nothing else has changed."""
+    deleted = defaultdict[str, list[Pod]](list)
+    others = {}
+    for key, old in before.items():
+        if isinstance(old, Pod) and old.node_name and not old.is_finished and after[key] is None:
+            deleted[old.node_name].append(old)
+        else:
+            others[key] = old
+    changed = describe_changes(others, after) if deleted else {}
+    return {node: pods for node, pods in deleted.items() if Subject("Node", node) not in changed}
+
+
 def _find_subset(member: KubernetesObject) -> Subject | None:
     subset = member.labels.get(SUBSET_LABEL)
     return Subject("Subset", subset) if subset else None

@@ -2,7 +2,7 @@
 
 from typing import Literal, NotRequired, TypedDict
 
-PodState = Literal["", "terminating", "nominated", "candidate", "victim"]
+PodState = Literal["", "terminating", "nominated", "candidate", "victim", "deleted"]
 
 
 class BarPod(TypedDict):
@@ -57,6 +57,8 @@ class NodeRow(TypedDict):
     forecast: NotRequired[_RowForecast]
     is_named: NotRequired[bool]  # by the sentence of a pod's page
     change: NotRequired[str]  # what the last step did here; names are in backticks
+    deleted: NotRequired[list[BarPod]]  # by the last step, if that is all that it did here
+    free: NotRequired[list[str]]  # for each resource of the bar, between cycles
 
 
 class RowGroup(TypedDict):

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.rows import node_rows
-from dashboard.rows.bars import build_pod_bar, pair_resources
-from dashboard.rows.changes import Objects, Subject, describe_changes
+from dashboard.rows.bars import build_pod_bar, list_free, pair_resources, present_pod
+from dashboard.rows.changes import Objects, Subject, describe_changes, find_deleted_pods
 from dashboard.rows.ending import ends_with_cycle
 from dashboard.rows.nodes import (
     RowQuery,
@@ -18,6 +18,7 @@ from dashboard.rows.nodes import (
 )
 from dashboard.rows.schemas import Change, NodeRow
 from scheduler import store
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.events import (
     CycleFinished,
     CycleStarted,
@@ -30,7 +31,7 @@ from scheduler.engine.events import (
     get_subject_key,
 )
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.history import History, Position
@@ -57,8 +58,9 @@ def load_step_rows(
             with store.reading(cluster.pk, previous.seq) as state:
                 before = {key: state.cluster.get(*key) for key in keys}
     with store.reading(cluster.pk, seq) as state:
-        changes = describe_changes(before, {key: state.cluster.get(*key) for key in before}) if before else {}
-        view = _build_view(state, cluster.pk, changes, query or RowQuery())
+        after = {key: state.cluster.get(*key) for key in before or ()}
+        changes = describe_changes(before or {}, after)
+        view = _build_view(state, cluster.pk, changes, find_deleted_pods(before or {}, after), query or RowQuery())
         if before is not None:
             view["changes"] = _list_other_changes(state, changes)
         if cycle and ends_with_cycle(cluster.pk, state, cycle["finished_seq"]):
@@ -75,7 +77,9 @@ def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
     return keys
 
 
-def _build_view(state: Simulation, cluster_id: int, changes: dict[Subject, str], query: RowQuery) -> RowsView:
+def _build_view(
+    state: Simulation, cluster_id: int, changes: dict[Subject, str], deleted: dict[str, list[Pod]], query: RowQuery
+) -> RowsView:
     nodes, resources = list(state.cluster), pair_resources()
     styles = load_owner_styles(cluster_id, state)
     known = node_rows(cluster_id, nodes, styles)
@@ -89,6 +93,9 @@ def _build_view(state: Simulation, cluster_id: int, changes: dict[Subject, str],
     def build_row(index: int) -> NodeRow:
         node = nodes[index]
         row = present_node(node, build_pod_bar(node, resources, styles))
+        row["free"] = list_free(row["bar"], resources)
+        if pods := deleted.get(node.name):
+            row["deleted"] = [{**present_pod(PodInfo(pod), resources), "state": "deleted"} for pod in pods]
         if node.name in changed:
             row["change"] = changed[node.name]
         return row

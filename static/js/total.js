@@ -1,11 +1,13 @@
 // @ts-check
 // A node's total, opened: what each plugin adds, and how far it is from the best. Pure.
+import { listColumns } from './rows/parts.js';
 
 /** @param {import('./rows/parts.js').View} scores with totals @param {string} node */
-export function totalOf({ algorithms, rows, leaders }, node) {
+export function totalOf(scores, node) {
+  const { rows, leaders } = scores;
   const [row, totals] = [rows.names.indexOf(node), rows.totals ?? []];
   const best = Math.max(...totals);
-  const parts = algorithms.map(({ name, title, weight }, at) => {
+  const parts = listColumns(scores).map(({ name, title, weight, at }) => {
     const normalized = rows.normalized[at]?.[row] ?? 0;
     return { name, title, weight, normalized, weighted: normalized * weight };
   });

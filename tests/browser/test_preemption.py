@@ -39,7 +39,7 @@ def test_candidates_victims_and_the_deciding_rule_are_shown(visit):
 def test_where_it_helps_nowhere_the_reasons_are_shown(visit):
     preempting(a_pod("a", cpu="4", priority=100, nodeName="left"), a_pod("b", cpu="4", priority=100, nodeName="right"))
     page = visit().open("/c/demo/cycles/1/")
-    expect(page.get_by_role("gridcell", name="No pod has a priority below 100")).to_have_count(2)
+    expect(page.locator("node-rows").get_by_text("No pod has a priority below 100")).to_have_count(1)
 
 
 def test_the_board_shows_whom_the_preemptor_waits_for_until_that_pod_has_stopped(visit):
@@ -52,7 +52,7 @@ def test_the_board_shows_whom_the_preemptor_waits_for_until_that_pod_has_stopped
     elsewhere(lambda: services.clock_advance(Cluster.objects.get().pk))
     expect(page.locator("leaving-pods")).to_be_hidden()
     expect(page.locator("#queues")).not_to_contain_text("waits for")
-    expect(page.locator("[data-node=right] .rows-change")).to_have_text("run-1 gone")
+    expect(page.locator("[data-node=right] [data-state=deleted]").first).to_have_text("run-1 deleted")
     elsewhere(lambda: services.cycle_step(Cluster.objects.get().pk))
     expect(page.locator("[data-node=right]")).to_contain_text("not scored: the pod fits its nominated node")
     expect(page.locator("[data-node=left]")).to_contain_text("not examined")

@@ -78,10 +78,12 @@ def test_every_number_equals_its_explanation_and_every_step_fits(visit, writer, 
     cluster = elsewhere(DEMOS[name])
     page = open_board(visit, name)
     rows, checked = page.locator("node-rows"), []
+    last_name = page.locator(".rows-name").last
+    top = last_name.bounding_box()["y"]
     for step in range(1, 41):
         press_and_wait(page, "s")
         assert page.evaluate(FIND_SCROLLING) == [], step
-        assert rows.evaluate(FIND_OVERFULL_LINES) == [], step
+        assert (rows.evaluate(FIND_OVERFULL_LINES), last_name.bounding_box()["y"]) == ([], top), step
         if number := rows.get_attribute("data-cycle"):
             assert rows.evaluate(READ_ROWS) == elsewhere(explain_cycle, cluster, int(number)), number
             checked.append(int(number))
@@ -97,7 +99,7 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
     page.get_by_role("switch", name="By phase").check()
     rows, last_bar = page.locator("node-rows"), page.locator("[data-node=node-c2] .pod-bar")
     parts = (".rows-verdict", ".rows-score:not(:empty)", ".rows-total > b", CHOSEN, "[data-state=placed]")
-    place, texts = last_bar.bounding_box(), {}
+    place, texts = None, {}
     for phase, counts in {
         "Pop": [0, 0, 0, 0, 0],
         "Filter": [8, 0, 0, 0, 0],
@@ -109,6 +111,7 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
     }.items():
         press_and_wait(page, "s")
         expect(rows).to_have_attribute("data-phase", phase)
+        place = place or last_bar.bounding_box()
         assert ([rows.locator(part).count() for part in parts], last_bar.bounding_box()) == (counts, place), phase
         texts[phase] = rows.inner_text()
     for keys, phase in (("bbb", "Reduce"), ("sss", "Bind")):

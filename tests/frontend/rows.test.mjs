@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LAST, span } from '../../static/js/rows/columns.js';
+import { findSharedRejection } from '../../static/js/rows/agreement.js';
+import { LAST, getWidth, hasColumn, span } from '../../static/js/rows/columns.js';
 import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
 import { computeLayout } from '../../static/js/rows/layout.js';
 import { describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
@@ -46,6 +47,21 @@ test('a span is asked for by key, and an unknown key is an error', () => {
   assert.deepEqual(layout.columns.map(({ key }) => key), ['name', 'bar', 'filter', 'map', 'score A', 'score B', 'score C', 'total']);
   assert.deepEqual(span(layout, 'map', LAST), { style: 'grid-column: 4 / 9;', 'aria-colspan': 5 });
   assert.throws(() => span(layout, 'victims'), /no column "victims"/);
+});
+
+test('between cycles, bars widen only while paused, and no row moves', () => {
+  const nodes = ROWS.nodes.map((node) => ({ ...node, facts: ['europe-west4-a', '3.92 cpu, 14.5Gi'] }));
+  const between = { ...ROWS, nodes, attempt: undefined, scores: undefined };
+  const [cycle, running, paused] = [computeLayout(ROWS, ROOM), computeLayout(between, ROOM), computeLayout(between, ROOM, { isPaused: true })];
+  assert.deepEqual([cycle, running, paused].map((layout) => getWidth(layout, 'bar')), [220, 220, 610]);
+  assert.deepEqual(paused.lines.map(({ top }) => top), cycle.lines.slice(0, 3).map(({ top }) => top));
+  assert.deepEqual([0, 1].map((changed) => hasColumn(computeLayout({ ...between, changed_nodes: changed }, ROOM, { isPaused: true }), 'result')), [false, true]);
+});
+
+test('a heading speaks for the cells only if every node has a row and all agree', () => {
+  const reject = (...texts) => ({ nodes: texts.map((text) => ({ verdict: { state: 'rejected', text } })) });
+  const views = [reject('cordoned', 'cordoned'), reject('cordoned', 'lacks 1 cpu'), reject('cordoned'), { ...reject('cordoned', 'cordoned'), is_grouped: true }];
+  assert.deepEqual(views.map(findSharedRejection), ['cordoned', '', '', '']);
 });
 
 test('the heatmap leaves out rejected nodes and unfinished tasks', () => {

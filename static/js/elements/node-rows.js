@@ -16,6 +16,7 @@ import { WINNER, getTaskKey, listParts } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
 import { getFlipKey, getShownCycle } from '../shown-cycle.js';
+import { isStreaming } from '../swap.js';
 import { getDisplayedCycle, getPreview } from '../weights.js';
 import { WeightFields, buildFixedWeight, setDraft } from './weight-fields.js';
 
@@ -82,7 +83,7 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, state.forecastSeq, this.fields?.version];
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, isStreaming(state), state.forecastSeq, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -149,6 +150,7 @@ export class NodeRows extends HTMLElement {
     const isPassing = cluster.wanted === 'running' || Boolean(isReplaying);
     this.scene = this.picture.draw(view, this.replay.advance([...new Set(parts)], this.isGradual && !isPassing), {
       isPassing,
+      isPaused: !isStreaming(this.state),
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
       getAllScores: isOwn && this.opened.group === 'passed' ? () => /** @type {any} */ (getDisplayedCycle(this.state)) : null,
     });

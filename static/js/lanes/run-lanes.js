@@ -14,7 +14,7 @@ import { followPointer } from './pointer.js';
 
 const POLL_MS = 50;
 const SENTENCE_MS = 800; // for so long, the step's own picture and its sentence go first
-const STRIP_PX = 36;
+const [STRIP_PX, FULL_PX] = [36, 156];
 const RUN_MS = 500;
 const REST_FACTOR = 10; // during a run, lanes take at most a tenth of the time
 const RETRY_MS = 5000;
@@ -60,6 +60,11 @@ class RunLanes extends HTMLElement {
 
   get isStrip() {
     return this.choice ? this.choice === 'strip' : smallScreen.matches;
+  }
+
+  /** The px by which the lanes will grow once there are several. */
+  get spareHeight() {
+    return this.matches('[data-lanes="0"], [data-lanes="1"]') && !this.isStrip ? Math.max(0, FULL_PX - this.lanes.offsetHeight) : 0;
   }
 
   get wantsForecast() {
@@ -108,6 +113,7 @@ class RunLanes extends HTMLElement {
     setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : caption);
     if (!picture || picture === this.shown) return;
     this.shown = picture;
+    setProps(this, { 'data-lanes': picture.lanes.length });
     this.toggleAttribute('data-opened', picture.lanes.some((lane) => lane.is_open));
     morph(this.querySelector('.run-head .lanes-legend'), ...drawLegend(picture));
     return this.lanes.show(picture);

@@ -20,6 +20,8 @@ function findColumn({ columns }, key) {
 /** The key of the column after Filter: that of Map's tasks or, on a pod's page, the first score. @param {Layout} layout */
 export const getAfterFilter = (layout) => layout.columns[findColumn(layout, 'filter') + 1].key;
 /** @param {Layout} layout @param {string} key */
+export const hasColumn = ({ columns }, key) => columns.some((column) => column.key === key);
+/** @param {Layout} layout @param {string} key */
 export const getWidth = (layout, key) => layout.columns[findColumn(layout, key)].width;
 /** @param {Layout} layout @param {string} key */
 export const getLeft = (layout, key) => sum(layout.columns.slice(0, findColumn(layout, key)).map(({ width }) => width));

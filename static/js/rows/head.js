@@ -3,8 +3,9 @@
 import { h, worded } from '../dom.js';
 import { count, plural, splitKey } from '../format.js';
 import { PHASE_SENTENCES } from '../phase-sentences.js';
+import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildHeading, buildHiddenText } from './cells.js';
-import { LAST, getAfterFilter, getScoreKey, place } from './columns.js';
+import { LAST, getAfterFilter, getScoreKey, hasColumn, place } from './columns.js';
 import { buildForecastHeadings } from './forecast.js';
 import { TOTALS, describeTasks, describeTotals, getListKey, getReduceKey } from './parts.js';
 import { buildPreemptionHeadings } from './preemption.js';
@@ -39,19 +40,19 @@ export function buildPhases(scene) {
   const { attempt, scores, preemption, changes, changed_nodes: changed, differing_nodes: differing } = view;
   if (layout.mode === 'compact' || !view.nodes.length) return [];
   if (layout.mode === 'forecast') return [buildPhase(place(layout, 'without', LAST), 'Forecast: when the run ends', differing ? plural(differing, 'node differs', 'nodes differ') : 'no node differs', false)];
-  if (!attempt) return [changes ? buildPhase(place(layout, LAST), 'This step', changed ? `changed ${plural(changed, 'node')}` : '', true) : buildPhase(place(layout, LAST), 'No step yet', 'A cycle schedules one pod, from left to right.', false)];
+  if (!attempt) return changes && hasColumn(layout, 'result') ? [buildPhase(place(layout, 'result'), 'This step', changed ? `changed ${plural(changed, 'node')}` : '', true)] : [];
   const { passed, number, note } = attempt;
-  if (layout.mode === 'no-fit') return [buildPhase(place(layout, 'filter'), 'Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(layout, preemption) : [])];
+  if (layout.mode === 'no-fit') return [buildPhase(place(layout, 'filter'), 'Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(scene, preemption) : [])];
   const filter = buildPhase(place(layout, 'filter'), 'Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
   if (scores) return [filter, ...buildScoringPhases(scene, scores)];
   if (!number && !view.is_pod_page) return [filter, buildPhase(place(layout, 'map', 'total'), 'Forecast', `the filters for ${attempt.pod.key}, now`, false)];
   return [filter, buildPhase(place(layout, 'map'), 'Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase(place(layout, 'total'), 'Sum, Select', '', Boolean(chosen))];
 }
 
-/** @param {Scene['layout']} layout @param {import('./types.js').Preemption} preemption */
-function buildPreemptionPhases(layout, { summary, nominated, rules }) {
+/** @param {Scene} scene @param {import('./types.js').Preemption} preemption */
+function buildPreemptionPhases({ view, layout }, { summary, nominated, rules }) {
   const last = nominated && rules.length ? `rule ${rules.length}` : 'victims';
-  const preempt = buildPhase(place(layout, 'victims', last), 'Preempt', summary, true);
+  const preempt = buildPhase(place(layout, 'victims', last), 'Preempt', findSharedPreemption(view) || summary, true);
   if (!nominated) return [preempt];
   return [preempt, buildPhase(place(layout, 'result'), 'Select', rules.at(-1)?.left === 1 ? `by rule ${rules.length}` : '', true)];
 }
@@ -72,7 +73,7 @@ function buildScoringPhases({ view, layout, parts }, scores) {
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
 export function buildHeadings(scene, buildWeight) {
-  const bar = buildHeading({}, scene.view.resources.join(' and '), scene.view.preemption && scene.layout.mode !== 'compact' && ', with priority', ' ', h('small', { class: 'rows-legend' }, buildLegend(scene.view)));
+  const bar = buildHeading({}, scene.view.resources.join(' and '), Boolean(scene.view.preemption?.nominated) && scene.layout.mode !== 'compact' && ', with priority', ' ', h('small', { class: 'rows-legend' }, buildLegend(scene.view)));
   return [buildHeading({}, buildHiddenText('Node')), bar, ...buildResultHeadings(scene, buildWeight)];
 }
 
@@ -86,12 +87,20 @@ function buildLegend({ attempt, nodes }) {
 }
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
-function buildResultHeadings({ view: { scores, preemption, nodes, is_pod_page: isPodPage }, layout: { mode, plugins } }, buildWeight) {
+function buildResultHeadings({ view, layout }, buildWeight) {
+  const { scores, preemption, nodes, is_pod_page: isPodPage } = view;
+  const { mode, plugins } = layout;
   const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
   if (mode === 'forecast') return buildForecastHeadings();
   if (nodes[0]?.forecast) return [buildPlain('Difference', 'forecast')];
   if (mode === 'compact' || mode === 'step') return [buildPlain('Result', scores && 'total')];
-  if (mode === 'no-fit') return [buildPlain('Filter', nodes.some(({ verdict }) => verdict?.is_short) ? 'hatched: what is missing' : ''), ...(preemption ? buildPreemptionHeadings(preemption) : [])];
+  if (mode === 'paused') return [...view.resources.map((name) => buildHeading({ class: 'rows-free' }, `free ${name}`)), ...(hasColumn(layout, 'result') ? [buildPlain('Result')] : [])];
+  if (mode === 'no-fit') {
+    const shared = findSharedRejection(view);
+    const legend = nodes.some(({ verdict }) => verdict?.is_short) ? 'hatched: what is missing' : '';
+    const filter = shared ? buildHeading({ class: 'rows-text no' }, `Every node: ${shared}`) : buildPlain('Filter', legend);
+    return [filter, ...(preemption ? buildPreemptionHeadings(preemption) : [])];
+  }
   if (!scores) return ['Filter', 'Scores', 'Total'].map((name) => buildPlain(name));
   const headings = plugins.map((column) =>
     buildHeading(

@@ -1,5 +1,6 @@
 // @ts-check
 // Where the columns and lines of the rows are, in px at the default font size. The HTML and the heatmap both follow it. Pure.
+import { findSharedPreemption } from './agreement.js';
 import { getScoreKey, sum } from './columns.js';
 import { listColumns } from './parts.js';
 
@@ -17,7 +18,8 @@ const [MIN_ROW, MAX_ROW, GROUP_ROW, REDUCE_ROW, HEATMAP_ROW] = [36, 50, 24, 32, 
 const AROUND_ROWS = 272; // headings, reduce tasks, the tie-break and the foot
 const [MIN_BAR, FILTER, MAP, TOTAL, RULE] = [96, 52, 60, 90, 92];
 const [USUAL_SCORES, CLASSIC_SCORES] = [390, 516]; // kept free, so that the bars stay in place when scores come
-const LETTER = 7.4;
+const [FREE, LEAST_PREEMPT] = [92, 150];
+const [LETTER, SMALL_LETTER] = [7.4, 6];
 
 /** @param {number} least @param {number} value @param {number} most */
 const clamp = (least, value, most) => Math.floor(Math.max(least, Math.min(value, most)));
@@ -26,9 +28,9 @@ export const toRem = (px) => `${px / 16}rem`;
 /** A node's name without what all names share. @param {RowsView} view @param {string} name */
 export const shortenName = ({ prefix, suffix }, name) => (name.startsWith(prefix) && name.endsWith(suffix) ? name.slice(prefix.length, name.length - suffix.length) : name);
 
-/** @param {RowsView} view @param {{width: number, height: number}} room @param {boolean} hasAllScores @returns {Layout} */
-export function computeLayout(view, { width, height }, hasAllScores) {
-  const mode = chooseMode(view, width);
+/** @param {RowsView} view @param {{width: number, height: number}} room @returns {Layout} */
+export function computeLayout(view, { width, height }, { hasAllScores = false, isPaused = false } = {}) {
+  const mode = chooseMode(view, width, isPaused);
   const plugins = mode === 'scores' && view.scores ? listColumns(view.scores) : [];
   const fitting = view.is_grouped ? MIN_ROW : (height - AROUND_ROWS) / view.nodes.length;
   const rowHeight = mode === 'compact' ? MAX_ROW : clamp(MIN_ROW, fitting || 0, MAX_ROW);
@@ -39,10 +41,11 @@ export function computeLayout(view, { width, height }, hasAllScores) {
 /** @param {Layout} layout @param {number} height */
 export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => line.height)) - REDUCE_ROW + AROUND_ROWS <= height;
 
-/** @param {RowsView} view @param {number} width @returns {Mode} */
-function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
+/** @param {RowsView} view @param {number} width @param {boolean} isPaused @returns {Mode} */
+function chooseMode({ attempt, scores, differing_nodes: differing }, width, isPaused) {
   if (width < COMPACT_BELOW) return 'compact';
-  if (!attempt) return differing === undefined ? 'step' : 'forecast';
+  if (differing !== undefined) return 'forecast';
+  if (!attempt) return isPaused ? 'paused' : 'step';
   if (scores) return 'scores';
   return attempt.passed === 0 ? 'no-fit' : 'unscored';
 }
@@ -52,6 +55,7 @@ function computeWidths(view, mode, plugins, width) {
   if (mode === 'compact') return { name: 0.36 * width, bar: 0.35 * width, result: 0.29 * width };
   const letters = Math.max(0, ...view.nodes.map(({ name }) => shortenName(view, name).length));
   const name = clamp(width * 0.14, letters * LETTER + 12, width * 0.22);
+  if (mode === 'paused') return dividePaused(view, name, width);
   const least = plugins.map((plugin) => (plugin.normalizes ? 74 : plugin.whole_list || plugin.weight > 99 ? 66 : 54));
   const scores = Math.max(sum(least), view.is_classic ? CLASSIC_SCORES : USUAL_SCORES);
   const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);
@@ -66,6 +70,16 @@ function computeWidths(view, mode, plugins, width) {
   return { name, bar, filter: FILTER, ...tasks, ...scored, total: TOTAL };
 }
 
+/** A wide bar. Words get a column only if the step did more than the bars show. @param {RowsView} view @param {number} leastName @param {number} width */
+function dividePaused({ nodes, changes, changed_nodes: changed = 0 }, leastName, width) {
+  const letters = Math.max(0, ...nodes.map(({ facts }) => facts.join(' · ').length));
+  const name = clamp(leastName, letters * SMALL_LETTER + 8, width * 0.3);
+  const rest = width - name - 2 * FREE;
+  const free = { 'free 0': FREE, 'free 1': FREE };
+  const hasWords = changes?.length || changed > nodes.filter(({ deleted }) => deleted).length;
+  return hasWords ? { name, bar: rest * 0.45, ...free, result: rest * 0.55 } : { name, bar: rest, ...free };
+}
+
 /** Three bars to one scale, and their difference. @param {number} widest @param {number} width */
 function divideForecast(widest, width) {
   const bar = clamp(MIN_BAR, (width - DIFFERENCE - 2 * END_GAP) / 3, widest);
@@ -73,8 +87,14 @@ function divideForecast(widest, width) {
 }
 
 /** Filter and the preemption's columns. @param {RowsView} view @param {number} width @returns {Record<string, number>} */
-function divideNoFit({ preemption }, width) {
+function divideNoFit(view, width) {
+  const { preemption } = view;
   if (!preemption) return { filter: width };
+  const shared = findSharedPreemption(view);
+  if (shared) {
+    const victims = clamp(LEAST_PREEMPT, shared.length * SMALL_LETTER + 8, width / 2);
+    return { filter: width - victims, victims };
+  }
   const rules = preemption.rules.map((_, at, all) => [`rule ${at + 1}`, Math.min(RULE, Math.floor(330 / all.length))]);
   const fixed = preemption.nominated ? { ...Object.fromEntries(rules), result: 76 } : {};
   const half = Math.max(100, (width - sum(Object.values(fixed))) / 2);

@@ -2,8 +2,9 @@
 // The lines of the grid: a node from its name to its result, or a group of nodes.
 import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
+import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText } from './cells.js';
-import { LAST, getAfterFilter, getWidth, span } from './columns.js';
+import { LAST, getAfterFilter, getWidth, hasColumn, span } from './columns.js';
 import { buildForecastCells } from './forecast.js';
 import { shortenName, toRem } from './layout.js';
 import { buildPodBar } from './pod-bar.js';
@@ -24,7 +25,8 @@ export function buildLine(scene, line) {
   const props = { role: 'row', class: 'rows-line', 'data-kind': line.kind, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
-    const state = scores?.leaders?.includes(node.name) ? 'preview' : (node.name === chosen || node.is_named || node.forecast?.is_edited) && 'win';
+    const isOutlined = node.name === chosen || node.is_named || node.forecast?.is_edited || (layout.mode === 'paused' && node.change);
+    const state = scores?.leaders?.includes(node.name) ? 'preview' : Boolean(isOutlined) && 'win';
     const marks = { 'data-node': node.name, 'data-state': state, 'data-verdict': node.verdict?.state, 'data-starts-zone': line.startsZone };
     return h('div', { ...props, ...marks }, buildName(scene, node), buildBar(scene, node), buildResults(scene, node));
   }
@@ -77,7 +79,7 @@ function computeOverflow(layout) {
 }
 
 /** @param {Scene} scene @param {NodeRow} node */
-function buildBar({ view, layout, chosen }, { name, bar, verdict, forecast }) {
+function buildBar({ view, layout, chosen }, { name, bar, verdict, forecast, deleted = [], change = '' }) {
   if (forecast?.exists === false) return buildCell({ class: 'dim' }, 'no such node');
   const { attempt, preemption } = view;
   const isPlaced = name === chosen && !preemption && attempt?.phase === 'Bind';
@@ -88,26 +90,39 @@ function buildBar({ view, layout, chosen }, { name, bar, verdict, forecast }) {
     overflow: verdict?.is_short ? computeOverflow(layout) : 0,
     owner: attempt?.pod.owner,
     isMuted: view.is_grouped && Boolean(attempt),
-    showsPriority: Boolean(preemption),
+    showsPriority: Boolean(preemption?.nominated),
+    showsRequest: layout.mode === 'paused',
   };
   const running = bar.pods.filter(({ state }) => state !== 'nominated');
   const label = `${plural(running.length, 'pod')}: ${bar.usage}${isPlaced ? `, before ${attempt.pod.key}` : ''}`;
-  return buildCell({ class: 'rows-bar', 'data-action': 'pods', 'aria-label': label }, buildPodBar(bar, options));
+  const props = { class: 'rows-bar', 'data-action': 'pods', 'aria-label': label };
+  if (!deleted.length || layout.mode !== 'paused') return buildCell(props, buildPodBar(bar, options));
+  return buildCell({ ...props, 'aria-label': `${label}. ${change.replaceAll('`', '')}` }, buildPodBar({ ...bar, pods: [...bar.pods, ...deleted] }, options));
+}
+
+/** @param {Scene['layout']} layout @param {NodeRow} node */
+function buildStepCells(layout, { change = '', free = [] }) {
+  const cells = layout.mode === 'paused' ? free.map((amount) => buildCell({ class: 'rows-free' }, amount)) : [];
+  if (!hasColumn(layout, 'result')) return cells;
+  return [...cells, buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null, ...span(layout, 'result') }, change && h('span', {}, sentence(change)))];
 }
 
 /** @param {Scene} scene @param {NodeRow} node */
 function buildResults(scene, node) {
   const { view: { attempt, scores, preemption, is_pod_page: isPodPage }, layout, chosen } = scene;
   const { mode } = layout;
-  const { verdict, change = '', name } = node;
+  const { verdict, name } = node;
   if (node.forecast) return buildForecastCells(layout, node.forecast);
-  if (!attempt) return [buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null }, change && h('span', {}, sentence(change)))];
+  if (!attempt) return buildStepCells(layout, node);
   if (!verdict) return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];
   const isPassed = verdict.state === 'passed';
   const opens = { 'data-action': (attempt.number > 0 || isPodPage) && 'filters', title: [verdict.filter, verdict.text].filter(Boolean).join(': ') };
   const reason = buildCell({ class: 'rows-text rows-reason', ...opens }, h('span', {}, verdict.text));
   if (mode === 'compact') return [isPassed && scores?.rows.totals ? buildTotal(scene, scores, node) : reason];
-  if (mode === 'no-fit') return [reason, ...(preemption ? buildPreemptionCells(layout, preemption, node) : [])];
+  if (mode === 'no-fit') {
+    if (findSharedRejection(scene.view)) reason.replaceChildren(h('span', { 'aria-hidden': 'true' }, SIGNS.rejected), buildHiddenText(verdict.text));
+    return [reason, ...(preemption && !findSharedPreemption(scene.view) ? buildPreemptionCells(layout, preemption, node) : [])];
+  }
   const sign = buildCell({ class: 'rows-verdict', 'aria-label': `${name}, Filter: ${verdict.state}`, ...opens }, SIGNS[verdict.state]);
   if (!isPassed) return [sign, buildCell({ class: 'rows-band', ...opens, ...span(layout, getAfterFilter(layout), 'total') }, h('span', { class: 'clip' }, verdict.text), ' ', h('small', {}, verdict.filter))];
   if (scores) return [sign, ...buildScoreCells(scene, scores, node)];

@@ -3,7 +3,7 @@
 import { look } from '../charts/plot.js';
 import { h, setProps } from '../dom.js';
 import { morph, morphInert } from '../morph.js';
-import { getLeft, getWidth, place, sum } from './columns.js';
+import { LAST, getLeft, hasColumn, place, sum } from './columns.js';
 import { GridCursor } from './cursor.js';
 import { buildHeadings, buildPhases, buildTitle } from './head.js';
 import { buildAllScoresFigure, buildRowsFigure } from './heatmap.js';
@@ -17,6 +17,7 @@ import { PlotLayer } from './plot-layer.js';
  * @typedef {object} Options
  * @property {(column: import('./types.js').Column) => Node} buildWeight
  * @property {boolean} isPassing whether the next view follows at once, so that Plotly is spared this one
+ * @property {boolean} [isPaused] whether the bars may widen between cycles
  * @property {(() => Parameters<typeof buildAllScoresFigure>[1]) | null} getAllScores
  */
 
@@ -54,13 +55,14 @@ export class RowsPicture {
     const scale = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
     const isBounded = getComputedStyle(this.host).contain.includes('size');
     const before = this.room;
-    this.room = { width: Math.floor(this.root.clientWidth / scale) - PADDING, height: isBounded ? this.host.clientHeight / scale : 0 };
+    const height = this.host.clientHeight - (/** @type {any} */ (document.querySelector('run-lanes'))?.spareHeight ?? 0); // lanes that grow move no row
+    this.room = { width: Math.floor(this.root.clientWidth / scale) - PADDING, height: isBounded ? height / scale : 0 };
     return this.room.width !== before.width || this.room.height !== before.height;
   }
 
   /** @param {import('./types.js').RowsView} view @param {Set<string>} parts @param {Options} options */
-  draw(view, parts, { buildWeight, isPassing, getAllScores }) {
-    const layout = computeLayout(view, this.room, Boolean(getAllScores));
+  draw(view, parts, { buildWeight, isPassing, isPaused, getAllScores }) {
+    const layout = computeLayout(view, this.room, { hasAllScores: Boolean(getAllScores), isPaused });
     this.mayScroll = !fitsHeight(layout, this.room.height);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
     const scene = { view, layout, parts, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
@@ -70,11 +72,11 @@ export class RowsPicture {
     this.plots[0].show(isPassing ? null : buildRowsFigure(scene, look()));
     this.plots[1].show(getAllScores && buildAllScoresFigure(scene, getAllScores(), look()));
     const widths = layout.columns.map(({ width }) => width);
-    const style = `--width: ${toRem(sum(widths))}; --columns: ${widths.map(toRem).join(' ')}; --left: ${toRem(getLeft(layout, 'bar') + getWidth(layout, 'bar'))};`;
+    const style = `--width: ${toRem(sum(widths))}; --columns: ${widths.map(toRem).join(' ')}; --left: ${toRem(getLeft(layout, LAST))};`;
     setProps(this.tools, { style: place(layout, 'name', layout.mode === 'compact' ? 'result' : 'bar') });
     setProps(this.sheet, { style, 'data-mode': layout.mode });
     setProps(this.grid, { hidden: !view.nodes.length && !view.is_grouped });
-    setProps(this.summary, { 'data-beside': layout.mode === 'step' && !view.nodes.some(({ change }) => change) });
+    setProps(this.summary, { 'data-beside': layout.mode !== 'compact' && hasColumn(layout, 'result') && !view.nodes.some(({ change }) => change) });
     morph(this.title, ...buildTitle(view));
     morph(this.phases, ...buildPhases(scene));
     morphInert(this.headings, ...buildHeadings(scene, buildWeight));

@@ -14,11 +14,12 @@ import { sum } from './columns.js';
  * @property {string} [owner] mark this owner's pods
  * @property {boolean} [isMuted] colour no others
  * @property {boolean} [showsPriority]
+ * @property {boolean} [showsRequest]
  */
 
 const LETTER = 6;
 /** @type {Record<string, string>} */
-const STATES = { terminating: 'Terminating', nominated: 'nominated', candidate: 'could be preempted', victim: 'preempted' };
+const STATES = { terminating: 'Terminating', nominated: 'nominated', candidate: 'could be preempted', victim: 'preempted', deleted: 'deleted' };
 
 /** @param {BarPod} pod */
 export const describePod = ({ requests, priority, state }) => [requests, `priority ${count(priority)}`, STATES[state]].filter(Boolean).join(', ');
@@ -48,11 +49,14 @@ function buildTrack({ allocatable, pods }, resource, options) {
 }
 
 /** The longest of the pod's name, its owner's and its first word that fits. @param {BarPod} pod @param {number} width @param {Options} options */
-function buildLabel({ key, owner, priority }, width, { showsPriority }) {
+function buildLabel({ key, owner, priority, requests, state }, width, { showsPriority, showsRequest }) {
   const fits = (/** @type {string} */ text) => text.length * LETTER + 6 <= width;
   const name = splitKey(key)[1];
   const label = [name, splitKey(owner)[1], name.split('-')[0]].find(fits);
   if (!label) return null;
   const marks = showsPriority ? [` priority ${count(priority)}`, ` prio ${count(priority)}`] : [];
-  return [h('span', {}, label), marks.find((mark) => fits(label + mark))];
+  if (state === 'deleted') marks.push(' deleted');
+  else if (showsRequest) marks.push(` ${requests.split(', ')[0]}`);
+  const mark = marks.find((text) => fits(label + text));
+  return [h('span', {}, label), mark && h('em', {}, mark)];
 }

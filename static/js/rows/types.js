@@ -7,7 +7,8 @@
  * @typedef {{state: string, text: string, filter: string, is_short: boolean}} Verdict
  * @typedef {{exists: boolean, is_edited: boolean, ends: (PodBar | null)[], difference: string, chance: string}} RowForecast
  * @typedef {{name: string, zone: string, facts: string[], flags: string[], taints: string[], bar: PodBar, verdict?: Verdict,
- *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string, is_named?: boolean, forecast?: RowForecast}} NodeRow
+ *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string, forecast?: RowForecast,
+ *   is_named?: boolean, deleted?: BarPod[], free?: string[]}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
  * @typedef {{summary: string, nominated: string, ending: string, rules: {heading: string, title: string, result: string, left: number}[]}} Preemption
  * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, passed: number | null, winner: string, note: string, error: string}} Attempt
@@ -25,7 +26,7 @@
  * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'}
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
- * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'forecast'} Mode
+ * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'paused' | 'forecast'} Mode
  * @typedef {{mode: Mode, columns: {key: string, width: number}[], plugins: Column[], lines: Line[]}} Layout
  */
 export {};

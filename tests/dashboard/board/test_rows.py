@@ -4,7 +4,9 @@ import pytest
 from django.test import Client
 
 from dashboard.cycles.schemas import RowsView
+from dashboard.rows.changes import find_deleted_pods
 from scheduler import services
+from scheduler.engine.objects import decode
 from scheduler.services.imports import DEMOS, rollout_create
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -91,6 +93,22 @@ def test_a_changed_node_comes_first_and_shows_a_taint_that_has_rejected_nobody()
     services.objects_apply(cluster.pk, [tainted])
     row = load_rows(cluster)["nodes"][0]
     assert (row["name"], row["flags"], row["change"]) == ("n9", ["taint spot"], "new: taint spot")
+
+
+@pytest.mark.parametrize(("others", "drawn"), [([], ["default/old"]), ([a_pod("kept", cpu="1", nodeName="a")], [])])
+def test_a_deleted_pod_is_drawn_if_nothing_else_changed_on_its_node(others, drawn):
+    old = decode("Pod", a_pod("old", nodeName="a"))
+    before = {("Pod", "default", "old"): old} | {("Pod", "default", "kept"): None for _ in others}
+    after = dict.fromkeys(before) | {("Pod", "default", "kept"): decode("Pod", pod) for pod in others}
+    assert [pod.key for pod in find_deleted_pods(before, after).get("a", [])] == drawn
+
+
+def test_between_cycles_a_row_says_what_is_free_even_below_zero():
+    cluster = a_cluster(0, 0, 0, more=[a_node("a", cpu="2"), a_pod("big", cpu="2500m", nodeName="a")])
+    assert load_rows(cluster)["nodes"][0]["free"][0] == "−500m"
+    services.objects_delete(cluster.pk, [("Pod", "default", "big")])
+    [row] = load_rows(cluster)["nodes"]
+    assert (row["free"][0], [pod["amounts"][0] for pod in row["deleted"]]) == ("2", [2500])
 
 
 def test_a_pod_without_nodes_has_no_rows():
