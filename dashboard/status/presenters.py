@@ -14,12 +14,13 @@ from scheduler import store
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_names
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster, Pod
+from scheduler.models.edit import Edit
 from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.selectors.history import Position
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Outlook, Steps, format_wait
-from scheduler.services.purposes import describe_assumptions, describe_purpose
+from scheduler.services.purposes import describe_assumptions, describe_purpose, read_purpose
 from scheduler.store.visibility import reveal_values
 
 _NAMED_OBJECTS = 2
@@ -173,6 +174,8 @@ def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: For
         line.note = f"{title}: {bar.heading}"
     line.details[label] = join_sentences(f"{action}." if action else "", bar.heading, bar.details)
     line.requeued = bar.requeued
+    if line.state == "forecast" and not edit.replaced_seq:  # otherwise it says who went back, and what is skipped
+        line.details.pop("Last step", "")
     if forecast is None:
         return
     line.details["Skipped"] = join_sentences(*forecast.skipped)
@@ -202,7 +205,7 @@ def _add_end(line: StatusLine, cluster: Cluster, bar: ForecastBar | None, end: R
     if line.state != "end":
         return
     lead = "The run has ended." if line.log.is_stepped else "There is nothing to step."
-    purpose = describe_purpose(cluster, bar.edits[-1], cluster.seq) if bar else ""
+    purpose = _describe_purpose(line, cluster, bar.edits[-1]) if bar else ""
     timer = f"In {line.skip}: {end.timer_name}." if end.timer_name else ""
     problem = _describe_problem(line, cluster, end, purpose)
     line.sentence = join_sentences(lead, purpose, problem)
@@ -212,6 +215,14 @@ def _add_end(line: StatusLine, cluster: Cluster, bar: ForecastBar | None, end: R
         line.note = end.cause
     else:
         line.note = timer
+
+
+def _describe_purpose(line: StatusLine, cluster: Cluster, edit: Edit) -> str:
+    """Say what became of the pods that a Try was for, unless this is the page of the only one."""
+    targets = read_purpose(edit).targets
+    if len(targets) == 1 and get_object_url(cluster, targets[0].owner) == urlsplit(line.page.address).path:
+        return ""
+    return describe_purpose(cluster, edit, cluster.seq)
 
 
 def _list_troubled(end: RunEnd) -> tuple[tuple[ObjectKey, ...], tuple[str, str]]:

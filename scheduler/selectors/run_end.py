@@ -16,8 +16,9 @@ from scheduler.engine.formatting import count, format_name, join_sentences, list
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
-from scheduler.engine.queue.entry import GATED
+from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.time import get_leftover_flush_us
 from scheduler.models import Cluster, Event
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
@@ -60,7 +61,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         describe_end(state, failures),
         is_cut_short=ending.judge(state) is End.CUT_SHORT,
         timer_us=None if due_us is None else due_us - state.now_us,
-        timer_name=ending.name_next_timer(state),
+        timer_name=ending.name_next_timer(state) or _name_flush(state),
         pending=tuple(get_key("Pod", pod) for pod in pending),
         short=tuple(sorted((key for key, summary in summaries.items() if summary.missing), key=format_name)),
         unready=tuple(sorted(key for key, summary in summaries.items() if summary.ready < summary.scheduled)),
@@ -84,6 +85,12 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         end.standing,
     )
     return end._replace(standing=standing)
+
+
+def _name_flush(state: Simulation) -> str:
+    since_us = state.queue.unschedulable.oldest_us(UNSCHEDULABLE)
+    is_next = since_us is not None and get_leftover_flush_us(state, since_us) == state.next_timer_us
+    return "the periodic retry of Unschedulable pods" if is_next else ""
 
 
 def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:

@@ -176,8 +176,9 @@ class _Wording:
         yield from self._describe_autoscalers()
         if placed := pair.assessment.stuck.describe_placed(pair.edited.after, tense):
             yield placed
-        if pair.pending and not self._fails:
-            yield f"{count(pair.pending, 'pod')} in all {tense.inflect('stay')} Pending"
+        pending = sum(not (pod.node_name or pod.is_finished) for pod in pair.edited.after.pods.values())
+        if pending and not self._fails:
+            yield f"{count(pending, 'pod')} in all {tense.inflect('stay')} Pending"
 
     def _describe_autoscalers(self) -> Iterator[str]:
         """Yield what their HorizontalPodAutoscalers do to the edited workloads."""

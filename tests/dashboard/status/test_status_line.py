@@ -154,6 +154,17 @@ def test_the_end_names_a_pending_pod_unless_the_page_does(cluster, admin_client)
         assert read_sentence(load_line(admin_client, "quiet", page)) == "The run has ended."
 
 
+def test_the_forecast_and_the_end_count_the_same_pending_pods(admin_client):
+    waiting = [a_pod("train", schedulerName="volcano"), a_pod("huge", cpu="900"), a_pod("vast", cpu="900")]
+    cluster = a_cluster(2, 0, 0, name="test", more=waiting)
+    services.object_create(cluster.pk, a_pod("late"))
+    assert "3 pods in all would stay Pending" in load_line(admin_client)
+    finish_run(cluster)
+    line = load_line(admin_client)
+    assert read_sentence(line) == "The run has ended. 3 pods are Pending."
+    assert read_text(line, r'id="status-note">(.*?)</p>').endswith(": the periodic retry of Unschedulable pods.")
+
+
 def test_the_disclosure_gives_the_number_in_the_log_only_where_it_differs(cluster, admin_client):
     services.take_step(cluster.pk)
     assert "in commands" not in load_line(admin_client)
