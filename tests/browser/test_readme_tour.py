@@ -107,7 +107,7 @@ def test_the_tour(demo, visit):
     expect(page.locator("[data-subset=spot-pool] > .num")).to_have_text("1")
     click_and_load(page.get_by_role("button", name="Try", exact=True).first)
     wait_until_live(page)
-    expect(page.locator("#status-sentence")).to_contain_text("Edit 1")
+    expect(page.locator("#status-note")).to_contain_text("Edit 1")
     choose_speed(page, "10 steps/s")
     page.locator(".topbar").get_by_role("button", name="Run").first.click()
     expect(page.locator("#u-facts")).to_contain_text("5 of 5 ready")

@@ -115,7 +115,7 @@ def test_no_state_on_any_kind_of_page_loses_a_marker(cluster, admin_client, monk
 
 
 def test_a_reader_sees_the_marker_of_a_forecast_that_nobody_has_saved(cluster, client, settings):
-    settings.PODIUM_ANONYMOUS_READ = "loopback"
+    settings.PODIUM_ANONYMOUS_READ = "everyone"
     add_huge_pod(cluster)
     finish_run(cluster)
     line = load_line(client)
