@@ -23,8 +23,6 @@ from scheduler.selectors.steps import Outlook, Steps, format_wait
 from scheduler.services.purposes import describe_assumptions, describe_purpose, read_purpose
 from scheduler.store.visibility import reveal_values
 
-_NAMED_OBJECTS = 2
-
 
 def present_status(
     cluster: Cluster,
@@ -46,9 +44,9 @@ def present_status(
         _add_steps(line, cluster, past, steps)
     _add_edit(line, cluster, bar)
     if steps and end:
-        _add_end(line, cluster, bar, end)
-        if steps.cycle and line.state == "end" and not _list_troubled(end)[0]:
-            line.note = f"Last step: {line.details['Last step']}"
+        _add_end(line, cluster, end)
+        if line.state == "end":
+            _write_ending(line, cluster, bar, end, ends_with_cycle=steps.cycle is not None)
     elif cluster.wanted_reason and not past:
         line.details["Run"] = cluster.wanted_reason
     if line.state == "running":
@@ -195,26 +193,33 @@ def _name_edits(last: ListedEdit, edits: int) -> tuple[str, str]:
     return f"Edit {last.number}", f"{last.action} `{last.subject}`" if last.subject else last.action
 
 
-def _add_end(line: StatusLine, cluster: Cluster, bar: ForecastBar | None, end: RunEnd) -> None:
+def _add_end(line: StatusLine, cluster: Cluster, end: RunEnd) -> None:
     line.details["Now"] = end.standing
     line.details["Run"] = cluster.wanted_reason
     if end.is_cut_short and CUT_SHORT not in line.markers:
         line.markers.append(CUT_SHORT)
     if end.timer_us is not None:
         line.skip = format_wait(end.timer_us)
-    if line.state != "end":
-        return
+
+
+def _write_ending(
+    line: StatusLine, cluster: Cluster, bar: ForecastBar | None, end: RunEnd, *, ends_with_cycle: bool
+) -> None:
+    """A problem never follows good news in one line, which may lose its last clause."""
     lead = "The run has ended." if line.log.is_stepped else "There is nothing to step."
     purpose = _describe_purpose(line, cluster, bar.edits[-1]) if bar else ""
-    timer = f"In {line.skip}: {end.timer_name}." if end.timer_name else ""
     problem = _describe_problem(line, cluster, end, purpose)
-    line.sentence = join_sentences(lead, purpose, problem)
+    if purpose and problem and line.page.kind == "lanes":
+        line.sentence, line.note = join_sentences(lead, purpose), problem
+        line.is_note_a_problem = True
+        return
+    line.sentence = join_sentences(lead, problem, purpose)
     if not _list_troubled(end)[0]:
-        line.note = end.standing
+        line.note = f"Last step: {line.details['Last step']}" if ends_with_cycle else end.standing
     elif end.cause and line.why_url:
         line.note = end.cause
-    else:
-        line.note = timer
+    elif end.timer_name:
+        line.note = f"In {line.skip}: {end.timer_name}."
 
 
 def _describe_purpose(line: StatusLine, cluster: Cluster, edit: Edit) -> str:
@@ -253,7 +258,7 @@ def _describe_problem(line: StatusLine, cluster: Cluster, end: RunEnd, purpose: 
     names = [format_name(key) for key in keys]
     if all(f"`{name}`" in purpose for name in names):
         return ""
-    if len(keys) > _NAMED_OBJECTS:
+    if len(keys) > 1:
         subject = count(len(keys), {end.pending: "pod", end.refused: "object"}.get(keys, "workload"))
     else:
         subject = list_names(names)

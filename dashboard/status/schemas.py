@@ -39,6 +39,7 @@ class StatusLine:
     why_url: str = ""
     skip: str = ""
     drawn_seq: int = 0
+    is_note_a_problem: bool = False
     is_complete: bool = True
     is_done: bool = False
     is_at_start: bool = False

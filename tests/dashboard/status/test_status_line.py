@@ -4,6 +4,7 @@ import html
 import re
 from functools import partial
 
+import msgspec
 import pytest
 from django.utils.html import strip_tags
 
@@ -11,6 +12,7 @@ from dashboard.templatetags.status import clauses
 from scheduler import services
 from scheduler.models import Cluster
 from scheduler.services import forecasts
+from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
 from tests.dashboard.edits.forecasting import finish_run, forecast_last
 from tests.scheduler.builders import a_cluster, a_pod
@@ -126,7 +128,7 @@ def test_a_reader_sees_the_marker_of_a_forecast_that_nobody_has_saved(cluster, c
 def test_the_line_follows_a_run_from_its_start_to_its_end(cluster, admin_client):
     line = load_line(admin_client)
     assert read_sentence(line) == "2 pods are in the queue."
-    assert read_text(line, r'id="status-note">(.*?)</p>') == "Next: default/web-0, which is first in the queue."
+    assert read_text(line, r'id="status-note".*?>(.*?)</p>') == "Next: default/web-0, which is first in the queue."
     assert read_state(load_line(admin_client, "quiet")) == "unchanged"
     assert read_sentence(load_line(admin_client, "admin")) == "test has 2 Pending pods."
     services.take_step(cluster.pk)
@@ -146,7 +148,7 @@ def test_the_end_names_a_pending_pod_unless_the_page_does(cluster, admin_client)
     finish_run(cluster)
     line, pod_page = load_line(admin_client), "/c/test/pods/default/huge/"
     assert read_sentence(line) == "The run has ended. default/huge is Pending."
-    assert "900 cpu" in read_text(line, r'id="status-note">(.*?)</p>')
+    assert "900 cpu" in read_text(line, r'id="status-note".*?>(.*?)</p>')
     assert re.search(rf'href="{pod_page}">See why', line)
     assert re.search(r">Skip \d+m", line)
     assert f'<a href="{pod_page}"><code>default/huge' in load_line(admin_client, "quiet")
@@ -162,7 +164,20 @@ def test_the_forecast_and_the_end_count_the_same_pending_pods(admin_client):
     finish_run(cluster)
     line = load_line(admin_client)
     assert read_sentence(line) == "The run has ended. 3 pods are Pending."
-    assert read_text(line, r'id="status-note">(.*?)</p>').endswith(": the periodic retry of Unschedulable pods.")
+    assert read_text(line, r'id="status-note".*?>(.*?)</p>').endswith(": the periodic retry of Unschedulable pods.")
+
+
+def test_the_good_news_of_a_try_never_pushes_a_problem_out_of_the_line(cluster, admin_client):
+    add_huge_pod(cluster)
+    edit = services.object_create(cluster.pk, a_pod("late"))
+    purpose = Purpose(targets=(Target(("Pod", "default", "late"), "default/late"),))
+    cluster.edits.filter(first_seq=edit.first_seq).update(purpose=msgspec.to_builtins(purpose))
+    finish_run(cluster)
+    line = load_line(admin_client)
+    assert read_sentence(line) == "The run has ended. default/late is on a node."
+    assert read_text(line, r'id="status-note" data-warns>(.*?)</p>') == "default/huge is Pending."
+    quiet = read_sentence(load_line(admin_client, "quiet"))
+    assert quiet == "The run has ended. default/huge is Pending. default/late is on a node."
 
 
 def test_the_disclosure_gives_the_number_in_the_log_only_where_it_differs(cluster, admin_client):
