@@ -17,7 +17,6 @@ from dashboard.common.formatting import SECOND_US
 from dashboard.common.views import show
 from dashboard.learn.lesson import load_library
 from dashboard.learn.picture import build_initial_state
-from dashboard.pods.presenters.waterfall import build_waterfall
 from dashboard.pods.schemas import Part, Versus
 from dashboard.profiles.arguments import build_argument_groups
 from dashboard.profiles.presets import STRATEGY, list_presets
@@ -125,7 +124,6 @@ def patterns(request: HttpRequest) -> HttpResponse:
         steps=STEPS,
         report=REPORT,
         versus=VERSUS,
-        bars=build_waterfall(VERSUS),
         cards=[(text, row | {"clock": "00:04:10.000"}) for text, row in CARDS],
         lesson=lesson,
         tiles=tiles,

@@ -2,7 +2,9 @@
 
 from django.urls import path
 
-from dashboard.pods.views import detail, fixes, listing
+from dashboard.pods.views import attempt, detail, fixes, listing
+
+_ATTEMPT = "pods/<str:namespace>/<str:name>/cycles/<int:number>/"
 
 cluster_patterns = [
     path("pods/", listing.pod_list, name="pods"),
@@ -19,4 +21,8 @@ cluster_patterns = [
     path("pods/<str:namespace>/<str:name>/story.json", detail.story_json, name="pod-story"),
     path("pods/<str:namespace>/<str:name>/fixes.json", fixes.fixes_json, name="pod-fixes"),
     path("pods/<str:namespace>/<str:name>/fixes/", fixes.fix_branch, name="pod-fix"),
+    path(f"{_ATTEMPT}node-rows.json", attempt.get_rows, name="pod-rows"),
+    path(f"{_ATTEMPT}explain.json", attempt.explain_result, name="pod-explain"),
+    path(f"{_ATTEMPT}nodes.json", attempt.list_rejected, name="pod-rejected"),
+    path(f"{_ATTEMPT}comparison/", attempt.show_comparison, name="pod-comparison"),
 ]

@@ -25,3 +25,24 @@ export function summary({ total, as_it_is: asItIs, silent }, found) {
   const some = `${count(useful)} ${useful === 1 ? 'helps' : 'help'}`;
   return [['', `${plural(total, 'change')} evaluated, ${useful === total ? all : some}.`]];
 }
+
+const LEADING = 3;
+const isRisky = ({ risk }) => risk === 'high' || risk === 'destructive';
+const helps = ({ outcome }) => outcome === 'fits';
+
+// The fixes that are shown at once. Risky ones are among them only if nothing else helps.
+export function selectLeading(found) {
+  const useful = found.filter(helps);
+  return (useful.every(isRisky) ? useful : useful.filter((fix) => !isRisky(fix))).slice(0, LEADING);
+}
+
+export function describeRest(rest) {
+  if (rest.every(({ outcome }) => outcome === 'no help')) return plural(rest.length, 'change that does not help', 'changes that do not help');
+  return `${count(rest.length)} more${rest.every((fix) => helps(fix) && isRisky(fix)) ? ', with high risk' : ''}`;
+}
+
+export function describeVerdict({ outcome, risk, drawbacks }) {
+  if (outcome !== 'fits') return outcome === 'no help' ? 'Does not help.' : 'Inconclusive.';
+  const level = { low: 'Low risk.', medium: 'Medium risk.', high: 'High risk.', destructive: 'Destructive.' }[risk] ?? '';
+  return drawbacks?.length ? `Workaround. ${level}` : level;
+}

@@ -1,19 +1,14 @@
-// Choices on the page of a pod: attempt, node to compare with, whose message; and the text for an issue.
+// Choices on the page of a pod: whose message; and the text for an issue.
 import { announce } from './dom.js';
 import { then } from './past.js';
 import { alike, asked, setQuery } from './query.js';
 import { fetchWithRetry } from './retry.js';
 
 const FORM = 'podium-message-form';
-const KEPT = ['tab', 'form', 'attempt', 'at'];
 const SHOWN_MS = 1500;
 
 export function startChoices() {
-  document.addEventListener('submit', ({ target }) => target.matches('form[data-keep-query]') && carry(target));
-  document.addEventListener('change', ({ target }) => {
-    if (target.matches('[data-submits]')) target.form.requestSubmit();
-    else if (target.matches('[data-forms]')) choose(target.value);
-  });
+  document.addEventListener('change', ({ target }) => target.matches('[data-forms]') && choose(target.value));
   document.addEventListener('click', (event) => {
     const link = event.target.closest('[data-copy-text]');
     if (link) copyText(event, link);
@@ -26,17 +21,6 @@ export function showLiked() {
   const forms = document.querySelector('[data-forms]');
   const liked = localStorage.getItem(FORM);
   if (forms && liked && !asked().has('form') && forms.querySelector(`option[value="${CSS.escape(liked)}"]`)) show(forms, liked);
-}
-
-// A form of one field leaves the rest of what is looked at as it is.
-function carry(form) {
-  for (const name of KEPT) {
-    const value = asked().get(name);
-    if (!value || form.elements.namedItem(name)) continue;
-    const field = document.createElement('input');
-    Object.assign(field, { type: 'hidden', name, value });
-    form.append(field);
-  }
 }
 
 function choose(form) {
@@ -53,7 +37,7 @@ function show(select, form) {
 async function copyText(event, link) {
   event.preventDefault();
   const form = document.querySelector('[data-forms]')?.value ?? '';
-  const address = new URL(then(alike(link.href, ['attempt', 'at'])), location.href);
+  const address = new URL(then(alike(link.href, ['attempt', 'cycle', 'at'])), location.href);
   if (form) address.searchParams.set('form', form);
   const label = link.querySelector('span');
   const before = (label.dataset.before ??= label.textContent);

@@ -1,5 +1,6 @@
 """What would make a pod fit: tried while one looks, opened to see the change, and followed to its result."""
 
+import re
 from typing import Any
 
 import pytest
@@ -30,9 +31,10 @@ def test_a_fix_is_simulated_looked_at_and_tried_by_keys_alone(visit, writer, fra
     first = tried.get_by_role("listitem").first
     expect(first).to_contain_text("Reduce CPU request to 3")
     expect(first).to_contain_text("Schedules to n1, one of 2 feasible nodes")
+    tried.get_by_role("button", name=re.compile(r"^\d+ more")).press("Enter")
     move = tried.get_by_role("listitem").filter(has_text="Move default/")
     expect(move).to_contain_text("default/p1 → n2")
-    first.locator("summary").focus()
+    first.get_by_role("button", name="Reduce CPU request").focus()
     page.keyboard.press("Enter")
     diff = first.get_by_label("Pod big, before and after")
     expect(diff).to_contain_text("+        cpu: '3'")
@@ -43,7 +45,8 @@ def test_a_fix_is_simulated_looked_at_and_tried_by_keys_alone(visit, writer, fra
     page.keyboard.press("Enter")
     expect(first.get_by_role("button", name="Copied")).to_be_visible()
     assert "pod_default_big.backup.json) &&\n(error=$(kubectl patch" in page.evaluate("navigator.clipboard.readText()")
-    expect(move).to_contain_text("Risk: high.")
+    expect(move.locator(".fix-risk")).to_contain_text("High risk.")
+    expect(first.locator(".fix-more")).to_contain_text("Risk: ")
     page.keyboard.press("Tab")
     opens = first.get_by_role("button", name="Try")
     expect(opens).to_be_focused()

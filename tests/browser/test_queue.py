@@ -37,7 +37,7 @@ def test_the_chart_follows_the_log_once_it_is_unfolded(visit, cluster):
 
 
 # Tables of which a part can only be seen by scrolling sideways.
-ASIDE = """() => [...document.querySelectorAll('main :is(#story, .sheet) .data-table-wrap')]
+ASIDE = """() => [...document.querySelectorAll('main :is(#hints, .sheet) .data-table-wrap')]
   .filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.getAttribute('aria-label'))"""
 MANY = ["UnschedulableTimeout", "NodeUpdateNodeTaint", "AssignedPodDelete", "storage.k8s.io/CSIStorageCapacityUpdate"]
 
@@ -65,7 +65,7 @@ def test_the_tables_fit_a_phone(visit, crowded):
     assert page.evaluate(ASIDE) == []
     page.goto(page.url.replace("moves/", "pods/default/big/?tab=history#story"))
     page.click("#hints summary")
-    expect(page.locator("#story tbody")).to_contain_text("NodeResourcesFit")
+    expect(page.locator("#hints tbody")).to_contain_text("NodeResourcesFit")
     assert page.evaluate(ASIDE) == []
 
 
@@ -104,7 +104,7 @@ def test_lanes_follow_the_news_and_can_be_filtered(visit, cluster):
 
 def test_the_screen_alone_tells_why_a_pod_was_not_retried(visit, cluster):
     page = visit().open("/c/demo/pods/default/big/?tab=history")
-    story = page.locator("#story")
+    story = page.locator("#hints")
     page.click("#hints summary")
     expect(story).to_contain_text("Not retried: NodeResourcesFit, which rejected it, returned QueueSkip")
     answer = story.get_by_role("row", name="NodeResourcesFit")
@@ -113,7 +113,7 @@ def test_the_screen_alone_tells_why_a_pod_was_not_retried(visit, cluster):
     elsewhere(lambda: services.objects_apply(cluster.pk, [a_node("worker-4", cpu="16")]))
     story.get_by_role("button", name="Node worker-4 added").click()
     expect(story).to_contain_text("NodeResourcesFit returned Queue, so it was requeued to BackoffQ")
-    expect(page).to_have_url(re.compile("event=[0-9]+#story"))
+    expect(page).to_have_url(re.compile("event=[0-9]+#hints"))
     story.get_by_role("button", name="Node worker-3 added").click()
     expect(story).to_contain_text("Not retried")
 

@@ -98,7 +98,7 @@ def test_the_tour(demo, visit):
     visitor.open(f"/c/demo/pods/{WAITING}/?tab=history")
     expect(page.get_by_role("heading", name="History")).to_be_visible()
     page.click("#hints summary")
-    expect(page.locator("#story")).to_contain_text("TaintToleration")
+    expect(page.locator("#hints")).to_contain_text("TaintToleration")
 
     # 7. Plan a UnitedDeployment with the slider, apply the plan, and run.
     visitor.open("/c/rollout/")

@@ -1,7 +1,7 @@
 // What is said of changes that were tried for a waiting pod.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { better, podLinks, summary } from '../../static/js/fixes.js';
+import { better, describeRest, describeVerdict, podLinks, selectLeading, summary } from '../../static/js/fixes.js';
 import { parts } from '../../static/js/rich.js';
 
 const told = (answer, found) => summary(answer, found).map(([, text]) => text).join('');
@@ -42,4 +42,11 @@ test('one sentence tells how many were tried, and says openly that none was foun
   assert.doesNotMatch(told(asked(1, { silent: ['A'] }), [fits]), /Unsupported/);
   const fine = asked(0, { as_it_is: 'Lands on `n1`' });
   assert.equal(told(fine, []), 'Fits without changes. Lands on n1. The pod is still queued.');
+});
+
+test('risky fixes lead only if nothing else helps, and the rest is named for what it is', () => {
+  const [low, high] = [{ ...fits, risk: 'low' }, { ...fits, risk: 'high' }];
+  assert.deepEqual([[high, low, none], [high, none], [none]].map(selectLeading), [[low], [high], []]);
+  assert.deepEqual([[high, high], [high, none], [none]].map(describeRest), ['2 more, with high risk', '2 more', '1 change that does not help']);
+  assert.deepEqual([low, { ...high, drawbacks: ['x'] }, { ...none, risk: 'low' }].map(describeVerdict), ['Low risk.', 'Workaround. High risk.', 'Does not help.']);
 });

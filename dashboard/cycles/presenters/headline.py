@@ -10,7 +10,7 @@ from scheduler.engine.formatting import count, join_sentences, list_names
 from scheduler.selectors.attempts import Attempt
 
 
-def write_headline(attempt: Attempt) -> str:
+def write_headline(attempt: Attempt, goes_to: str = "goes to") -> str:
     """Return a sentence with names in backticks, or "" if the cycle's summary says it better.
 
     That is so for a rejection, an error, a real scheduler's decision and a result that is in doubt.
@@ -26,8 +26,8 @@ def write_headline(attempt: Attempt) -> str:
     if decision.outcome != "bound":
         return ""
     if decision.node != get_winner(attempt):
-        return f"{pod} goes to `{decision.node}`. Computing the cycle again gives another result."
-    return f"{pod} goes to `{decision.node}`{_explain_choice(attempt)}."
+        return f"{pod} {goes_to} `{decision.node}`. Computing the cycle again gives another result."
+    return f"{pod} {goes_to} `{decision.node}`{_explain_choice(attempt)}."
 
 
 def _describe_phase(attempt: Attempt, pod: str) -> str:

@@ -108,12 +108,14 @@ def nodes_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespo
     if request.GET.get("verdict") != "refused":
         with open_attempt_or_404(cluster, number) as made:
             return json_response({"cycle": number, "nodes": list_node_results(made)})
-    offset, limit = read_number(request, "offset", 0), min(MAX_NODES, read_number(request, "limit", 100))
     with open_attempt_or_404(cluster, number) as made:
-        first_only = request.GET.get("first") == "1"
-        return json_response(
-            list_rejected_nodes(made, request.GET.get("q", "").strip(), offset, limit, first_only=first_only)
-        )
+        return page_rejected_nodes(request, made)
+
+
+def page_rejected_nodes(request: HttpRequest, attempt: Attempt) -> HttpResponse:
+    offset, limit = read_number(request, "offset", 0), min(MAX_NODES, read_number(request, "limit", 100))
+    search, first_only = request.GET.get("q", "").strip(), request.GET.get("first") == "1"
+    return json_response(list_rejected_nodes(attempt, search, offset, limit, first_only=first_only))
 
 
 @past_view

@@ -7,6 +7,7 @@ from typing import Any
 import numpy as np
 
 from dashboard.cycles.presenters.filters import build_funnel
+from dashboard.cycles.presenters.headline import write_headline
 from dashboard.cycles.presenters.loading import open_attempt
 from dashboard.cycles.presenters.preemption import build_preemption_view
 from dashboard.cycles.presenters.summary import summarize_cycle
@@ -57,6 +58,7 @@ class Evidence:
     devices: DeviceReport | None = None
     conflict: ConflictView | None = None
     funnel: FunnelView | None = None
+    headline: str = ""  # the board's words for `told`, if the attempt placed the pod
 
 
 _cache: LRUCache[tuple[Any, ...], Evidence] = LRUCache(CACHE_SIZE)
@@ -106,7 +108,8 @@ def _build_evidence(made: Attempt) -> Evidence:
         describe_reservations(made.trace.names, table.kept),
         build_device_report(made.cycle, decision.node if decision else ""),
         present_conflict(conflict) if conflict else None,
-        _build_funnel(made) if refused or is_preview else None,
+        _build_funnel(made),
+        write_headline(made, "went to") if made.record.outcome == "bound" else "",
     )
 
 

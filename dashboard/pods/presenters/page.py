@@ -17,7 +17,7 @@ from dashboard.pods.presenters.history import Line, load_history
 from dashboard.pods.presenters.message import format_messages
 from dashboard.pods.presenters.reasons import build_node_columns, list_reasons
 from dashboard.pods.presenters.requests import break_down_requests
-from dashboard.pods.presenters.status import Last, PodStatus, describe_past_attempt, describe_status
+from dashboard.pods.presenters.status import Last, PodStatus, describe_past_attempt, describe_status, list_timers
 from dashboard.pods.schemas import Form, HistoryLine, RequestLine, Versus, Why, WhyAttempt, WhyReason
 from scheduler import store
 from scheduler.analysis.preview import preview_filters
@@ -61,7 +61,8 @@ class PodPage:
     `records` holds the pod's attempts, newest first, and `chosen` is the selected one. `found` holds that attempt's
     details, or a dry run's if there is none, and `before` those of the previous attempt. `outlook` describes where the
     pod would fit now. `is_foreign` is true if no profile matches the pod's schedulerName. `awaits_dry_run` is true if
-    `diagnosis` is missing because the dry run of the queue has not been made.
+    `diagnosis` is missing because the dry run of the queue has not been made. `facts` are those of `stands` that
+    the heading shows, and `queue_facts` the rest.
     """
 
     row: Pod
@@ -84,6 +85,7 @@ class PodPage:
 
     devices: DeviceReport | None = None
     awaits_dry_run: bool = False
+    facts: list[str] = field(default_factory=list)
 
     @property
     def now(self) -> str:
@@ -103,6 +105,16 @@ class PodPage:
         if self.is_last or self.chosen is None or self.found is None:
             return self.outlook.lead or self.stands.sentence
         return describe_past_attempt(f"`{self.row.key}`", self.chosen, self.found)
+
+    @property
+    def headline(self) -> str:
+        """`sentence`, with a placement in the board's words."""
+        found = self.found
+        return self.sentence.replace(found.told, found.headline) if found and found.headline else self.sentence
+
+    @property
+    def queue_facts(self) -> list[str]:
+        return [fact for fact in self.stands.facts if fact not in self.facts and not fact.startswith("priority ")]
 
     @property
     def detail(self) -> str:
@@ -151,14 +163,14 @@ def build_pod_page(
     before = load_evidence(cluster, records[at + 1]) if chosen is not None and at + 1 < len(records) else None
     with store.reading(cluster.pk, cluster.seq) as simulation:
         stands = describe_status(simulation, simulation.pod(row.key) or pod, last, cluster.now_us)
-        if pod.is_terminating:
-            stands = stands._replace(facts=[*deletion_facts(row.manifest, cluster.now_us), *stands.facts])
+        queued = simulation.queued(row.key)
+        timers = list_timers(simulation, queued, last, cluster.now_us) if queued else []
+        deletion = deletion_facts(row.manifest, cluster.now_us) if pod.is_terminating else []
         is_foreign = simulation.profiles.get(pod.spec.scheduler_name) is None
         if not records:
             found = preview_evidence(cluster, simulation, row.key)
-        if recorded_wait := describe_recorded_wait(simulation, pod):
-            # Not in the sentence, which bug reports quote: a victim that is gone has no pseudonym.
-            stands = stands._replace(facts=[*stands.facts, strip_markup(recorded_wait)])
+        # Not in the sentence, which bug reports quote: a victim that is gone has no pseudonym.
+        events = [strip_markup(text)] if (text := describe_recorded_wait(simulation, pod)) else []
         devices = found.devices if found else preview_devices(simulation, pod)
         devices = devices and add_evictions(devices, simulation, pod)
         has_version = bool(simulation.settings.kube_version)
@@ -168,8 +180,8 @@ def build_pod_page(
         diagnosis = get_diagnoses(cluster, simulation, [pod], wait=wait).get(pod.key) if is_diagnosed else None
         owner, pod = format_owner(simulation, row.key), simulation.adapt_pod(pod)
     if records:
-        evictions = [_describe_eviction(cluster, eviction) for eviction in list_evictions(cluster.pk, records[0])]
-        stands = stands._replace(facts=[*stands.facts, *evictions])
+        events += [_describe_eviction(cluster, eviction) for eviction in list_evictions(cluster.pk, records[0])]
+    stands = stands._replace(facts=[*deletion, *stands.facts, *events])
     if diagnosis and not is_foreign and row.queue != IN_FLIGHT:
         if diagnosis.overrides_simulation:
             stands, current_fit = stands._replace(sentence=diagnosis.build_headline(pod), sign="wait"), NOTHING
@@ -179,7 +191,7 @@ def build_pod_page(
     decision = chosen.decision if chosen is not None else None
     if decision is not None and is_unsupported(decision.message):
         decision = None
-    text = (
+    messages = (
         format_messages(decision, has_version=has_version)
         if decision is not None and decision.outcome != "bound"
         else {}
@@ -192,13 +204,14 @@ def build_pod_page(
         found,
         before,
         stands,
-        text,
+        messages,
         current_fit,
         is_foreign,
         diagnosis,
         owner,
         devices=devices,
         awaits_dry_run=is_diagnosed and diagnosis is None,
+        facts=[*deletion, *timers, *events],
     )
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from dashboard.rows.bars import describe_amount
 from scheduler.engine.formatting import format_compared
 from scheduler.engine.objects import Container, Pod, Quantity
 from scheduler.engine.values.requests import CPU, MEMORY, add_requests, max_requests, pod_requests, scheduler_units
@@ -35,6 +36,12 @@ def break_down_requests(pod: Pod) -> Arithmetic:
     heads = [*((part, note, state) for part, note, _, state in parts), ("effective request", "", "total")]
     rows = zip(heads, zip(*columns, strict=True), strict=True)
     return Arithmetic(resources, [Line(part, note, list(texts), state) for (part, note, state), texts in rows])
+
+
+def summarize_requests(pod: Pod) -> str:
+    """Return the effective request in words: "7 cpu, 12Gi memory"."""
+    amounts = sorted(pod_requests(pod).items(), key=lambda item: (item[0] not in (CPU, MEMORY), item[0]))
+    return ", ".join(describe_amount(name, amount) for name, amount in amounts if amount) or "no requests"
 
 
 def _get_requests(container: Container) -> Mapping[str, Quantity]:

@@ -110,16 +110,12 @@ def _describe_queued(simulation: Simulation, name: str, queued: QueuedPod, last:
         return PodStatus(f"{name} is **waiting for a ResourceClaim**{reason and f': {reason}'}.", "lock", facts)
     if queued.place == GATED:
         return PodStatus(f"{name} is blocked by {_describe_gates(queued)}.", "lock", facts)
+    facts += list_timers(simulation, queued, last, now_us)
     if queued.place == UNSCHEDULABLE:
-        if not is_inferred and (flush := get_leftover_flush_us(simulation, entry.timestamp_us)):
-            facts.append(format_html("periodic retry in {}", render_countdown(now_us, flush)))
         woken = describe_retry_events(
             simulation.settings, [*entry.unschedulable_plugins, *entry.pending_plugins], LISTED_EVENTS
         )
         facts.append(format_html('<span title="{}">retried on {}</span>', woken.whole, woken.short))
-    elif lane == "backoff" and not is_inferred:
-        released = released_us(simulation, entry.backoff_expiry_us)
-        facts.append(format_html("backoff ends in {}", render_countdown(now_us, released)))
     sign = "cross" if queued.place == UNSCHEDULABLE else "wait"
     if last is not None and last.record.decision is not None and last.record.outcome != "bound":
         return PodStatus(_describe_retry(simulation, name, queued, lane, last), sign, facts)
@@ -129,6 +125,18 @@ def _describe_queued(simulation: Simulation, name: str, queued: QueuedPod, last:
     return PodStatus(
         f"{name} waits in {WORDS[lane]} for its first attempt: {_describe_position(simulation, queued)}.", "wait", facts
     )
+
+
+def list_timers(simulation: Simulation, queued: QueuedPod, last: Last | None, now_us: int) -> list[str]:
+    """Return the countdown to a queued pod's retry, if it has one. A real scheduler's timers are not known."""
+    if last is not None and last.record.observation is not None:
+        return []
+    if queued.place in PLACES["backoff"]:
+        released = released_us(simulation, queued.entry.backoff_expiry_us)
+        return [format_html("backoff ends in {}", render_countdown(now_us, released))]
+    if queued.place == UNSCHEDULABLE and (flush := get_leftover_flush_us(simulation, queued.entry.timestamp_us)):
+        return [format_html("periodic retry in {}", render_countdown(now_us, flush))]
+    return []
 
 
 def _describe_gates(queued: QueuedPod) -> str:

@@ -25,18 +25,20 @@ from dashboard.common.views import (
     show,
 )
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_node
+from dashboard.lanes.schemas import Picture
 from dashboard.load import take_wait
 from dashboard.pods.presenters.constraints import list_constraints
 from dashboard.pods.presenters.deleted import find_deletion_seq
 from dashboard.pods.presenters.export import node_table, write_bug_report
+from dashboard.pods.presenters.findings import sort_findings
 from dashboard.pods.presenters.message import FORMS, parse_format
 from dashboard.pods.presenters.page import PodPage, build_pod_page, compare_with_node, export_pod_page
 from dashboard.pods.presenters.reasons import build_node_columns
-from dashboard.pods.presenters.requests import break_down_requests
+from dashboard.pods.presenters.requests import break_down_requests, summarize_requests
 from dashboard.pods.presenters.reschedule import build_reschedule_preview
 from dashboard.pods.presenters.retries import build_retry_history
+from dashboard.pods.presenters.rows import locate_attempt, place_attempt
 from dashboard.pods.presenters.story import load_pod_life
-from dashboard.pods.presenters.waterfall import build_waterfall
 from dashboard.pods.schemas import Versus
 from scheduler import store
 from scheduler.engine.errors import PluginError, Refused
@@ -53,16 +55,6 @@ from scheduler.services.access import mask_for_user
 from scheduler.store.visibility import are_values_hidden
 
 ATTEMPTS = 50
-CHOICES = 50
-TABS = {
-    "nodes": "By node",
-    "reasons": "By reason",
-    "devices": "Devices",
-    "request": "Request",
-    "topology": "Spread and affinity",
-    "preemption": "Preemption",
-    "history": "History",
-}
 
 
 @past_view
@@ -73,30 +65,36 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         if response := _show_deleted_pod(request, cluster, namespace, name):
             return response
         raise
-    row = one.row
+    row, life = one.row, load_pod_life(cluster, one.row.key)
+    is_forecast = _may_reschedule(one) and (not one.records or "forecast" in request.GET)
+    shown, has_fixes = None if is_forecast else one.chosen, _has_fixes(one)
+    findings = sort_findings(one, has_fixes)
     return show(
         request,
         "pods/detail.html",
         "pods",
         cluster,
-        **_build_comparison(request, cluster, one),
+        **_build_attempt_context(cluster, row.key, one.records, shown, life.picture),
         row=row,
         one=one,
-        part=_compute_reload_key(one),
+        has_rows=is_forecast or one.found is not None,
+        may_reschedule=_may_reschedule(one),
+        is_rescheduled=is_forecast,
+        found=None if is_forecast else one.found,
+        has_fixes=has_fixes,
+        findings=findings,
+        part=f"{_compute_reload_key(one)}-{is_forecast}-{bool(findings.reported)}-{bool(findings.causes)}",
         age=render_age(cluster.now_us, row.created_us),
         before=format_before_start(cluster.start_us, row.created_us, cluster.now_us),
         created=format_timestamp(row.created_us),
         message=_build_message_context(request, one),
-        tabs=_list_tabs(one),
-        tab=_select_tab(request, one),
-        life=load_pod_life(cluster, row.key),
+        life=life,
+        requests=summarize_requests(one.pod),
         request_of=break_down_requests(one.pod),
         constraints=list_constraints(one.pod),
         manifest=yaml.safe_dump(mask_for_user(request.user, row.manifest), sort_keys=False, allow_unicode=True),
-        later=find_finished_record(cluster.pk, one.chosen)
-        if one.chosen is not None and not one.chosen.finished_seq
-        else None,
-        changed_since=one.chosen is not None and _changed_since(cluster, row.key, one.chosen),
+        later=find_finished_record(cluster.pk, shown) if shown is not None and not shown.finished_seq else None,
+        changed_since=shown is not None and _changed_since(cluster, row.key, shown),
     )
 
 
@@ -106,9 +104,49 @@ def _show_deleted_pod(request: HttpRequest, cluster: Cluster, namespace: str, na
     life = load_pod_life(cluster, key)
     if not life.ending:
         return None
-    links = list(_link_before_deletion(cluster, namespace, name))
-    context = {"life": life, "links": links, "reported": describe_absent_pod(cluster, key)}
-    return show(request, "pods/deleted.html", "pods", cluster, namespace=namespace, name=name, **context)
+    records = load_attempts(cluster, key)
+    context = _build_attempt_context(cluster, key, records, _select_attempt(request, records), life.picture) | {
+        "life": life,
+        "links": list(_link_before_deletion(cluster, namespace, name)),
+        "reported": describe_absent_pod(cluster, key),
+    }
+    return show(request, "pods/deleted.html", "pods", cluster, **context)
+
+
+def _build_attempt_context(
+    cluster: Cluster, key: str, records: list[CycleRecord], shown: CycleRecord | None, lane: Picture | None
+) -> dict[str, Any]:
+    """`shown` is None for a forecast."""
+    (namespace, name), number = key.split("/"), shown.number if shown else 0
+    address = f"{reverse('pod', args=(cluster.name, namespace, name))}cycles/{number}/"
+    context = {"namespace": namespace, "name": name, "number": number, "attempt_url": address}
+    if shown is None:
+        return context | {"rows_key": cluster.seq}
+    return context | {
+        "attempt": shown,
+        "rows_key": f"{shown.popped_seq}-{shown.phase}-{shown.finished_seq}",
+        "position": locate_attempt(cluster, records, shown),
+        "frame": lane and place_attempt(cluster, lane, shown),
+    }
+
+
+def _may_reschedule(one: PodPage) -> bool:
+    pod = one.pod
+    return bool(pod.node_name) and not (pod.is_finished or pod.is_terminating or one.is_foreign)
+
+
+def _has_fixes(one: PodPage) -> bool:
+    """Return whether the pod waits for something that a change could bring about."""
+    row, diagnosis, attempt = one.row, one.diagnosis, one.chosen
+    if row.node_name or row.status == "Terminating" or not one.is_last:
+        return False
+    if diagnosis and (diagnosis.awaits_node or diagnosis.is_contradicted or diagnosis.lacks_priority):
+        return False
+    if attempt is None:
+        is_outrun = one.awaits_dry_run or bool(diagnosis and diagnosis.loses_to_others)
+        return bool(row.queue or one.is_foreign) and not is_outrun
+    is_preempting = bool(attempt.decision and attempt.decision.victims and row.nominated_node_name)
+    return bool(one.messages) and not is_preempting
 
 
 def _changed_since(cluster: Cluster, key: str, attempt: CycleRecord) -> bool:
@@ -131,7 +169,7 @@ def _compute_reload_key(one: PodPage) -> str:
 
 
 def load_pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str, *, wait: bool = True) -> PodPage:
-    """Build the pod page's view model for the attempt `?attempt=`, by default the latest."""
+    """Build the pod page's view model for the attempt `?attempt=` or that of `?cycle=`, by default the latest."""
     row = pod_or_404(cluster, namespace, name)
     records = load_attempts(cluster, row.key)
     pod = decode("Pod", row.manifest)
@@ -140,6 +178,11 @@ def load_pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: 
 
 
 def _select_attempt(request: HttpRequest, records: list[CycleRecord]) -> CycleRecord | None:
+    if cycle := read_number(request, "cycle", 0):
+        found = next((record for record in records if record.number == cycle), None)
+        if found is None:
+            raise Http404(f"Cycle {cycle} is not among the pod's latest attempts.")
+        return found
     asked = read_number(request, "attempt", 0)
     if not asked:
         return records[0] if records else None
@@ -147,27 +190,6 @@ def _select_attempt(request: HttpRequest, records: list[CycleRecord]) -> CycleRe
     if found is None:
         raise Http404(f"Attempt {asked} not found. Attempts so far: {len(records)}.")
     return found
-
-
-def _build_comparison(request: HttpRequest, cluster: Cluster, one: PodPage) -> dict[str, Any]:
-    """Return the template context that compares the chosen node with the node `?vs=`, by default the runner-up."""
-    other = request.GET.get("vs", "").strip()
-    try:
-        found = compare_with_node(cluster, one, other)
-    except LookupError as error:
-        return {"vs": other, "vs_fault": str(error)}
-    return {
-        "vs": other or (found["there"] if found else ""),
-        "versus": found,
-        "bars": build_waterfall(found),
-        "choices": _list_comparable_nodes(one),
-    }
-
-
-def _list_comparable_nodes(one: PodPage) -> list[str]:
-    """Return the names of the nodes offered for comparison, best first."""
-    table = one.found.columns if one.found is not None else None
-    return [table.names[row] for row in table.order[:CHOICES]] if table is not None else []
 
 
 def _build_message_context(request: HttpRequest, one: PodPage) -> dict[str, Any]:
@@ -182,24 +204,6 @@ def _build_message_context(request: HttpRequest, one: PodPage) -> dict[str, Any]
         text = ""  # it is shown as the cluster's report
     forms = [(key, FORMS[key], each) for key, each in one.messages.items() if differ or key == form]
     return {"form": form, "forms": forms, "text": text, "counts": bool(decode_fit_error(text).reasons)}
-
-
-def _list_tabs(one: PodPage) -> list[tuple[str, str]]:
-    """Return (key, label) for each tab of the pod's page that has content."""
-    found = one.found
-    empty = {
-        "nodes": found is None or found.columns is None,
-        "reasons": not one.reasons,
-        "devices": one.devices is None,
-        "topology": one.chosen is None or found is None or (found.columns is None and not found.lost),
-        "preemption": found is None or found.preemption is None,
-    }
-    return [(key, label) for key, label in TABS.items() if not empty.get(key)]
-
-
-def _select_tab(request: HttpRequest, one: PodPage) -> str:
-    asked, there = request.GET.get("tab", ""), [key for key, _ in _list_tabs(one)]
-    return asked if asked in there else there[0]
 
 
 @past_view
@@ -305,5 +309,4 @@ def pod_again(request: HttpRequest, cluster: Cluster, namespace: str, name: str)
             found, error = build_reschedule_preview(simulation, row.key), ""
         except (Refused, PluginError) as why:
             found, error = None, str(why)
-    bars = build_waterfall(found.versus) if found is not None else None
-    return show(request, "pods/_reschedule.html", "pods", cluster, again=found, fault=error, bars=bars)
+    return show(request, "pods/_reschedule.html", "pods", cluster, again=found, fault=error)

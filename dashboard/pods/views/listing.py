@@ -1,4 +1,4 @@
-"""The pod list, with the columns of `kubectl get pods -A -o wide` and filters in the query string."""
+"""The pod list, with filters in the query string. Its downloads have the columns of `kubectl get pods -A -o wide`."""
 
 from collections.abc import Iterable
 from typing import Any, NamedTuple, cast
@@ -15,6 +15,7 @@ from dashboard.common.tables import PodRow, pod_rows
 from dashboard.common.views import paginate_rows, past_view, scheduler_names, show
 from dashboard.load import take_wait
 from dashboard.pods.presenters.deleted import search_deleted_pods
+from dashboard.pods.presenters.requests import summarize_requests
 from scheduler import store
 from scheduler.analysis.reported import read_scheduled_condition
 from scheduler.analysis.workloads import format_owner
@@ -59,7 +60,6 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         awaits_dry_run=any(row.get("awaits_dry_run") for row in lines),
         waiting=bool(lines) and not any(row["pod"].node_name for row in lines),
         has_reasons=bool(lines) and all(row.get("why") or not row["pod"].node_name for row in lines),
-        some={name: any(row[name] != "<none>" for row in lines) for name in ("ip", "gates")},
         nominated=any(row["pod"].nominated_node_name for row in lines),
         deleted=search_deleted_pods(cluster, chosen["q"]),
         paging=page,
@@ -101,6 +101,7 @@ def build_table_rows(pods: Iterable[Pod], cluster: Cluster, *, wait: bool = True
     names = _load_scheduler_names(cluster)
     for row in rows.values():
         row["is_new"] = not row["pod"].queue and row["pod"].scheduler_name in names
+        row["requests"] = summarize_requests(_decode_pod(row["pod"].manifest))
     return list(rows.values())
 
 

@@ -2,15 +2,13 @@
 // Every request tries a few; the rows grow until all are told.
 import { isMirror } from '../commands.js';
 import { announce, h, icon, meter, setMeter } from '../dom.js';
-import { better, summary } from '../fixes.js';
+import { better, describeRest, selectLeading, summary } from '../fixes.js';
 import { fetchWithRetry } from '../retry.js';
 import { count } from '../format.js';
 import { then } from '../past.js';
 import { drawn } from '../rich.js';
 import { keepRows } from './fix-rows.js';
 
-const SHOWN = 6; // of those that help
-const SHOWN_USELESS = 2;
 const PAUSE_MS = 1500; // after the last news, before all is tried anew
 
 class FixList extends HTMLElement {
@@ -92,19 +90,20 @@ class FixList extends HTMLElement {
 
   draw(all) {
     this.all = all;
-    const useful = this.found.filter(({ outcome }) => outcome === 'fits');
-    const useless = this.found.filter(({ outcome }) => outcome !== 'fits');
-    const shown = all ? this.found : [...useful.slice(0, SHOWN), ...useless.slice(0, SHOWN_USELESS)];
+    const leading = selectLeading(this.found);
+    const rest = this.found.filter((fix) => !leading.includes(fix));
+    const shown = all ? [...leading, ...rest] : leading;
+    this.toggleAttribute('data-helps', leading.length > 0);
     if (!keepRows(this.rows, shown, (fix) => this.resultUrl(fix), this.mayTry)) this.words.focus();
     this.more.hidden = shown.length === this.found.length || this.dataset.state === 'trying';
-    this.more.textContent = `Show all ${count(this.found.length)}`;
+    this.more.replaceChildren(icon('right', 'icon-s'), describeRest(rest));
   }
 
   // What a button does that goes away with it: the next Tab goes on from where it led.
   once(act) {
     const before = this.rows.children.length;
     act();
-    (this.rows.children[before]?.querySelector('summary, a, button') ?? this.words).focus();
+    (this.rows.children[before]?.querySelector('button') ?? this.words).focus();
   }
 
   resultUrl(fix) {

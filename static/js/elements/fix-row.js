@@ -1,29 +1,27 @@
-// One tried change: its verdict, what it is, what it costs, and the objects before and after.
+// One tried change: what it is, where it leads and its risk. Selecting it shows its commands and the objects before and after.
 import { csrf } from '../commands.js';
 import { h, icon } from '../dom.js';
-import { podLinks } from '../fixes.js';
+import { describeVerdict, podLinks } from '../fixes.js';
 import { rich } from '../rich.js';
 
-const VERDICTS = {
-  fits: ['chip-ok', 'tick', 'fits'],
-  'no help': ['chip-no', 'cross', 'does not fit'],
-  unfinished: ['chip-warn', 'wait', 'inconclusive'],
-};
-const WORKAROUND = ['chip-warn', 'tick', 'workaround'];
 const ACTIONS = { change: '', add: 'new', delete: 'deleted', restart: 'recreated' };
 
 export function fixRow(fix, { open, url, mayTry }) {
-  const [look, sign, word] = fix.outcome === 'fits' && fix.drawbacks?.length ? WORKAROUND : VERDICTS[fix.outcome];
   const button = fix.outcome === 'fits' ? (mayTry ? createTryForm(url) : h('a', { class: 'button', href: url, rel: 'nofollow' }, 'Compare')) : null;
   const links = podLinks(fix, document.documentElement.dataset.base);
+  const more = h('div', { class: 'fix-more', hidden: !open }, details(fix));
+  const title = h('button', { class: 'fix-title', type: 'button', 'aria-expanded': String(open) }, rich(fix.title));
+  title.onclick = () => {
+    more.hidden = !more.hidden;
+    title.ariaExpanded = String(!more.hidden);
+  };
   return h(
     'li',
     { class: 'fix', 'data-outcome': fix.outcome, 'data-fix': fix.id },
-    h('span', { class: `chip ${look}` }, icon(sign), h('span', {}, word)),
-    h('p', { class: 'fix-title' }, rich(fix.title, links)),
-    h('p', { class: 'cost' }, rich(fix.told, links), fix.note ? h('span', { class: 'fix-note' }, rich(fix.note)) : null),
-    fix.risk && fix.outcome !== 'no help' ? h('p', { class: 'cost fix-risk', 'data-risk': fix.risk }, h('strong', {}, `Risk: ${fix.risk}. `), rich(fix.risks.join(' '))) : null,
-    details(fix, open),
+    title,
+    h('p', {}, rich(fix.told, links), fix.note ? h('span', { class: 'fix-note' }, rich(fix.note)) : null),
+    h('p', { class: 'fix-risk', 'data-risk': fix.outcome === 'fits' && fix.risk }, h('span', {}, describeVerdict(fix)), ' ', fix.outcome === 'fits' && rich(fix.risks?.[0] ?? '')),
+    more,
     button && h('div', { class: 'fix-do' }, button),
   );
 }
@@ -34,13 +32,13 @@ function createTryForm(url) {
   return h('form', { method: 'post', action: url }, ...fields, h('button', { class: 'button' }, 'Try'));
 }
 
-function details(fix, open) {
+function details(fix) {
   const parts = fix.changes.map(changed);
   if (fix.commands?.length) parts.unshift(commands(fix));
   else if (fix.manual && fix.outcome !== 'no help') parts.unshift(h('p', { class: 'fix-message' }, 'No commands. ', rich(fix.manual)));
   if (fix.message) parts.push(h('p', { class: 'fix-message' }, 'Scheduler message: ', h('span', { class: 'mono' }, rich(fix.message))));
-  if (!parts.length) return null;
-  return h('details', { class: 'fix-more', open }, h('summary', {}, icon('right', 'icon-s fold-sign'), fix.commands?.length ? 'Commands and diff' : fix.outcome === 'fits' ? 'Diff' : 'Details'), ...parts);
+  if (fix.risk && fix.outcome !== 'no help') parts.unshift(h('p', {}, h('b', {}, `Risk: ${fix.risk}. `), rich(fix.risks.join(' '))));
+  return parts.length ? parts : 'It changes no object.';
 }
 
 // Joined with &&, so that an interactive shell also stops at the first error.

@@ -21,7 +21,7 @@ function renewed(was, fix, url, mayTry) {
   was?.querySelector('.fix-do a')?.setAttribute('href', url);
   was?.querySelector('.fix-do form')?.setAttribute('action', url);
   if (was?.told === told) return was;
-  const row = Object.assign(fixRow(fix, { open: was?.querySelector('details')?.open ?? false, url, mayTry }), { told });
+  const row = Object.assign(fixRow(fix, { open: was?.querySelector('.fix-more').hidden === false, url, mayTry }), { told });
   was?.replaceWith(row);
   return row;
 }

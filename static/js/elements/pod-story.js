@@ -89,7 +89,7 @@ class PodStory extends HTMLElement {
     if (!byPerson) return;
     const url = new URL(location.href);
     url.searchParams.set('event', event.seq);
-    url.hash = 'story';
+    url.hash = 'hints';
     history.replaceState(null, '', url);
     announce(event.conclusion.replaceAll('`', ''));
   }

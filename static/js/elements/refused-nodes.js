@@ -1,12 +1,15 @@
 // Every refused node with all that speaks against it. Read page by page, once it is in view.
 import { announce, h, icon } from '../dom.js';
 import { count, plural } from '../format.js';
-import { refusedBy } from './filter-funnel.js';
+import { then } from '../past.js';
 import { filterSteps } from './filter-steps.js';
 import { chevron } from './step-ledger.js';
 
 const PAUSE_MS = 250;
 const PAGE = 100;
+
+// The page of the cycle, its refused nodes narrowed to a filter or a reason.
+const refusedBy = (base, cycle, word) => `${base}cycles/${cycle.number}/?${new URLSearchParams({ refused: word })}#refused-nodes`;
 
 class RefusedNodes extends HTMLElement {
   connectedCallback() {
@@ -22,20 +25,27 @@ class RefusedNodes extends HTMLElement {
       h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of rejected nodes' }, h('table', { class: 'data-table' }, h('thead', {}, h('tr', {}, heads)), this.body)),
       h('div', { class: 'refused-next' }, this.next),
     );
-    this.number = this.dataset.cycle;
-    this.box.value = new URLSearchParams(location.search).get('refused') ?? '';
-    this.first = Boolean(this.box.value); // by what came first, as the counts are that lead here
-    document.addEventListener('click', (event) => this.narrow(event));
+    this.address = this.dataset.base; // of a pod's attempt
+    const query = new URLSearchParams(location.search);
+    this.box.value = query.get('refused') ?? query.get('reason') ?? (this.address && query.get('q')) ?? '';
+    this.first = Boolean(query.get('refused')); // by what came first, as the counts are that lead here
+    this.listening = new AbortController();
+    document.addEventListener('click', (event) => this.narrow(event), { signal: this.listening.signal });
     this.watch = new IntersectionObserver((seen) => seen.some((one) => one.isIntersecting) && this.begin());
     this.watch.observe(this);
-    addEventListener('beforeprint', () => this.begin());
+    addEventListener('beforeprint', () => this.begin(), { signal: this.listening.signal });
+  }
+
+  disconnectedCallback() {
+    this.listening.abort();
+    this.watch.disconnect();
   }
 
   update({ cycle }) {
     const key = `${cycle.number} ${cycle.popped_seq} ${cycle.phase} ${cycle.finished_seq}`;
     if (key === this.drawn) return;
     this.drawn = key;
-    this.number = cycle.number;
+    this.address = `${this.base}cycles/${cycle.number}/`;
     this.closest('section').hidden = !cycle.refusals.length;
     const buildChip = ({ reason, summary, count: nodes }) =>
       h('a', { class: 'chip chip-refuse', href: refusedBy(this.base, cycle, reason), title: reason }, icon('cross'), h('span', {}, `${count(nodes)} ${summary}`));
@@ -44,10 +54,14 @@ class RefusedNodes extends HTMLElement {
   }
 
   begin() {
-    if (this.begun || !this.number) return;
+    if (this.begun || !this.address) return;
     this.begun = true;
     this.watch.disconnect();
     this.load(0);
+  }
+
+  locate(file) {
+    return this.dataset.base ? then(this.address + file) : this.address + file;
   }
 
   typed() {
@@ -62,13 +76,13 @@ class RefusedNodes extends HTMLElement {
 
   // A link on this page to the nodes of one filter or reason: narrowed here, without a way to the server and back.
   narrow(event) {
-    const link = event.target.closest?.('a[href*="refused="]');
+    const link = event.target.closest?.('a[href*="refused="], a[href*="reason="]');
     if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
     const url = new URL(link.href);
     if (url.pathname !== location.pathname || link.closest('nav')) return;
     event.preventDefault();
-    this.box.value = url.searchParams.get('refused');
-    this.first = true;
+    this.box.value = url.searchParams.get('refused') ?? url.searchParams.get('reason');
+    this.first = url.searchParams.has('refused');
     history.replaceState(null, '', url);
     this.begun = true;
     this.watch.disconnect();
@@ -81,7 +95,7 @@ class RefusedNodes extends HTMLElement {
     const first = !this.question;
     const asked = (this.question = { offset });
     const query = new URLSearchParams({ verdict: 'refused', q: this.box.value, offset, limit: PAGE, ...(this.first && { first: 1 }) });
-    const found = await fetch(`${this.base}cycles/${this.number}/nodes.json?${query}`)
+    const found = await fetch(this.locate(`nodes.json?${query}`))
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     if (asked !== this.question) return;
@@ -118,7 +132,7 @@ class RefusedNodes extends HTMLElement {
     if (shown) return row.nextElementSibling.remove();
     const cell = h('td', { colspan: 5 }, h('div', { class: 'skeleton skeleton-60' }));
     row.after(h('tr', { class: 'data-table-sub' }, cell));
-    const found = await fetch(`${this.base}cycles/${this.number}/explain.json?${new URLSearchParams({ node })}`)
+    const found = await fetch(this.locate(`explain.json?${new URLSearchParams({ node })}`))
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     cell.replaceChildren(found ? filterSteps(found.filters) : 'The details could not be loaded.');

@@ -1,9 +1,7 @@
-// Specimens of one cycle: its rows, filters, weights, arithmetic, message and timings.
-import '../elements/filter-funnel.js';
+// Specimens of one cycle: its rows, weights, arithmetic, message and timings.
 import '../elements/node-rows.js';
 import '../elements/explain-card.js';
 import '../elements/weight-preview.js';
-import '../elements/preemption-table.js';
 import '../elements/scheduler-message.js';
 import '../elements/task-gantt.js';
 import '../elements/topology-tables.js';
@@ -32,7 +30,6 @@ export function cycleSections(sample) {
         rows('a preemption', cycles.preempting.node_rows),
       ],
     },
-    { title: 'filter-funnel', note: 'nodes left, filter by filter', specimens: every('filter-funnel', { 'some pass': 'placed', 'none passes': 'refused', lost: 'lost' }) },
     {
       title: 'explain-card',
       note: 'score calculation',
@@ -50,7 +47,6 @@ export function cycleSections(sample) {
       columns: 'three',
       specimens: [...every('weight-preview', { 'as in the profile': 'placed' }), tried('one weight changed', '40'), tried('invalid', '1.5')],
     },
-    { title: 'preemption-table', note: 'candidates and victims', wide: true, section: true, specimens: every('preemption-table', { nominated: 'preempting', 'no candidates': 'refused', 'not allowed': 'ineligible' }) },
     { title: 'topology-tables', note: 'spread by domain, affinity by term', section: true, specimens: [{ text: 'both', tag: 'topology-tables', draw: (element) => element.draw(sample.topology) }] },
     { title: 'scheduler-message', note: 'as kubectl describe prints it', specimens: every('scheduler-message', { scheduled: 'placed', failed: 'refused' }) },
     { title: 'task-gantt', note: 'one row per worker', specimens: every('task-gantt', { 'two workers': 'placed', 'no timings': 'untimed' }, { props: { tabindex: 0, role: 'group', 'aria-label': 'Chart of timings' } }) },

@@ -6,8 +6,6 @@ export function cyclesOf({ placed, tied, refused, preempting }) {
     tied,
     refused,
     preempting,
-    lost: { ...refused, lost: 'The plugin QuietNodes is no longer installed.' },
-    ineligible: { ...preempting, preemption: { ...refused.preemption, ineligible: 'its preemptionPolicy is Never' } },
     untimed: { ...placed, tasks: [] },
   };
 }

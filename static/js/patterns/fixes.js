@@ -1,6 +1,5 @@
-// Specimens of what is tried on a copy: changes for a waiting pod, and where a placed one would go.
+// Specimens of the changes that are tried for a waiting pod.
 import '../elements/fix-list.js';
-import '../elements/would-go.js';
 import { h } from '../dom.js';
 
 const change = (kind, namespace, name, diff = [], action = 'change') => ({ action, kind, namespace, name, diff });
@@ -24,13 +23,11 @@ const of = (fixes, more = {}) => ({ ...BASE, total: fixes.length, fixes, ...more
 
 export function fixSections() {
   const list = (text, show) => ({ text, make: () => specimen(show), still: true });
-  const asked = (text, show) => ({ text, make: () => specimen(show, 'would-go'), still: true });
   return [
     {
       title: 'fix-list',
       note: 'suggested fixes, each simulated',
       wide: true,
-      columns: 'two',
       specimens: [
         list('looking', (one) => one.tell({ trying: 0 })),
         list('trying', (one) => one.take(of([LESS], { total: 4, next: 1 }))),
@@ -41,23 +38,11 @@ export function fixSections() {
         list('failed', (one) => one.fail({ error: 'Could not load fixes: the server did not respond.' })),
       ],
     },
-    {
-      title: 'would-go',
-      note: 'where a pod would go now',
-      wide: true,
-      columns: 'two',
-      specimens: [
-        asked('not started', () => {}),
-        asked('trying', (one) => one.tell('trying', 'Simulating, for 3 seconds…')),
-        asked('out of date', (one) => one.tell('done', 'The cluster has changed since.', 'Ask again')),
-        asked('failed', (one) => one.tell('failed', 'No answer: the server did not respond.', 'Ask again')),
-      ],
-    },
   ];
 }
 
-function specimen(show, name = 'fix-list') {
-  const element = h(name);
+function specimen(show) {
+  const element = h('fix-list');
   element.connectedCallback();
   show(element);
   return element;

@@ -32,9 +32,13 @@ def told(browser, pod, query=""):
 def test_a_pod_that_came_with_its_node_is_told_where_it_would_go(browser, cluster):
     text = told(browser, "came")
     assert "It would be scheduled to huge , not to small , which is " in text
-    assert re.search(r"margin −\d+", text)  # its own node stands first, as in the table above, and is behind
-    assert re.search(r"points small huge weight", text)
-    assert "small current node" in text
+    base = "/c/now/pods/default/came/cycles/0/"
+    rows = browser.get(f"{base}node-rows.json").json()
+    assert (rows["attempt"]["number"], rows["attempt"]["winner"]) == (0, "huge")
+    assert "default/came" not in [pod["key"] for row in rows["nodes"] for pod in row["bar"]["pods"]]
+    behind = re.search(r"which is (\d+ points) behind", text)[1]
+    assert f"leads <code>small</code> by {behind}" in browser.get(f"{base}comparison/?vs=small").text
+    assert browser.get(f"{base}explain.json?node=small&algorithm=NodeResourcesFit").json()["steps"]
     assert "Simulated with the pod removed" in text
 
 
@@ -58,9 +62,10 @@ def test_nothing_is_written(browser, cluster):
 
 
 def test_the_page_asks_at_once_only_where_no_attempt_tells_why_it_is_there(browser, cluster):
-    def page(pod):
-        return browser.get(f"/c/now/pods/default/{pod}/").content.decode()
+    def page(pod, query=""):
+        return browser.get(f"/c/now/pods/default/{pod}/{query}").content.decode()
 
-    assert "data-auto" in page("came")
-    assert "Where would it go now?</h2>" in page("waits")
-    assert "data-auto" not in page("waits")
+    assert "data-again" in page("came")
+    assert 'href="?forecast=1" data-attempt>Where would it go now?' in page("waits")
+    assert ("data-again" in page("waits"), "data-again" in page("waits", "?forecast=1")) == (False, True)
+    assert "<pod-attempt" not in page("stranger", "?forecast=1")

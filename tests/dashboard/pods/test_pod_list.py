@@ -59,12 +59,11 @@ def test_waiting_pods_say_why_in_place_of_empty_columns(browser):
         services.cycle_step(pk)
     waits, all_of_them = page(browser, "?status=Pending"), page(browser)
     assert '<td class="pod-why soft hide-s">Insufficient cpu (no node is large enough)</td>' in waits
-    assert ("readiness gates</th>" in waits, "nominated node</th>" in waits, ">reason</th>" in waits) == (
-        False,
+    assert ("nominated node</th>" in waits, ">reason</th>" in waits, ">reason</th>" in all_of_them) == (
         False,
         True,
+        False,
     )
-    assert ("readiness gates</th>" in all_of_them, ">reason</th>" in all_of_them) == (True, False)
     assert all_of_them.count('only-m pod-on">Insufficient cpu (no node is large enough)<') == 1
 
 
@@ -79,3 +78,11 @@ def test_what_is_older_than_the_clusters_clock_says_so(browser):
     later = " ".join(re.sub(r"<[^>]+>", "", browser.get("/c/list/nodes/n-0/").content.decode()).split())
     assert "Age: 2m58s" in later
     assert "(at snapshot)" not in later
+
+
+def test_the_page_has_requests_and_the_download_keeps_ip_and_readiness_gates(browser, cluster):
+    html = page(browser)
+    assert html.count('<td class="hide-s">500m cpu, 256Mi memory</td>') == 4
+    assert (">ip</th>" in html, "readiness gates" in html) == (False, False)
+    heading = b"".join(browser.get("/c/list/pods.csv").streaming_content).decode().splitlines()[0]
+    assert {"ip", "readiness_gates"} <= set(heading.split(","))

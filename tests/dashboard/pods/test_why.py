@@ -115,9 +115,8 @@ def test_a_cordon_counts_once_and_nodes_that_the_pod_does_not_want_come_last(bro
 
 
 def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_since(browser, cluster):
-    popped = cluster.events.filter(kind="CycleStarted").order_by("seq").last().seq
     page = browser.get(POD).content.decode()
-    assert f'; <a href="?at={popped}">attempt 2</a>' in page
+    assert ">Attempt 2 of 2</h2>" in page
     assert "changed after attempt" not in page
     services.objects_apply(cluster.pk, [a_pod("big", cpu="2")], actor="mira")
     assert "The pod changed after attempt 2" in browser.get(POD).content.decode()
@@ -129,7 +128,7 @@ def test_an_earlier_attempt_can_be_looked_at(browser, cluster):
     assert told["sentence"].startswith(
         "`default/big` was unschedulable at attempt 1. It needs 9 cpu. All 3 nodes have at most 4 allocatable."
     )
-    assert "Viewing attempt 1" in browser.get(f"{POD}?attempt=1").content.decode()
+    assert ">Attempt 1 of 2</h2>" in browser.get(f"{POD}?attempt=1").content.decode()
     assert browser.get(f"{POD}?attempt=7").status_code == 404
 
 
@@ -155,15 +154,15 @@ def test_a_pod_that_was_never_tried_shows_no_box_without_content(browser):
     page = browser.get("/c/why/pods/default/other/").content.decode()
     assert "is Pending: no profile matches its schedulerName <code>mine</code>" in page
     assert "add a matching profile" in page
-    assert ('id="hints"' in page, "why-nodes" in page, "<fix-list" in page) == (False, False, True)
+    assert ('id="hints"' in page, "<pod-attempt" in page, "<fix-list" in page) == (False, False, True)
     page = browser.get("/c/why/pods/default/next/").content.decode()
     assert "waits in ActiveQ for its first attempt: " in page
     came = browser.get("/c/why/pods/default/run-0/").content.decode()
-    assert ("Where would it go now?</h2>" in came, "add a matching profile" in came) == (True, False)
+    assert ("where it would go now" in came, "add a matching profile" in came) == (True, False)
 
 
 def test_only_a_pod_that_waits_asks_for_fixes_and_only_beside_its_last_attempt(browser, cluster):
-    assert '<fix-list data-pod="default/big" data-keep="fixes"></fix-list>' in browser.get(POD).content.decode()
+    assert '<fix-list data-pod="default/big"></fix-list>' in browser.get(POD).content.decode()
     assert "<fix-list" not in browser.get(f"{POD}?attempt=1").content.decode()
     assert "<fix-list" not in browser.get("/c/why/pods/default/web-0/").content.decode()
 
@@ -202,14 +201,17 @@ def test_the_form_is_kept_in_the_address(browser, cluster):
 # --- why here and not there -------------------------------------------------------------------------------------------
 
 
+def compare(browser, pod, other=""):
+    page = browser.get(f"/c/why/pods/default/{pod}/", {"vs": other})
+    return browser.get(f"{page.context['attempt_url']}comparison/", {"vs": other}).text
+
+
 def test_a_placed_pod_is_compared_with_the_next_best_node(browser, cluster):
     found = data(browser, pod="web-0")["versus"]
     assert found["margin"] == sum(one["points"] for one in found["parts"])
     assert found["here"] != found["there"]
     assert not found["refused"]
-    page = browser.get(f"/c/why/pods/default/web-0/?vs={found['there']}").content.decode()
-    assert f'value="{found["there"]}"' in page
-    assert "weight at which the compared node wins" in page
+    assert f">{found['there']}</th>" in compare(browser, "web-0")
 
 
 def test_headline_podium_table_and_comparison_have_the_same_rival(browser):
@@ -233,7 +235,7 @@ def test_what_would_turn_it_was_tried(browser, site_of_two):
     assert (flip["holds"], flip["node"]) == (True, "large")
     turns = {one["algorithm"]: one["flip"] for one in found["parts"]}
     assert (turns["TaintToleration"], turns["ImageLocality"]) == (0, None)
-    page = browser.get("/c/why/pods/default/p/?vs=large").content.decode()
+    page = compare(browser, "p", "large")
     assert "TaintToleration 3 → 0</b> (disabled). It would go to <code>large</code>" in page
 
 
@@ -257,8 +259,7 @@ def test_a_node_that_was_refused_says_why_and_that_no_weight_helps(browser, site
     assert found["sentence"] == "`closed` was rejected: node(s) had untolerated taint {dedicated: ml}."
     assert (found["parts"], found["flip"], found["margin"]) == ([], None, None)
     assert browser.get("/c/why/pods/default/p.json?vs=nobody").status_code == 404
-    page = browser.get("/c/why/pods/default/p/?vs=nobody")
-    assert (page.status_code, "Node <code>nobody</code> did not exist" in page.content.decode()) == (200, True)
+    assert "Node <code>nobody</code> did not exist" in compare(browser, "p", "nobody")
 
 
 # --- free blocks ------------------------------------------------------------------------------------------------------
@@ -463,12 +464,11 @@ def test_how_an_attempt_that_was_open_ended_later_is_told(browser):
     services.cycle_step_phase(cluster.pk)
     opened = Cluster.objects.get(pk=cluster.pk).seq
     address = "/c/why/pods/default/web-0/"
-    assert "Step or run the simulation" in browser.get(address).content.decode()
+    assert "; in progress" in browser.get(address).content.decode()
     services.cycle_step(cluster.pk)
     ended = Event.objects.get(cluster=cluster, kind="CycleFinished").seq
     page = browser.get(address, {"at": opened}).content.decode()
     assert f'<a href="?at={ended}">at event {ended}</a>' in page
-    assert "Step or run the simulation" not in page
     history = browser.get(address, {"tab": "history"}).content.decode()
     began = f'href="?tab=history&amp;at={opened}" title="View at event {opened}">'
     assert began in " ".join(history.split())
@@ -491,7 +491,7 @@ def test_a_pod_whose_attempt_is_open_leads_to_its_cycle(browser):
     services.cycle_step_phase(cluster.pk)
     page = browser.get("/c/why/pods/default/next/").content.decode()
     assert "Scheduling <code>default/next</code>." in page
-    assert '<a href="/c/why/cycles/1/">cycle 1</a>, which is in progress' in page
+    assert '<a href="/c/why/cycles/1/">Cycle 1</a>, at 0s; in progress' in page
 
 
 def test_a_pod_that_is_being_deleted_says_so_and_asks_for_no_change(browser):
@@ -513,7 +513,9 @@ def test_a_pod_without_an_attempt_shows_the_filter_results_of_a_dry_run(browser)
     lost = {step["plugin"]: step["lost"] for step in page.context["one"].found.funnel["funnel"] if step["lost"]}
     assert lost == {"TaintToleration": 1, "NodeResourcesFit": 2}
     assert (found["attempt"], found["nodes"]["verdicts"], found["free"]["resource"]) == (None, [1, 1, 1], "cpu")
-    assert "eligible nodes by free cpu, in the forecast" in page.text
+    assert "eligible nodes, in the forecast" in page.text
+    rejected = browser.get(f"{page.context['attempt_url']}nodes.json?q=taint").json()["nodes"]
+    assert [node["node"] for node in rejected] == ["ml-1"]
     filters = browser.get(f"{POD}filters.json?node=ml-1").json()["filters"]
     assert [result["plugin"] for result in filters if result["reasons"]] == ["TaintToleration"]
     assert browser.get(f"{POD}filters.json?node=none").status_code == 404

@@ -52,9 +52,9 @@ def test_a_pod_that_was_passed_over_shows_no_verdicts_of_nodes(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[leaving()])
     services.cycle_step(cluster.pk)
     shown = page(browser)
-    assert 'id="tab-nodes"' not in shown
-    assert 'id="tab-topology"' not in shown
-    assert 'id="tab-history"' in shown
+    assert 'id="fold-nodes"' not in shown
+    assert "<topology-tables" not in shown
+    assert 'id="fold-history"' in shown
     assert "Simulated scheduler message." in shown
     assert "data-forms" not in shown
     assert "Only the first failing plugin is reported for each node." not in shown
@@ -68,7 +68,7 @@ def test_a_message_that_counts_no_node_says_nothing_of_counts(browser):
     assert "Only the first failing plugin is reported for each node." not in page(browser, "x")
     shown = page(browser, "big")
     assert "Only the first failing plugin is reported for each node." in shown
-    assert 'id="tab-nodes"' in shown
+    assert 'id="fold-nodes"' in shown
 
 
 def test_a_cause_of_several_constraints_counts_each_node_once(browser):

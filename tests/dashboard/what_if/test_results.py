@@ -47,7 +47,7 @@ def test_after_an_import_the_queues_agree_with_the_problems_and_a_fix_ends_on_it
     pod = finding.searchable.pods[0]
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 60)
     fix = admin_client.get(f"/c/real/pods/{pod}/fixes.json").json()["fixes"][0]
-    assert "<filter-funnel>" in admin_client.get(f"/c/real/pods/{pod}/").text
+    assert "<fix-list" in admin_client.get(f"/c/real/pods/{pod}/").text
     order = {"fix": fix["id"], "seq": cluster.seq, "play": True}
     answer = admin_client.post(f"/c/real/pods/{pod}/fixes/", order, content_type="application/json").json()
     assert re.match(
