@@ -49,7 +49,7 @@ from scheduler.services.reruns import NotNow
 from scheduler.services.tries import TriedChange
 
 EXPORTED = ("name", "namespace", "labels", "annotations")
-_NOT_LINKED = ("open", "sums", "scale")
+_NOT_LINKED = ("open", "tab", "sums", "scale")
 _Save = Callable[[HttpRequest, Cluster, ObjectKey, Edit], Cluster]
 
 
@@ -275,7 +275,6 @@ def _render_page(
         cluster,
         namespace=namespace,
         name=name,
-        view="table" if given.get("view") == "table" else "flow",
         state={},
         releases=RELEASES,
         manifest=yaml.dump(

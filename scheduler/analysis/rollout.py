@@ -9,6 +9,7 @@ from scheduler.analysis.dry_run import DryRun, SettlingRun
 from scheduler.analysis.settling import ROLLOUT_US
 from scheduler.analysis.workload_changes import is_short, list_unplaced
 from scheduler.analysis.workloads import summarize_workload
+from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.united_deployments import existing_subsets
 from scheduler.engine.errors import PodiumError
@@ -62,7 +63,8 @@ class RolloutPreview:
 
     `waiting` counts each subset's pending pods at the end. If there was no dry run, it is None and `why_not` says why.
     `kept` holds the existing pods that remain, by name. `shortfall` has the ready and the wanted replicas, if it ends
-    short of pods, and `cause` says why the first of them finds no node.
+    short of pods, and `cause` says why the first of them finds no node. `nodes` are those that its pods are on before
+    or after, as the dry run leaves them.
     """
 
     made: list[NewPod] = field(default_factory=list)
@@ -74,6 +76,7 @@ class RolloutPreview:
     kept: dict[str, _KeptPod] = field(default_factory=dict)
     shortfall: tuple[int, int] | None = None
     cause: str = ""
+    nodes: dict[str, NodeInfo] = field(default_factory=dict)
 
     @property
     def updated_in_place(self) -> int:
@@ -132,6 +135,8 @@ def simulate_rollout(
             preview.kept[pod.name] = _KeptPod(pod.node_name, pod.labels.get(REVISION_LABEL, ""), is_updated)
         else:
             preview.made.append(NewPod(subset, pod.node_name, describe_pending(run, pod)))
+    infos, used = run.after.cluster.infos, {*nodes.values(), *(run.after.pods[name].node_name for name in after)}
+    preview.nodes = {name: infos[name].clone() for name in used if name in infos}
     return preview
 
 

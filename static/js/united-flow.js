@@ -1,26 +1,19 @@
 // @ts-check
-// The flow from a UnitedDeployment's replicas to its pods: selecting a subset, the arrow keys, and its table.
+// The flow from a UnitedDeployment's replicas to its pods: selecting a workload, and the arrow keys.
 import { tell } from './keys.js';
-import { setParameter } from './united-folds.js';
+import { setQuery } from './query.js';
 
 const sheet = /** @type {HTMLElement} */ (document.querySelector('[data-flow]'));
 const MOVES = /** @type {Record<string, number[]>} */ ({ ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] });
 
-const listLanes = () => [...sheet.querySelectorAll('.ud-lanes > li')].map((lane) => [...lane.querySelectorAll('a')]);
+const listLanes = () => [...sheet.querySelectorAll('.ud-lanes > li')].map((lane) => /** @type {HTMLElement[]} */ ([...lane.querySelectorAll('a.ud-box')])).filter((links) => links.length);
 const findSelected = () => listLanes().flat().find((link) => link.hasAttribute('aria-current'));
 
-/** Make the flow one Tab stop, and show which view is on. Call it after the flow was rendered. */
+/** Make the flow one Tab stop. Call it after the flow was rendered. */
 export function restoreFlow() {
   const links = listLanes().flat();
-  const stop = links.find((link) => link === document.activeElement) ?? findSelected();
+  const stop = links.find((link) => link === document.activeElement) ?? findSelected() ?? links[0];
   for (const link of links) link.tabIndex = link === stop ? 0 : -1;
-  sheet.querySelector('[data-flow-view]')?.setAttribute('aria-pressed', String(sheet.dataset.flow === 'table'));
-}
-
-function toggleTable() {
-  sheet.dataset.flow = sheet.dataset.flow === 'table' ? 'flow' : 'table';
-  setParameter('view', sheet.dataset.flow === 'table' ? 'table' : null);
-  restoreFlow();
 }
 
 /** @param {KeyboardEvent} event */
@@ -38,27 +31,25 @@ function moveFocus(event) {
 
 /** @param {() => Promise<void>} refresh */
 export function startFlow(refresh) {
+  const close = () => {
+    findSelected()?.focus();
+    setQuery({ subset: null });
+    refresh();
+  };
   document.addEventListener('click', async (event) => {
-    const target = /** @type {Element} */ (event.target);
-    if (target.closest('[data-flow-view]')) toggleTable();
-    const subset = target.closest('[data-subset]')?.getAttribute('data-subset');
-    if (!subset || event.ctrlKey || event.metaKey) return;
+    const subset = /** @type {Element} */ (event.target).closest('[data-subset]')?.getAttribute('data-subset');
+    if (subset === undefined || event.ctrlKey || event.metaKey) return;
     event.preventDefault();
-    setParameter('subset', subset);
+    if (!subset) return close();
+    setQuery({ subset });
     await refresh();
-    document.getElementById('u-generated-fold')?.setAttribute('open', '');
-    if (event.detail === 0) document.getElementById('u-diff')?.focus(); // selected with Enter
-    else document.getElementById('h-generated')?.scrollIntoView({ block: 'nearest' });
+    if (event.detail === 0) (document.getElementById('u-diff') ?? document.getElementById('u-close'))?.focus(); // selected with Enter
+    else document.getElementById('u-generated')?.scrollIntoView({ block: 'nearest' });
   });
   sheet.addEventListener('keydown', moveFocus);
-  document.getElementById('u-generated')?.addEventListener('keydown', (event) => {
-    if (event.key !== 'Escape') return;
-    event.preventDefault();
-    findSelected()?.focus();
-    restoreFlow();
-  });
-  tell('↑ ↓ ← →', 'move among subsets and nodes');
+  document.getElementById('u-generated')?.addEventListener('keydown', (event) => event.key === 'Escape' && close());
+  tell('↑ ↓ ← →', 'move among workloads and nodes');
   tell('Enter', "open a subset's workload");
-  tell('Esc', 'return to the subset');
+  tell('Esc', 'close it');
   restoreFlow();
 }

@@ -1,66 +1,22 @@
 // @ts-check
-// The folded sections of a UnitedDeployment's page, with the open phase. The address records them.
-import { announce, setProp } from './dom.js';
-
-/** @param {string} selector */
-const findAll = (selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(`main :is(${selector})`)]);
-
-/**
- * @param {string} name
- * @param {string | null} value
- */
-export function setParameter(name, value) {
-  const url = new URL(location.href);
-  if (value === null) url.searchParams.delete(name);
-  else url.searchParams.set(name, value);
-  history.replaceState(null, '', url);
-}
-
-/**
- * @param {string} name
- * @param {boolean} isOpen
- */
-function setFold(name, isOpen) {
-  const panel = document.getElementById(`fold-${name}`);
-  if (!panel) return;
-  panel.hidden = !isOpen;
-  document.querySelector(`[data-fold="${name}"]`)?.setAttribute('aria-expanded', String(isOpen));
-  setParameter('open', findAll('[data-fold][aria-expanded=true]').map((button) => button.dataset.fold).join(','));
-  if (isOpen) panel.scrollIntoView({ block: 'nearest' });
-}
-
-/** @param {string} slug */
-function openPhase(slug) {
-  for (const link of findAll('[data-phase]')) {
-    const isOpen = link.dataset.phase === slug;
-    setProp(link, 'aria-current', isOpen && 'step');
-    link.parentElement?.toggleAttribute('data-now', isOpen);
-  }
-  for (const panel of findAll('[data-panel]')) panel.hidden = panel.dataset.panel !== slug;
-  setParameter('phase', slug);
-  document.getElementById('reconcile')?.scrollIntoView({ block: 'nearest' });
-  announce(document.querySelector(`[data-panel="${slug}"] .ud-rule`)?.textContent ?? slug);
-}
+// Links into the folds of a UnitedDeployment's page, and the present in its history's chart.
+import { openFold, startFolds } from './folds.js';
 
 /** @param {MouseEvent} event */
 function followLink(event) {
-  const link = /** @type {Element} */ (event.target).closest('main :is([data-phase], [data-opens])');
+  const link = /** @type {Element} */ (event.target).closest('main [data-opens]');
   if (!(link instanceof HTMLElement) || event.ctrlKey || event.metaKey) return;
   event.preventDefault();
-  setFold('why', true);
-  const slug = link.dataset.phase ?? link.dataset.opensPhase;
-  if (slug) openPhase(slug);
-  findAll(slug ? `[data-phase="${slug}"]` : '#subsets [role=region]')[0]?.focus();
+  openFold('why');
+  const section = document.getElementById(link.dataset.opens ?? '');
+  section?.scrollIntoView();
+  /** @type {HTMLElement | null | undefined} */ (section?.querySelector('summary, [role=region]'))?.focus();
 }
 
-export function startFolds() {
-  document.addEventListener('click', (event) => {
-    const button = /** @type {Element} */ (event.target).closest('[data-fold]');
-    if (button) setFold(button.getAttribute('data-fold') ?? '', button.ariaExpanded !== 'true');
-    followLink(event);
-  });
-  const linked = document.getElementById(location.hash.slice(1))?.closest('.ud-panel[hidden]');
-  if (linked) setFold(linked.id.replace('fold-', ''), true);
+export function startUnitedFolds() {
+  startFolds();
+  document.addEventListener('click', followLink);
+  document.getElementById(location.hash.slice(1))?.closest('.fold')?.setAttribute('open', '');
 }
 
 /**

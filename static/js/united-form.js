@@ -4,7 +4,7 @@ import { h, setProp } from './dom.js';
 import { keepFocus } from './refocus.js';
 
 const TYPING_MS = 250;
-const VIEW_PARAMETERS = ['subset', 'open', 'phase', 'view', 'sums', 'find', 'page'];
+const VIEW_PARAMETERS = ['subset', 'open', 'tab', 'phase', 'sums', 'find', 'page'];
 const form = /** @type {HTMLFormElement} */ (document.querySelector('[data-plan]'));
 const slider = /** @type {HTMLInputElement} */ (form.querySelector('[data-slider]'));
 const replicas = /** @type {HTMLInputElement} */ (form.elements.namedItem('replicas'));
@@ -47,11 +47,15 @@ export function refreshForm(page) {
   showState();
 }
 
+/** They stay, so that a field does not vanish when it is emptied. */
+const showPartitions = () => form.closest('[data-flow]')?.setAttribute('data-partitions', '');
+
 function showState() {
   const isEdited = listEdited().length > 0;
   if (/^\d+$/.test(replicas.value.trim())) slider.value = replicas.value.trim();
   setProp(slider, 'aria-valuetext', form.querySelector(`[data-replicas="${slider.value}"] title`)?.textContent);
   for (const field of fields) field.ariaInvalid = document.getElementById(`e-${field.name}`)?.textContent ? 'true' : null;
+  if (listEdited().some(({ name }) => name === 'image') || fields.some(({ name, value }) => name.startsWith('partition.') && value)) showPartitions();
   form.querySelector('.ud-go')?.toggleAttribute('data-unchanged', !isEdited);
   const apply = form.querySelector('[data-apply]');
   if (!(apply instanceof HTMLButtonElement)) return;
@@ -90,6 +94,10 @@ export function startForm(preview) {
     const target = /** @type {Element} */ (event.target);
     const column = target.closest('[data-replicas]')?.getAttribute('data-replicas');
     if (column) setReplicas(column);
+    if (target.closest('[data-show-partitions]')) {
+      showPartitions();
+      fields.find(({ name, type }) => name.startsWith('partition.') && type !== 'hidden')?.focus();
+    }
     if (target.closest('[data-discard]')) keepFocus(['#replicas'], /** @type {any} */ (event));
   });
   form.querySelector('[data-show-plan]')?.setAttribute('hidden', '');

@@ -56,7 +56,7 @@ def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_nine_clicks_and_step_
     assert elsewhere(lambda: list(Pod.objects.values_list("node_name", flat=True))) == [""] * 5
 
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="UnitedDeployments"))
-    click_and_load(page.locator("#u-facts").get_by_role("link", name="UnitedDeployments"))
+    click_and_load(page.locator("#u-facts").get_by_role("link", name="UnitedDeployment"))
     current_pods = page.locator(".ud-list tbody td").nth(3)
     expect(current_pods).to_have_text("0")
 

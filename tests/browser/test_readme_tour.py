@@ -110,4 +110,4 @@ def test_the_tour(demo, visit):
     expect(page.locator("#status-note")).to_contain_text("Edit 1")
     choose_speed(page, "10 steps/s")
     page.locator(".topbar").get_by_role("button", name="Run").first.click()
-    expect(page.locator("#u-facts")).to_contain_text("5 of 5 ready")
+    expect(page.locator("#u-sentence")).to_contain_text("5 of 5 replicas ready")

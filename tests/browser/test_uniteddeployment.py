@@ -46,7 +46,7 @@ def planned(page: Page, subset: str) -> Any:
 def unfold(page: Page, *titles: str) -> None:
     page.wait_for_load_state()
     for title in titles:
-        page.get_by_role("group", name="Details").get_by_role("button", name=title, exact=True).click()
+        page.locator(".folds > details > summary", has_text=title).click()
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_the_page_is_quiet_accessible_and_fits_a_phone(visit, running, query):
 
 def test_what_is_typed_is_planned_at_once_and_nothing_is_written(visit, running):
     page = visit().open(f"{ADDRESS}?open=why,subsets")
-    expect(page.get_by_role("heading", level=1)).to_have_text("shop/storefront has 8 pods over 3 subsets: 4, 3 and 1.")
+    expect(page.get_by_role("heading", level=1)).to_have_text("shop/storefront has 8 of 8 replicas ready.")
     seq = elsewhere(services.execute, running.pk).last_seq
     replicas(page).fill("13")
     expect(planned(page, "elastic-pool")).to_have_text("1 → 6")
@@ -92,14 +92,8 @@ def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, ru
     expect(slider).to_have_attribute("aria-valuetext", "9 replicas: default-pool 4, spot-pool 3, elastic-pool 2")
     expect(page.locator("#live")).to_contain_text("would split 9 as 4, 3, 2")
     assert (page.evaluate(height), page.evaluate(MOVING)) == (DESK["height"], [])
-    for control in (
-        "#image",
-        "#strategy",
-        "[data-apply]",
-        "[data-discard]",
-        "[data-flow-view]",
-        "#u-lane-default-pool",
-    ):
+    controls = ("#image", "#strategy", "[data-apply]", "[data-discard]", "[data-show-partitions]")
+    for control in (*controls, "#u-lane-default-pool"):
         page.keyboard.press("Tab")
         expect(page.locator(control)).to_be_focused()
     for key in ("ArrowDown", "ArrowDown", "ArrowRight"):
@@ -111,10 +105,12 @@ def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, ru
     expect(workload).to_be_focused()
     expect(workload).to_contain_text(re.compile("replicas: 2.*eu-west-1c", re.DOTALL))
     page.keyboard.press("Escape")
+    expect(workload).to_have_count(0)
     expect(page.locator("#u-lane-elastic-pool")).to_be_focused()
-    for control in ("[name='partition.elastic-pool']", "#u-step-read"):
-        page.keyboard.press("Tab")
-        expect(page.locator(control)).to_be_focused()
+    page.keyboard.press("Tab")
+    page.keyboard.press("Enter")
+    expect(page.locator("#u-phase-read")).to_be_focused()
+    page.locator("#u-lane-spot-pool").click()
     click_and_load(page.locator("#u-workload"))
     expect(page.locator("body")).to_contain_text("kind: CloneSet")
 
@@ -143,6 +139,9 @@ def test_an_invalid_partition_is_explained_and_corrected_in_place(visit, running
     page = visit().log_in().open(ADDRESS)
     apply = page.get_by_role("button", name="Try", exact=True)
     field, error = page.get_by_label("Partition of spot-pool"), page.locator("#u-faults")
+    expect(field).to_be_hidden()
+    page.get_by_role("button", name="Set partitions").press("Enter")
+    expect(page.get_by_label("Partition of default-pool")).to_be_focused()
     field.fill("1x2")
     field.press("ArrowLeft")
     expect(error).to_contain_text("partition of spot-pool: Enter a whole number.")
@@ -176,12 +175,12 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     click_and_load(page.get_by_role("button", name="Try", exact=True))
     expect(page.locator("#status-sentence")).to_contain_text("would be replaced")
     elsewhere(run, running.pk, 200)
-    expect(page.locator("#u-facts")).to_contain_text("8 of 8 ready")
+    expect(page.locator("#u-sentence")).to_contain_text("8 of 8 replicas ready; 5 of 8 pods updated")
     old = page.locator(".ud-lanes [data-state=old]")
     expect(old).to_have_count(3)
     page.get_by_label("Partition of default-pool", exact=True).fill("")
     click_and_load(page.get_by_role("button", name="Try", exact=True))
-    expect(page.get_by_label("Partition of default-pool", exact=True)).to_have_value("")
+    expect(page.get_by_label("Partition of default-pool", exact=True)).to_be_hidden()
     elsewhere(run, running.pk, 200)
     expect(old).to_have_count(0)
     unfold(page, "History")
@@ -190,13 +189,12 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     history.get_by_role("row").filter(has_text="rollout of revision").first.get_by_role("link").first.click()
     expect(page.locator("#u-due")).to_contain_text("at event")
     page.wait_for_load_state()
-    page.locator(".ud-strip").get_by_role("link", name="Update").click()
+    page.locator("#u-phases").click()
     expect(page.get_by_role("region", name="Phase update")).to_contain_text("its revision differs")
-    page.locator("[data-phase=status]").click()
+    page.locator("#u-phase-status").click()
     expect(page.get_by_role("region", name="Phase status")).to_contain_text("updatedRevision")
     press_when_loaded(page, "End")
     page.locator("body:has(#u-due:not(:has-text('at event')))").wait_for()
-    page.locator("[data-flow-view]").click()
     where = page.get_by_role("region", name="Table of pod placement")
     where.get_by_role("link", name="b-1").first.click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("b-1")
@@ -205,7 +203,7 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
 def test_the_list_leads_to_the_page(visit, cluster):
     page = visit().open("/c/rollout/export/")  # a light page: nothing of it is in the way of the next
     page.get_by_role("link", name="UnitedDeployments").or_(page.get_by_role("link", name="UDs")).first.click()
-    page.locator("#u-facts").get_by_role("link", name="UnitedDeployments").click()
+    page.locator("#u-facts").get_by_role("link", name="UnitedDeployment").click()
     page.wait_for_url("**/uniteddeployments/", wait_until="domcontentloaded")
     page.get_by_role("region", name="Table of UnitedDeployments").get_by_role("link", name="storefront").click()
     page.wait_for_url(f"**{ADDRESS}", wait_until="domcontentloaded")

@@ -81,6 +81,7 @@ def build_allocation(read: PageData, opened: Container[str]) -> dict[str, Any]:
         "readiness": facts.summarize_readiness(
             total["ready"], total["pods"], _get_desired_replicas(view.ud, total), total["planned"]
         ),
+        "tells_readiness": not (view.wish.is_changed or read.number or read.fault or done.error),
         "bars": subsets.build_bars(rows, "asked" if read.number and not read.has_valid_edits else "next"),
         **_build_heading(read, rows),
         "derivation": _explain_allocation(read.planned, done, read.told),
@@ -153,4 +154,5 @@ def _write_summary(read: PageData, rows: list[dict[str, Any]]) -> str:
         return sentence.describe_plan(moment, key, rows, done, *effects, has_dry_run=rollout.waiting is not None)
     if moment.number:
         return sentence.describe_reconcile(moment, key, rows, done)
-    return sentence.describe_state(moment, key, rows, view.ud.spec.replicas or 0, read.fault, done.error)
+    wanted = sum(row["planned"] for row in rows) if view.ud.spec.replicas is None else view.ud.spec.replicas
+    return sentence.describe_state(moment, key, rows, wanted, read.fault, done.error)

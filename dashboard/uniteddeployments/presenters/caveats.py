@@ -1,6 +1,5 @@
 """Notes on UnitedDeployment controller behaviour that is surprising or differs from the OpenKruise documentation."""
 
-from scheduler.engine.formatting import count
 from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
 from scheduler.engine.uniteddeployment.revisions import selector_of
@@ -30,9 +29,4 @@ def list_caveats(ud: UnitedDeployment, done: ReconcileResult) -> list[str]:
     made = [one.manifest["metadata"].get("labels") or {} for one in done.creates if one.manifest]
     if not all(map(selector_of(ud).matches, made)):
         found.append(ENDLESS)
-    if done.allocation is not None:
-        left = (ud.spec.replicas or 0) - sum(done.allocation.replicas.values())
-        if left > 0:
-            verb = "fits" if left == 1 else "fit"
-            found.append(f"{count(left, 'replica')} {verb} in no subset. The controller reports no error for that.")
     return found

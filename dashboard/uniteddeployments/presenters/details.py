@@ -6,10 +6,13 @@ from typing import Any
 
 from dashboard.common.ages import render_age
 from dashboard.common.formatting import format_clock, parse_timestamp
+from dashboard.rows.bars import describe_amount
 from scheduler import store
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.uniteddeployment_status import Condition, Status
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.state import ExistingSubset
+from scheduler.engine.values.requests import pod_requests
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import build_lineage_filter
 
@@ -21,6 +24,18 @@ def summarize_readiness(ready: int, pods: int, wanted: int, planned: int) -> dic
     if pods:
         return {"text": f"{ready:,} of {wanted:,} ready", "is_all": ready >= wanted}
     return {"text": f"no pods yet; {planned:,} planned" if planned else "no pods", "is_all": False}
+
+
+def summarize_requests(state: SimulationState, namespace: str, subsets: Iterable[ExistingSubset]) -> str:
+    """Say what each existing pod requests. Return "" if there is no pod, or if they differ."""
+    shared = None
+    for owned in (owned for subset in subsets for owned in subset.pods):
+        requests = pod_requests(state.pods[f"{namespace}/{owned.name}"])
+        if shared is not None and requests != shared:
+            return ""
+        shared = requests
+    amounts = [describe_amount(resource, amount) for resource, amount in sorted((shared or {}).items()) if amount]
+    return f"{', '.join(amounts)} each" if amounts else ""
 
 
 def list_conditions(status: Status, now_us: int) -> list[dict[str, Any]]:

@@ -123,11 +123,16 @@ def _get_state(pod: OwnedPod, revision: str) -> str:
 
 
 def build_flow(
-    names: Sequence[str], pods: Sequence[PodPlacement], replicas: Sequence[int] | None = None, selected: str = ""
+    names: Sequence[str],
+    pods: Sequence[PodPlacement],
+    replicas: Sequence[int] | None = None,
+    selected: str = "",
+    unallocated: int = 0,
 ) -> dict[str, Any]:
     """Return a lane for each of the largest subsets and `selected`, one for all others, and the pods as table rows.
 
-    A band's thickness is proportional to the subset's `replicas`, which default to its pods.
+    A band's thickness is proportional to the subset's `replicas`, which default to its pods. The `unallocated`
+    replicas, which no subset takes, get a last band.
     """
     pod_counts = Counter(pod.subset for pod in pods)
     sizes = dict(enumerate(replicas)) if replicas is not None else {at: pod_counts[at] for at in range(len(names))}
@@ -147,13 +152,17 @@ def build_flow(
             "colour": "all" if at == OTHER_SUBSETS else subset_colour(at),
             "count": totals[at],
             "nodes": _group_by_node(lane_pods.get(at, [])),
+            "has_bars": at != OTHER_SUBSETS and len(_count_by_node(lane_pods.get(at, []))) <= NODES,
         }
         for at in sorted(totals)
     ]
     states = {pod.state for pod in pods if pod.state}
+    drawn = _draw_bands([*lanes, {"count": unallocated}] if unallocated else lanes)
     return {
-        **_draw_bands(lanes),
-        "total": sum(sizes.values()),
+        **drawn,
+        "subsets": drawn["subsets"][: len(lanes)],
+        "unallocated": drawn["subsets"][-1] if unallocated else None,
+        "total": sum(sizes.values()) + unallocated,
         "legend": [{"state": state, "text": text} for state, text in _LEGEND.items() if state in states],
         "rows": _list_rows(names, pods),
     }
@@ -180,12 +189,18 @@ def _draw_bands(lanes: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
     return {"width": WIDTH, "height": height, "root": root, "subsets": drawn}
 
 
+def _count_by_node(pods: Sequence[PodPlacement]) -> Counter[str]:
+    return Counter(pod.node for pod in pods if pod.node != PENDING)
+
+
 def _group_by_node(pods: Sequence[PodPlacement]) -> list[dict[str, Any]]:
-    """Return the pods in groups, naming as many of the fullest nodes as fit on one line."""
-    counts = Counter(pod.node for pod in pods if pod.node != PENDING)
-    for number in range(min(len(counts), NODES), 0, -1):
+    """Return the pods in groups, naming up to `NODES` nodes, or of more nodes the fullest that fit on one line."""
+    counts = _count_by_node(pods)
+    if len(counts) <= NODES:
+        return _build_groups(pods, sorted(counts), 0)
+    for number in range(NODES, 0, -1):
         groups = _build_groups(pods, sorted(dict(counts.most_common(number))), len(counts) - number)
-        if len(counts) == 1 or sum(map(_estimate_width, groups)) <= _ROOM:
+        if sum(map(_estimate_width, groups)) <= _ROOM:
             return groups
     return _build_groups(pods, [], len(counts))
 

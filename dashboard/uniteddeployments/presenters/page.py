@@ -14,6 +14,7 @@ from dashboard.uniteddeployments.presenters.chart import build_charts
 from dashboard.uniteddeployments.presenters.departing import find_departing_pods
 from dashboard.uniteddeployments.presenters.folds import list_folds
 from dashboard.uniteddeployments.presenters.generated import add_unread_fields, select_workload
+from dashboard.uniteddeployments.presenters.node_bars import add_node_bars
 from dashboard.uniteddeployments.presenters.preview import MAX_OBJECTS, Preview
 from dashboard.uniteddeployments.presenters.strip import build_strip
 from scheduler.engine.clock import SECOND_US
@@ -74,6 +75,7 @@ def build_context(
         **found,
         **allocation,
         "selected": selected,
+        "requests": facts.summarize_requests(simulation, key[1], done.existing.values()),
         "workload": workload and add_unread_fields(cluster, workload),
         **_build_strip(read, found["due"]),
         "part": shown,
@@ -138,7 +140,9 @@ def _list_upcoming_timers(
 
 def _build_controls(view: Preview) -> dict[str, Any]:
     fields = view.wish.fields
+    partitions = [field for name, field in fields.items() if name.startswith("partition.")]
     return {
+        "shows_partitions": fields["image"].is_changed or any(field.value or field.stored for field in partitions),
         "strategies": STRATEGY_WORDS,
         "changed": [one for one in fields.values() if one.is_changed],
     }
@@ -165,7 +169,13 @@ def _build_flow(read: PageData, rows: list[dict[str, Any]], shown: part.Part, se
     has_pods = any(row["pods"] or row["terminating"] for row in rows)
     is_forecast = rollout.waiting is not None and (read.has_valid_edits or not has_pods)
     pods = flow.place_pods(read.simulation, shown.names, read.done, rollout if is_forecast else None, read.departing)
-    drawn = flow.build_flow(shown.names, pods, [row["planned" if is_allocated else "asked"] for row in rows], selected)
+    replicas = [row["planned" if is_allocated else "asked"] for row in rows]
+    unallocated = max(0, (read.planned.spec.replicas or 0) - sum(replicas)) if is_allocated else 0
+    drawn = flow.build_flow(shown.names, pods, replicas, selected, unallocated)
+    nodes = rollout.nodes if is_forecast else read.simulation.cluster.infos
+    for lane in drawn["subsets"]:
+        if lane["has_bars"]:
+            add_node_bars(lane, nodes, read.planned, read.key[1])
     by_name, listed = {row["name"]: row for row in rows}, shown.shown
     return {
         **drawn,
@@ -173,7 +183,16 @@ def _build_flow(read: PageData, rows: list[dict[str, Any]], shown: part.Part, se
         "rows": [row for row in drawn["rows"] if row["subset"] in listed],
         "is_forecast": is_forecast,
         "is_allocated": is_allocated,
+        "title": _name_pods(read, is_forecast=is_forecast),
     }
+
+
+def _name_pods(read: PageData, *, is_forecast: bool) -> str:
+    if is_forecast:
+        return "Pods, forecast" if read.view.rehearsed.is_over else "Pods, forecast, unfinished"
+    if read.number:
+        return "Pods at the start"
+    return "Current pods" if read.view.wish.is_changed else "Pods, by node"
 
 
 def _build_strip(read: PageData, due: str | None) -> dict[str, Any]:

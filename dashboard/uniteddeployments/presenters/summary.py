@@ -174,26 +174,26 @@ def describe_state(moment: Moment, key: ObjectKey, rows: Rows, replicas: int, fa
     if not pods:
         asked = f"has no pods yet; {due:,} {'is' if due == 1 else 'are'} planned" if due else "has 0 desired replicas"
         return f"{moment.begun(key)} {asked} over {count(len(rows), 'subset')}{states}."
-    split = f": {join_words([str(row['pods']) for row in rows])}" if 1 < len(rows) <= SPLIT else ""
-    return f"{held} over {count(len(rows), 'subset')}{states or split}."
+    ready = sum(row["ready"] for row in rows)
+    if ready > replicas:
+        return f"{moment.begun(key)} has {count(ready, 'replica')} ready, and wants {replicas:,}{states}."
+    return f"{moment.begun(key)} has {ready:,} of {count(replicas, 'replica')} ready{states}."
 
 
 def _describe_pod_states(rows: Rows, pods: int, dropped: int, substitutes: int) -> str:
     updated, pending = sum(row["updated"] for row in rows), sum(row["pending"] for row in rows)
-    held = [row["name"] for row in rows if row["condition"] is not None and row["condition"].status == "False"]
-    held_back, ready = sum(row["held_back"] for row in rows), sum(row["ready"] for row in rows)
-    parts = [f"{updated or 'none'} of them updated"] if updated < pods else []
+    marked = [row["name"] for row in rows if row["condition"] is not None and row["condition"].status == "False"]
+    held = [] if dropped > 0 else marked  # the flow's "No subset" row tells it
+    held_back = sum(row["held_back"] for row in rows)
+    parts = [f"{updated:,} of {count(pods, 'pod')} updated"] if updated < pods else []
     parts += [partitioned.format_held_back(held_back)] if held_back else []
     parts += [f"{pending} Pending"] if pending else []
-    parts += [f"{ready or 'none'} ready"] if ready < pods - pending else []
     parts += [f"`{held[0]}` is unschedulable"] if len(held) == 1 else []
     parts += [count(len(held), "subset is unschedulable", "subsets are unschedulable")] if len(held) > 1 else []
     if terminating := _count_terminating(rows):
         parts.append(f"{count(terminating, 'deleted pod')} still Terminating")
     if substitutes:
         parts.append(f"{count(substitutes, 'pod substitutes', 'pods substitute')} for reserved pods")
-    if dropped > 0:
-        parts.append(f"{count(dropped, 'more replica fits', 'more replicas fit')} in no subset")
     return f"; {', '.join(parts)}" if parts else ""
 
 

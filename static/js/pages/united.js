@@ -6,7 +6,7 @@ import { awaitFindings } from '../findings.js';
 import { IN_BACKGROUND } from '../swap.js';
 import { startTransport } from '../transport.js';
 import { restoreFlow, startFlow } from '../united-flow.js';
-import { showNow, startFolds } from '../united-folds.js';
+import { showNow, startUnitedFolds } from '../united-folds.js';
 import { buildAddress, getSliderLimit, refreshForm, startForm } from '../united-form.js';
 
 const REFRESH_MS = 500;
@@ -112,7 +112,7 @@ function followCluster() {
 
 startForm(preview);
 startFlow(refresh);
-startFolds();
+startUnitedFolds();
 awaitFindings(refresh);
 startCopying();
 store.addEventListener('change', followCluster);

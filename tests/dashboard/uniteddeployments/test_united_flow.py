@@ -49,6 +49,34 @@ def test_the_flow_previews_new_deleted_and_old_pods(browser):
     assert states == [["gone", "new", "old"], ["gone", "gone", "new", "new"]]
 
 
+def list_own_pods(page):
+    """Return, for each lane, how many coloured pods the bar of each node has."""
+    lanes = page.context["flow"]["subsets"]
+    bars = [[node["bar"] for node in lane["nodes"]] for lane in lanes]
+    return [
+        sum(pod["colour"] == lane["colour"] for bar in own for pod in bar["pods"])
+        for lane, own in zip(lanes, bars, strict=True)
+    ]
+
+
+def test_the_bars_show_a_subsets_pods_now_or_after_the_forecast(browser):
+    run(made().pk, 12)
+    queries = ({}, {"replicas": "6"}, {"replicas": "2"}, {"image": "app:2"})
+    assert [list_own_pods(browser.get(ADDRESS, query)) for query in queries] == [[2, 2], [3, 3], [1, 1], [2, 2]]
+
+
+@pytest.mark.parametrize(("nodes", "has_bars"), [(4, True), (5, False)])
+def test_a_subset_on_more_than_four_nodes_has_squares(nodes, has_bars):
+    [lane] = build_flow(["a"], [PodPlacement(0, "z", f"n{number}") for number in range(nodes)])["subsets"]
+    assert lane["has_bars"] is has_bars
+
+
+def test_partitions_show_once_the_image_changes_or_one_is_set(browser):
+    made()
+    queries = ({}, {"replicas": "6"}, {"image": "app:2"}, {"partition.a": "1"})
+    assert [browser.get(ADDRESS, query).context["shows_partitions"] for query in queries] == [False, False, True, True]
+
+
 def test_a_selected_subset_has_a_lane_and_many_nodes_and_pods_are_counted():
     pods = [PodPlacement(29, "z", f"n{at % 6}") for at in range(60)]
     lane = build_flow([f"s{at}" for at in range(30)], pods, [100] * 29 + [60], "s29")["subsets"][-2]

@@ -78,7 +78,8 @@ def test_a_split_that_a_timer_will_change_is_not_called_settled(browser, adaptiv
         "3 / 1 until `a` is tried again",
     )
     assert note["then"] == ", then 3 / 3 if the pods fit"
-    assert "2 replicas fit in no subset. The controller reports no error" in answer.content.decode()
+    assert answer.context["flow"]["unallocated"]["count"] == 2
+    assert answer.text.count("The controller reports no error.") == 1
     assert "4m" in note["left"]
     assert answer.context["readiness"] == {"text": "4 of 6 ready", "is_all": False}
     services.controllers_step(adaptive.pk)

@@ -34,7 +34,7 @@ def test_what_only_waits_for_its_partition_is_told_apart_from_what_is_under_way(
         answer.context["plan_note"]["words"]
         == "the next reconcile makes no changes; 3 pods are held back by partitions"
     )
-    assert answer.context["sentence"].endswith("; 5 of them updated, 3 pods are held back by partitions.")
+    assert answer.context["sentence"].endswith("; 5 of 8 pods updated, 3 pods are held back by partitions.")
     (group,) = answer.context["groups"]
     old = [pod.name for pod in Pod.objects.all() if pod.manifest["spec"]["containers"][0]["image"] != "app:2"]
     assert sorted(line.name for line in group.lines if line.is_pod) == sorted(old)
@@ -142,7 +142,7 @@ def test_a_removed_subset_keeps_its_lane_until_its_pods_stop(browser):
     services.objects_apply(cluster.pk, [a_united_deployment(2, ("b",))])
     assert "left by a removed subset. The garbage collector deletes `default/ud-a-" in step(browser, cluster)
     assert read_lanes(browser) == {"b": [""], "a": ["terminating"]}
-    assert "1 pod over 1 subset; 1 deleted pod" in browser.get(ADDRESS, {"subset": "a"}).context["sentence"]
+    assert "1 of 2 replicas ready; 1 deleted pod" in browser.get(ADDRESS, {"subset": "a"}).context["sentence"]
     run(cluster.pk, 40)
     assert read_lanes(browser) == {"b": ["", ""]}
 

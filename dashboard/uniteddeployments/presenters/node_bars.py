@@ -1,0 +1,29 @@
+"""Draw the nodes of a UnitedDeployment's flow with the board's bar."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from dashboard.common.colours import COLOURS, OwnerStyles
+from dashboard.rows.bars import build_pod_bar, pair_resources
+from dashboard.rows.schemas import PodBar
+from scheduler.engine.cluster.node_info import NodeInfo
+from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL, UnitedDeployment
+from scheduler.engine.uniteddeployment.revisions import selector_of
+
+
+def add_node_bars(lane: Mapping[str, Any], nodes: Mapping[str, NodeInfo], ud: UnitedDeployment, namespace: str) -> None:
+    """Give each node of a subset's lane a `bar`, in which only the subset's pods have a colour."""
+    selector = selector_of(ud)
+
+    def build_bar(node: NodeInfo) -> PodBar:
+        labelled = (pod for pod in node.pods if pod.labels.get(SUBSET_LABEL) == lane["name"])
+        own = {pod.key for pod in labelled if pod.namespace == namespace and selector.matches(pod.labels)}
+        bar = build_pod_bar(node, pair_resources(), OwnerStyles())
+        for pod in bar["pods"]:
+            pod["colour"] = (lane["colour"] - 1) % COLOURS + 1 if pod["key"] in own else 0
+        return bar
+
+    for group in lane["nodes"]:
+        node = nodes.get(group["name"])
+        if node is not None and node.node is not None:
+            group["bar"] = build_bar(node)
