@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from typing import NamedTuple
 
+from dashboard.common.colours import OwnerStyles
 from dashboard.common.formatting import quantity
 from dashboard.learn.lesson import Lesson
 from dashboard.pods.presenters.constraints import list_constraints
 from dashboard.pods.presenters.requests import break_down_requests
+from dashboard.rows.bars import build_pod_bar, pair_resources
+from dashboard.rows.schemas import PodBar
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cluster.state import ClusterState
@@ -37,6 +40,7 @@ class Tile(NamedTuple):
     images: list[str]
     amounts: list[Amount]
     pods: list[str]
+    bar: PodBar | None = None
 
 
 class Waiting(NamedTuple):
@@ -76,13 +80,16 @@ def build_initial_state(lesson: Lesson) -> tuple[list[Tile], list[Waiting], list
             others.append(manifest)
     pods = cluster.objects.get("Pod", {}).values()
     matters = _Matters.to([pod for pod in pods if isinstance(pod, Pod)], waiting)
+    styles = OwnerStyles(cluster)
     tiles = [
-        _build_tile(info.node, [pod.pod for pod in info.pods], matters) for info in cluster if info.node is not None
+        _build_tile(info.node, [pod.pod for pod in info.pods], matters, build_pod_bar(info, pair_resources(), styles))
+        for info in cluster
+        if info.node is not None
     ]
     return tiles, [_present_pending_pod(pod) for pod in waiting], others
 
 
-def _build_tile(node: Node, pods: list[Pod], matters: _Matters) -> Tile:
+def _build_tile(node: Node, pods: list[Pod], matters: _Matters, bar: PodBar) -> Tile:
     labels = {key: value for key, value in (node.labels or {}).items() if not key.startswith(WELL_KNOWN)}
     zone = zone_of(node)
     chips = [f"zone {zone}"] if zone else []
@@ -100,7 +107,7 @@ def _build_tile(node: Node, pods: list[Pod], matters: _Matters) -> Tile:
     images = [name for image in (node.status.images if node.status else None) or [] for name in image.names or []]
     images = [name for name in images if name in matters.images]
     descriptions = [_describe_pod(pod, matters.ranked) for pod in pods]
-    return Tile(node.name, chips, taints, [f"image {name}" for name in images], amounts, descriptions)
+    return Tile(node.name, chips, taints, [f"image {name}" for name in images], amounts, descriptions, bar)
 
 
 def _format_usage(name: str, requested: int, total: int) -> Amount:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dashboard.common.findings import present_findings
 from dashboard.common.manifests import load_yaml
 from dashboard.common.views import PageNotFound, past_view, show
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.pools.presenters import limits, nodes, waiting
 from scheduler import store
 from scheduler.analysis.node_tiles import list_tiles
@@ -44,7 +45,8 @@ def show_pool(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse
         problems = waiting.list_waiting(simulation, audit, pool)
         shown = min(problems, key=lambda problem: request.GET.get("pod") not in problem.pods, default=None)
         pod = simulation.pod(shown.pods[0]) if shown else None
-        cards = nodes.build_cards(simulation, tiles, pod) if 0 < len(tiles) <= nodes.MAX_CARDS else None
+        styles = load_owner_styles(cluster.pk, simulation)
+        node_rows = nodes.list_node_rows(simulation, tiles, pod, styles) if len(tiles) <= nodes.MAX_CARDS else []
     findings = waiting.select_findings(audit, pool, shown)
     others = (other for other in get_pools(cluster) if other.key != pool.key)
     return show(
@@ -60,7 +62,7 @@ def show_pool(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse
         limits_note=limits.explain_limits(pool, gauges),
         requests=requests,
         types=limits.describe_types(pool),
-        cards=cards,
+        node_rows=node_rows,
         map=arrange_maps(tiles)[0],
         is_stored=is_stored,
         manifest=load_yaml(request, cluster, pool.key),

@@ -13,5 +13,6 @@ cluster_patterns = [
     path(_WORKLOAD, detail.show_workload, name="workload"),
     path(f"{_WORKLOAD}eviction/", detail.show_eviction, name="workload-eviction"),
     path(f"{_WORKLOAD}placement/", detail.show_placement, name="workload-placement"),
+    path(f"{_WORKLOAD}room/", detail.show_room, name="workload-room"),
     path(f"{_WORKLOAD}scale/", edit.scale_workload, name="workload-scale"),
 ]

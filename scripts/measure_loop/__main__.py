@@ -41,7 +41,9 @@ _PAGES = {
     "Running pod": ["pods/shop/front-abc-3/", "pods/shop/front-abc-3/again/"],
     "Node": ["nodes/node-0007/", "nodes/node-0007/lately/?whole=1"],
     "Deployment": ["workloads/Deployment/shop/front/", "status/?page=quiet"],
-    "Deployment's later panels": [f"workloads/Deployment/shop/front/{panel}/" for panel in ("placement", "eviction")],
+    "Deployment's later panels": [
+        f"workloads/Deployment/shop/front/{panel}/" for panel in ("placement", "eviction", "room")
+    ],
     "UnitedDeployment": ["uniteddeployments/shop/cart/", *FRAME],
 }
 

@@ -1,4 +1,4 @@
-"""Bars that show a node's requested resources, with one segment per pod, coloured by the pod's owner."""
+"""The figures beside a node's bar: what is requested of each resource, and by which owners."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -11,27 +11,10 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import format_readable
 from scheduler.engine.values.requests import CPU, MEMORY, PODS, node_allocatable
 
-SEGMENTS = 60
-GAP = 0.3
-
 
 @dataclass(frozen=True)
-class Segment:
-    """One pod's part of a resource bar. `x` and `width` are percentages, and `look` is its owner's style number."""
-
-    x: float
-    width: float
-    look: int
-    title: str
-
-    @property
-    def end(self) -> float:
-        return self.x + self.width
-
-
-@dataclass(frozen=True)
-class Bar:
-    """A bar that shows how much of one resource is requested on a node."""
+class ResourceUsage:
+    """How much of one resource is requested on a node. `width` is the percentage, capped at 100."""
 
     name: str
     requested: str
@@ -40,8 +23,8 @@ class Bar:
     percent: str
     width: float
     over: bool
-    segments: list[Segment]
     exact: str
+    is_requested: bool
 
     @property
     def short(self) -> str:
@@ -51,10 +34,6 @@ class Bar:
     def meter(self) -> int:
         """The requested percentage from 0 to 100, or 101 if the node is overcommitted."""
         return 101 if self.over else round(self.width)
-
-    @property
-    def description(self) -> str:
-        return f"{self.short}: {self.requested} of {self.allocatable} requested"
 
 
 @dataclass(frozen=True)
@@ -75,8 +54,8 @@ def _sum_requests(pods: Iterable[PodInfo]) -> dict[str, int]:
     return total
 
 
-def build_bars(info: NodeInfo, looks: OwnerStyles, resources: Iterable[str] | None = None) -> list[Bar]:
-    """Return a bar for each of `resources`, by default all that the node offers or its pods request.
+def list_usage(info: NodeInfo, resources: Iterable[str] | None = None) -> list[ResourceUsage]:
+    """Return the usage of each of `resources`, by default all that the node offers or its pods request.
 
     Resources that are neither offered nor requested are skipped, except cpu, memory and pods.
     """
@@ -84,7 +63,7 @@ def build_bars(info: NodeInfo, looks: OwnerStyles, resources: Iterable[str] | No
     asked = _sum_requests(info.pods)
     names = list(resources) if resources is not None else _list_resources(offered, asked)
     return [
-        _build_bar(info, looks, name, offered.get(name, 0), asked.get(name, 0))
+        _measure_usage(name, offered.get(name, 0), asked.get(name, 0))
         for name in names
         if name in (CPU, MEMORY, PODS) or offered.get(name) or asked.get(name)
     ]
@@ -94,9 +73,9 @@ def _list_resources(offered: Iterable[str], asked: Iterable[str]) -> list[str]:
     return [CPU, MEMORY, *sorted({*offered, *asked} - {CPU, MEMORY, PODS}), PODS]
 
 
-def _build_bar(info: NodeInfo, looks: OwnerStyles, name: str, allocatable: int, amount: int) -> Bar:
+def _measure_usage(name: str, allocatable: int, amount: int) -> ResourceUsage:
     width = min(100.0, 100 * amount / allocatable) if allocatable else (100.0 if amount else 0.0)
-    return Bar(
+    return ResourceUsage(
         name,
         format_readable(name, amount),
         format_readable(name, allocatable),
@@ -104,28 +83,9 @@ def _build_bar(info: NodeInfo, looks: OwnerStyles, name: str, allocatable: int, 
         format_percent(amount, allocatable),
         round(width, 2),
         amount > allocatable,
-        build_segments(info.pods, looks, name, max(allocatable, amount)) if name != PODS else [],
         f"{quantity(name, amount)} of {quantity(name, allocatable)}",
+        amount > 0,
     )
-
-
-def build_segments(pods: Iterable[PodInfo], looks: OwnerStyles, resource: str, whole: int) -> list[Segment]:
-    """Return a resource bar's segment for each pod, grouped by owner, largest first, up to `SEGMENTS` pods."""
-    pods = list(pods)
-    styles = looks.on_node(pods)
-    parts = [(get_owner_key(pod.pod), dict(pod.requested).get(resource, 0), pod) for pod in pods]
-    sums: dict[str, int] = {}
-    for name, amount, _ in parts:
-        sums[name] = sums.get(name, 0) + amount
-    parts.sort(key=lambda part: (-sums[part[0]], part[0], -part[1], part[2].key))
-    made, at = [], 0
-    for name, amount, pod in parts[:SEGMENTS]:
-        if amount and whole:
-            width = 100 * amount / whole
-            title = f"{pod.pod.key}: {quantity(resource, amount)}"
-            made.append(Segment(round(100 * at / whole, 2), round(max(0.2, width - GAP), 2), styles[name], title))
-            at += amount
-    return made
 
 
 def list_owner_shares(info: NodeInfo, looks: OwnerStyles, resource: str) -> list[OwnerShare]:

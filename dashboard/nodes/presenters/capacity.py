@@ -1,12 +1,14 @@
-"""Computes how many more replicas of a pod would fit on each node."""
+"""Computes how many more replicas of a pod or a workload would fit on each node."""
 
 from dataclasses import dataclass
-from typing import Literal
+from typing import Literal, cast
 
 import numpy as np
 
 from dashboard.nodes.presenters.columns import Fleet, Ints
 from scheduler.analysis.capacity import count_schedulable_replicas
+from scheduler.analysis.more_replicas import count_workload_room
+from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Invalid
@@ -33,6 +35,7 @@ class Capacity:
     message: str = ""
     allowed: int | None = None
     room: int = 0
+    ignores_volumes: bool = False
 
     @property
     def total(self) -> int:
@@ -51,24 +54,41 @@ class Capacity:
 def compute_capacity(simulation: Simulation, fleet: Fleet, text: str) -> Capacity:
     """Count how many more replicas would fit on each node. Raise `Invalid` if `text` cannot be parsed or found.
 
-    `text` is a pod's name (`shop/web-7`), or requests (`cpu=500m,memory=1Gi`) for a pod in the default namespace.
+    `text` names a pod (`shop/web-7`) or a workload (`shop/web`, `Deployment/shop/web`), or has requests
+    (`cpu=500m,memory=1Gi`) for a pod in the default namespace.
     """
-    capacity = count_schedulable_replicas(simulation, _resolve_pod(simulation, text.strip()))
+    subject = _resolve_subject(simulation, text.strip())
+    more = None if isinstance(subject, Pod) else count_workload_room(simulation, subject)
+    capacity = more.capacity if more else count_schedulable_replicas(simulation, cast(Pod, subject))
     room, allowed = (capacity.replicas, None) if capacity.room is None else (capacity.room, capacity.replicas.total())
+    message = capacity.message
+    if more and more.number < capacity.replicas.total():
+        allowed = more.number
+        message = "more may, depending on where they go" if more.limit == "search" else "its subsets can take no more"
     copies = np.array([room[name] for name in fleet.names], np.int64)
     copies = copies if allowed is None else np.minimum(copies, allowed)
-    return Capacity(text, copies, capacity.method, capacity.message, allowed, room.total())
+    return Capacity(text, copies, capacity.method, message, allowed, room.total(), bool(more and more.ignores_volumes))
 
 
-def _resolve_pod(simulation: Simulation, text: str) -> Pod:
+def _resolve_subject(simulation: Simulation, text: str) -> Pod | WorkloadSummary:
     if len(text) > LONGEST:
         raise Invalid(f"has more than {LONGEST} characters")
     if "=" in text:
         return _build_sized_pod(simulation, text)
-    pod = simulation.pod(text if "/" in text else f"default/{text}")
-    if pod is None:
-        raise Invalid(f"Pod {text} not found. To enter requests instead, use cpu=500m,memory=1Gi")
-    return pod
+    key = text if "/" in text else f"default/{text}"
+    if pod := simulation.pod(key):
+        return pod
+    *kind, namespace, name = key.split("/", 2)
+    named = [
+        workload
+        for (own_kind, *place), workload in summarize_workloads(simulation, namespace).items()
+        if place == [namespace, name] and [one.lower() for one in kind] in ([], [own_kind.lower()])
+    ]
+    if not named:
+        raise Invalid(f"Pod or workload {text} not found. To enter requests instead, use cpu=500m,memory=1Gi")
+    if len(named) > 1:
+        raise Invalid(f"Several workloads have this name. Enter {' or '.join('/'.join(one.key) for one in named)}")
+    return named[0]
 
 
 def _build_sized_pod(simulation: Simulation, text: str) -> Pod:
@@ -90,6 +110,10 @@ def _build_sized_pod(simulation: Simulation, text: str) -> Pod:
 
 def describe_capacity(found: Capacity, fleet: Fleet) -> str:
     """Describe in a sentence how many more replicas would fit, and on how many nodes."""
+    return _describe_room(found, fleet) + " Their volumes were not checked." * found.ignores_volumes
+
+
+def _describe_room(found: Capacity, fleet: Fleet) -> str:
     if found.allowed is not None:
         room = f"{'at least ' if found.way == 'at least' else ''}{found.room:,}"
         number = f"{found.allowed:,}" if found.allowed else "No"

@@ -7,24 +7,23 @@ from dashboard.common.formatting import count, format_cores, format_percent, qua
 from dashboard.nodes.presenters import capacity
 from dashboard.nodes.presenters import labels as keys
 from dashboard.nodes.presenters import summary as headline
-from dashboard.nodes.presenters.bars import build_bars, build_segments, list_owner_shares
+from dashboard.nodes.presenters.bars import list_owner_shares, list_usage
 from dashboard.nodes.presenters.capacity import Capacity
 from dashboard.nodes.presenters.columns import Fleet, Rows, build_fleet
 from dashboard.nodes.presenters.groups import Group, group_nodes, sort_nodes
 from dashboard.nodes.presenters.map import build_map, flatten_rows
 from dashboard.nodes.presenters.query import NodeQuery, list_menu_options, parse_query, shorten_resource
 from dashboard.nodes.presenters.search import search_nodes
+from dashboard.rows.bars import build_pod_bar, pair_resources
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_memory
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.values.requests import EPHEMERAL_STORAGE, PODS, node_allocatable
+from scheduler.engine.values.requests import EPHEMERAL_STORAGE, PODS
 from scheduler.selectors.usage import CPU, MEMORY, extra_resource
 
 DRAWER_OWNERS = 6
 
 PAGE = {"bars": 60, "table": 100}
-FEW, OWNERS = 12, 8  # pod owners are listed only for clusters this small
-"""The largest cluster whose node bars list their pod owners, and the number of owners listed per node."""
 
 
 def build_context(
@@ -88,10 +87,11 @@ def _build_view(
     return {
         "sections": _build_sections(all_nodes, groups, set(page.tolist()), make, asked, room),
         "paging": paging | {"before": at - 1, "after": at + 1},
-        "span": 4 + 2 * len(columns) + (room is not None),
+        "span": 5 + len(columns) + (room is not None),
         "totals": _build_figures(all_nodes, rows, asked) if len(rows) else None,
         "label_columns": [key.alias for key in asked.keys],
         "with_room": room is not None,
+        "drawn": [shorten_resource(name) for name in pair_resources(asked.shade)],
     }
 
 
@@ -118,7 +118,7 @@ def _build_heading(group: Group) -> dict[str, Any]:
 
 
 def _list_shown_resources(all_nodes: Fleet, asked: NodeQuery) -> list[str]:
-    """Return the names of the resources that get their own column or bar."""
+    """Return the names of the resources that get their own column."""
     extra = extra_resource(all_nodes.used)
     named = [CPU, MEMORY, extra, asked.shade]
     return [name for name in dict.fromkeys(named) if name and name != PODS]
@@ -126,7 +126,7 @@ def _list_shown_resources(all_nodes: Fleet, asked: NodeQuery) -> list[str]:
 
 def _build_bar_row(all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.Capacity | None) -> dict[str, Any]:
     info, names, styles = all_nodes.used.infos[row], _list_shown_resources(all_nodes, asked), all_nodes.rows.looks
-    made = {bar.name: bar for bar in build_bars(info, styles, names)}
+    made = {usage.name: usage for usage in list_usage(info, names)}
     facts = all_nodes.rows.facts[row]
     return {
         "name": all_nodes.names[row],
@@ -137,8 +137,7 @@ def _build_bar_row(all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.
         "pods": len(info.pods),
         "most_pods": int(all_nodes.used.allocatable[PODS][row]),
         "copies": int(room.copies[row]) if room else None,
-        "over": bool(all_nodes.over[row]),
-        "owners": list_owner_shares(info, styles, asked.shade)[:OWNERS] if len(all_nodes) <= FEW else [],
+        "bar": build_pod_bar(info, pair_resources(asked.shade), styles),
     }
 
 
@@ -191,20 +190,17 @@ def build_drawer(all_nodes: Fleet, asked: NodeQuery, room: Capacity | None) -> d
     row = all_nodes.names.index(asked.node)
     info, node = all_nodes.used.infos[row], all_nodes.rows.objects[row]
     resource = CPU if asked.shade == PODS else asked.shade
-    whole = (node_allocatable(info.node) if info.node else {}).get(resource, 0)
     styles = all_nodes.rows.looks
     here = list_owner_shares(info, styles, resource)
-    asked_for = sum(dict(pod.requested).get(resource, 0) for pod in info.pods)
     return {
         "name": asked.node,
         "state": all_nodes.rows.facts[row].state,
-        "bars": build_bars(info, styles),
+        "bar": build_pod_bar(info, pair_resources(resource), styles),
+        "usage": list_usage(info),
         "pods": len(info.pods),
         "resource": shorten_resource(resource),
         "owners": here[:DRAWER_OWNERS],
-        "owners_told": ", ".join(f"{one.name} {one.percent}" for one in here[:DRAWER_OWNERS]),
         "more_owners": max(0, len(here) - DRAWER_OWNERS),
-        "segments": build_segments(info.pods, styles, resource, max(whole, asked_for)),
         "labels": sorted((node.labels if node else {}).items()),
         "taints": all_nodes.rows.facts[row].taints,
         "copies": int(room.copies[row]) if room else None,

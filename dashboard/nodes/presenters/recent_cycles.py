@@ -10,9 +10,12 @@ from typing import Any, Literal
 import numpy as np
 from numpy.typing import NDArray
 
+from dashboard.common.colours import get_owner_key
 from dashboard.common.score_scale import find_dominant
 from dashboard.cycles.presenters.loading import FaultyCycle, open_attempt
+from scheduler.engine.formatting import count, join_words
 from scheduler.engine.framework import Int64Array
+from scheduler.engine.framework.reasons import decode_reason
 from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt
 from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, cycle_records
@@ -26,6 +29,18 @@ WORDS = {
     "not_reached": "not evaluated",
     "absent": "not created yet",
 }
+_UNSCORED = {"refused": "Rejected", "not_reached": "Not examined", "absent": "Not created yet"}
+# Each outcome, with what its cell shows if the node has no total.
+_OUTCOMES = {
+    "Chosen": "✓",
+    "Tied": "",
+    "Outscored": "",
+    "Not bound": "✓",
+    "Rejected": "\N{MULTIPLICATION SIGN}",
+    "Not examined": "\N{EN DASH}",
+    "Not created yet": "",
+}
+_NAMED = 4  # owners or reasons in a line of the legend
 BAR_HEIGHT, BAR_PITCH = 36, 6
 
 CYCLES = 40
@@ -38,7 +53,8 @@ class CycleColumns:
 
     `place` gives each node's index among the feasible nodes, and `why` its index into `reasons`. Both are -1 where they
     do not apply. `totals` and `weighted` cover the feasible nodes, and are None or empty without scoring. `base` is
-    the most points that a node has from plugins with a dominant weight; bars start there.
+    the most points that a node has from plugins with a dominant weight; bars start there. `summaries` has short
+    phrases for each of `reasons`, and `owner` is the name of the pod's owner.
     """
 
     record: CycleRecord
@@ -49,6 +65,8 @@ class CycleColumns:
     totals: Int64Array | None
     weighted: dict[str, Int64Array]
     base: int = 0
+    summaries: list[tuple[str, ...]] = field(default_factory=list)
+    owner: str = ""
 
 
 _cache: LRUCache[tuple[Any, ...], list[CycleColumns]] = LRUCache(CACHE_SIZE)
@@ -80,9 +98,11 @@ def _build_columns(made: Attempt, record: CycleRecord) -> CycleColumns:
     place, why = np.full(size, -1, np.int32), np.full(size, -1, np.int32)
     place[cycle.feasible] = np.arange(len(cycle.feasible))
     reasons: list[str] = []
+    summaries = []
     for status, rows in made.trace.diagnosis.all_groups():
         why[rows] = len(reasons)
         reasons.append(", ".join(status.reasons) or status.plugin)
+        summaries.append(tuple(_summarize_reason(text, status.plugin) for text in status.reasons) or (status.plugin,))
     scores = made.scores
     weighted = {}
     if scores is not None:
@@ -90,7 +110,12 @@ def _build_columns(made: Attempt, record: CycleRecord) -> CycleColumns:
         weighted = {name: row for name, row in zip(made.names, layer, strict=True) if row is not None}
     dominant = [weighted[name] for name in find_dominant({name: made.weight(name) for name in weighted})]
     totals, base = scores.totals if scores else None, int(np.sum(dominant, axis=0).max())
-    return CycleColumns(record, cycle.snapshot.row_of, place, why, reasons, totals, weighted, base)
+    owner = get_owner_key(cycle.pod.pod).partition("/")[2]
+    return CycleColumns(record, cycle.snapshot.row_of, place, why, reasons, totals, weighted, base, summaries, owner)
+
+
+def _summarize_reason(text: str, plugin: str) -> str:
+    return decode_reason(text, plugin).summary.replace("Insufficient", "insufficient").replace("Too many", "too many")
 
 
 @dataclass(frozen=True)
@@ -106,6 +131,24 @@ class NodeResult:
     chosen: bool = False
     base: int = 0
     run_number: int = 0
+    summaries: tuple[str, ...] = ()
+    owner: str = ""
+    is_tied: bool = False
+
+    @property
+    def outcome(self) -> str:
+        """One of `_OUTCOMES`."""
+        if self.chosen:
+            return "Chosen"
+        if self.verdict in _UNSCORED:
+            return _UNSCORED[self.verdict]
+        if self.total != self.best:
+            return "Outscored"
+        return "Tied" if self.is_tied else "Not bound"
+
+    @property
+    def sign(self) -> str:
+        return _OUTCOMES[self.outcome]
 
     @property
     def word(self) -> str:
@@ -145,6 +188,12 @@ class RecentCycles:
         return self.met[::-1]
 
     @property
+    def legend(self) -> list[tuple[NodeResult, int, str]]:
+        """For each outcome: an example, its number of cycles, and their pods or the reasons for rejecting them."""
+        groups = ([one for one in self.met if one.outcome == outcome] for outcome in _OUTCOMES)
+        return [(group[0], len(group), _describe_results(group)) for group in groups if group]
+
+    @property
     def bars(self) -> list[dict[str, object]]:
         """A chart bar per cycle, sized by the node's score relative to the best. Rejections get a short, marked bar."""
         return [_build_bar(at, one) for at, one in enumerate(self.met)]
@@ -175,9 +224,23 @@ class RecentCycles:
         return ", ".join(parts) or "no completed cycles"
 
 
+def _describe_results(results: list[NodeResult]) -> str:
+    if reasons := Counter(summary for one in results for summary in one.summaries):
+        named = [f"{reason} ({cycles})" for reason, cycles in reasons.most_common(_NAMED)]
+        return ", ".join(named + [count(len(reasons) - _NAMED, "other reason")] * (len(reasons) > _NAMED))
+    owners: dict[tuple[str, str], set[str]] = {}
+    for one in results:
+        namespace, _, name = one.pod.partition("/")
+        owners.setdefault((namespace, one.owner), set()).add(name)
+    groups = list(owners.items())
+    named = [f"{len(pods)} {owner} pods" if len(pods) > 1 else min(pods) for (_, owner), pods in groups[:_NAMED]]
+    others = sum(len(pods) for _, pods in groups[_NAMED:])
+    return join_words(named + [count(others, "other pod")] * (others > 0))
+
+
 def summarize_recent_cycles(cycles: Sequence[CycleColumns], node: str) -> RecentCycles:
     """Summarize a node's results in `cycles`, which are ordered oldest first."""
-    met = [replace(_build_node_result(one, node), run_number=one.record.run_number) for one in cycles]
+    met = [replace(_build_node_result(one, node), run_number=one.record.run_number, owner=one.owner) for one in cycles]
     reasons = Counter(one.reason for one in met if one.verdict == "refused")
     return RecentCycles(
         met, _summarize_plugins(cycles, node), Counter(one.verdict for one in met), reasons.most_common()
@@ -194,9 +257,13 @@ def _build_node_result(seen: CycleColumns, node: str) -> NodeResult:
         if seen.totals is None:
             return NodeResult(number, pod, "alone", chosen=chosen)
         total, best = int(seen.totals[seen.place[row]]), int(seen.totals.max())
-        return NodeResult(number, pod, "scored", total, best, chosen=chosen, base=seen.base if seen.base < best else 0)
+        base = seen.base if seen.base < best else 0
+        is_tied = int((seen.totals == total).sum()) > 1
+        return NodeResult(number, pod, "scored", total, best, chosen=chosen, base=base, is_tied=is_tied)
     if seen.why[row] >= 0:
-        return NodeResult(number, pod, "refused", reason=seen.reasons[seen.why[row]])
+        return NodeResult(
+            number, pod, "refused", reason=seen.reasons[seen.why[row]], summaries=seen.summaries[seen.why[row]]
+        )
     return NodeResult(number, pod, "not_reached")
 
 

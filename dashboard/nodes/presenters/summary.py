@@ -8,6 +8,7 @@ from dashboard.common.formatting import count, format_cores, format_percent, joi
 from dashboard.nodes.presenters.columns import STATES, Fleet
 from dashboard.nodes.presenters.groups import Group
 from scheduler.engine.formatting import format_memory
+from scheduler.engine.values.requests import PODS
 from scheduler.selectors.usage import CPU, MEMORY, extra_resource
 
 NEARLY_FULL, FULL = 0.85, 1.0
@@ -72,18 +73,23 @@ def _flatten_groups(groups: list[Group]) -> list[Group]:
 
 
 def summarize_fleet(fleet: Fleet) -> dict[str, Any]:
-    """Return the node with the most free CPU, and the numbers of overcommitted, cordoned and unready nodes."""
+    """Return the node with the most room, and the numbers of overcommitted, cordoned and unready nodes."""
     cordoned = int((fleet.states == STATES.index("cordoned")).sum())
     numbers = {"over": int(fleet.over.sum()), "cordoned": cordoned, "not_ready": int(fleet.unready.sum())}
     return {"largest": find_largest_free(fleet), **numbers}
 
 
 def find_largest_free(fleet: Fleet) -> dict[str, str] | None:
-    """Return the ready node with the most free CPU as `{"node": name, "text": "96 cpu / 742Gi / 8 gpu"}`, or None."""
-    takes = fleet.states == STATES.index("ready")
+    """Return the node with the most room as `{"node": name, "text": "96 cpu / 742Gi / 8 gpu"}`, or None.
+
+    Among the ready nodes with a free pod slot, it has the most left of its scarcer resource, cpu or memory. Each is
+    measured as a share of what the whole cluster can allocate.
+    """
+    takes = (fleet.states == STATES.index("ready")) & (fleet.free(PODS) > 0)
     if not takes.any():
         return None
-    best = int(np.argmax(np.where(takes, fleet.free(CPU), np.iinfo(np.int64).min)))
+    shares = [fleet.free(name) / max(fleet.used.allocatable[name].sum(dtype=float), 1) for name in (CPU, MEMORY)]
+    best = int(np.argmax(np.where(takes, np.minimum(*shares), -np.inf)))
     cpu, memory = (max(0, int(fleet.free(name)[best])) for name in (CPU, MEMORY))
     parts = [f"{format_cores(cpu)} cpu", format_memory(memory)]
     extra = extra_resource(fleet.used)

@@ -1,4 +1,4 @@
-"""The node page: allocatable and requested resources, the node's pods, and its results in recent cycles."""
+"""The node page: its row, its pods, and its results in recent cycles."""
 
 from typing import Any
 
@@ -15,24 +15,21 @@ from dashboard.common.actions import (
     require_write_access,
 )
 from dashboard.common.ages import format_before_start, render_age
-from dashboard.common.colours import OwnerStyles
-from dashboard.common.formatting import count, format_percent, format_timestamp
+from dashboard.common.formatting import count, format_timestamp, join_words
 from dashboard.common.views import cluster_or_404, paginate_rows, past_view, read_at_seq, show
-from dashboard.nodes.presenters.bars import Bar, build_bars, build_segments, list_owner_shares
 from dashboard.nodes.presenters.devices import list_node_devices
+from dashboard.nodes.presenters.node_row import build_node_row
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.recent_cycles import load_recent_cycles, summarize_recent_cycles
 from dashboard.nodes.views.listing import format_status
 from dashboard.pods.views.listing import build_pod_row
 from scheduler import services, store
-from scheduler.engine.cluster.node_info import NodeInfo
-from scheduler.engine.values.requests import CPU, node_allocatable
+from scheduler.engine.formatting import format_compared
+from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.models import Cluster, Node, Pod
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of, rows_of
 from scheduler.services.access import mask_for_user
-
-OWNERS = 16  # pod owners listed in the legend
 
 
 @edits_past
@@ -51,12 +48,18 @@ def _render_page(request: HttpRequest, cluster: Cluster, name: str) -> HttpRespo
     pods = paginate_rows(
         request, rows_of(Pod, cluster).filter(node_name=name).order_by("-milli_cpu", "namespace", "name")
     )
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        info = simulation.cluster.infos.get(name)
+        drawn = build_node_row(info, load_owner_styles(cluster.pk, simulation)) if info else None
+        devices = list_node_devices(simulation, name) if info else None
+    pieces = drawn.pieces if drawn else {}
     context = {
         "row": row,
+        "drawn": drawn,
+        "devices": devices,
         **_build_header(cluster, row),
-        **_build_usage_context(cluster, name),
         **_get_manifest_context(mask_for_user(request.user, row.manifest)),
-        "pods": [build_pod_row(pod, cluster.now_us) for pod in pods],
+        "pods": [build_pod_row(pod, cluster.now_us) | {"piece": pieces.get(pod.key)} for pod in pods],
         "paging": pods,
         "finished": rows_of(Pod, cluster).filter(node_name=name, phase__in=("Succeeded", "Failed")).count(),
         "here": request.get_full_path(),
@@ -70,24 +73,11 @@ def _build_header(cluster: Cluster, row: Node) -> dict[str, Any]:
     return {
         "status": format_status(row),
         "sentence": _summarize_node(row),
+        "size": f"{format_compared(CPU, row.milli_cpu)[0]} cpu, {format_compared(MEMORY, row.memory)[0]}",
         "age": render_age(cluster.now_us, row.created_us),
         "before": format_before_start(cluster.start_us, row.created_us, cluster.now_us),
         "created": format_timestamp(row.created_us),
     }
-
-
-def _build_usage_context(cluster: Cluster, name: str) -> dict[str, Any]:
-    """Return the template context for the node's resource bars, devices and pod owners."""
-    with store.reading(cluster.pk, cluster.seq) as simulation:
-        info = simulation.cluster.infos.get(name)
-        if info is None:
-            return {"resources": []}
-        styles = load_owner_styles(cluster.pk, simulation)
-        return {
-            "resources": build_bars(info, styles),
-            "devices": list_node_devices(simulation, name),
-            **_build_owner_context(info, styles),
-        }
 
 
 def _get_manifest_context(manifest: dict[str, Any]) -> dict[str, Any]:
@@ -103,39 +93,30 @@ def _get_manifest_context(manifest: dict[str, Any]) -> dict[str, Any]:
 
 @past_view
 def node_lately(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse:
-    """Render an HTML fragment with the node's results in recent cycles. `?whole=1` adds the scores by plugin."""
+    """Render an HTML fragment with the node's results in recent cycles. `?whole=1` gives them as tables."""
     found = summarize_recent_cycles(load_recent_cycles(cluster), name)
-    whole = "whole" in request.GET
-    return show(request, "nodes/_recent_cycles.html", "nodes", cluster, lately=found, whole=whole, name=name)
+    template = "nodes/_scores.html" if "whole" in request.GET else "nodes/_recent_cycles.html"
+    return show(request, template, "nodes", cluster, lately=found)
 
 
 def _summarize_node(row: Node) -> str:
-    cpu, memory = (
-        format_percent(row.requested_milli_cpu, row.milli_cpu),
-        format_percent(row.requested_memory, row.memory),
-    )
+    """Say what is free, unless no pod can use it or the pods request more than there is."""
     held = f"`{row.name}` has {count(row.pod_count, 'pod')}"
-    if row.unschedulable:
-        held += f" and is cordoned{'' if row.ready else ' and not ready'}"
-    elif not row.ready:
-        held += " and is not ready"
-    return f"{held}; {cpu or '0%'} of its cpu and {memory or '0%'} of its memory are requested."
+    free = {CPU: row.milli_cpu - row.requested_milli_cpu, MEMORY: row.memory - row.requested_memory}
+    states = ["cordoned"] * row.unschedulable + ["not ready"] * (not row.ready)
+    if lacking := {name: -amount for name, amount in free.items() if amount < 0}:
+        return f"{held}, and is {join_words([*states, f'overcommitted by {_join_amounts(lacking)}'])}."
+    if states:
+        return f"{held}, and is {join_words(states)}."
+    if row.pod_count >= row.max_pods:
+        return f"{held}, and allows no more."
+    return f"{held}, with {_join_amounts(free)} free."
 
 
-def _build_owner_context(info: NodeInfo, styles: OwnerStyles) -> dict[str, Any]:
-    """Return the template context that breaks down the node's requested CPU by pod owner."""
-    whole = (node_allocatable(info.node) if info.node else {}).get(CPU, 0)
-    asked: Bar = build_bars(info, styles, [CPU])[0]
-    found = list_owner_shares(info, styles, CPU)
-    summary = ", ".join(f"{one.name} {one.percent}" for one in found[:OWNERS])
-    total = max(whole, sum(dict(pod.requested).get(CPU, 0) for pod in info.pods))
-    return {
-        "owners": found[:OWNERS],
-        "more_owners": max(0, len(found) - OWNERS),
-        "owners_told": summary,
-        "segments": build_segments(info.pods, styles, CPU, total),
-        "cpu": asked,
-    }
+def _join_amounts(amounts: dict[str, int]) -> str:
+    return join_words(
+        [f"{format_compared(name, amount)[0] if amount else 'no'} {name}" for name, amount in amounts.items()]
+    )
 
 
 def set_schedulable(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponseBase:

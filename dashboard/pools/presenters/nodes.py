@@ -1,53 +1,40 @@
-"""The nodes of a small pool by zone, each with a bar that shows whether a waiting pod's request has room."""
+"""The nodes of a small pool, each with a bar that shows whether a waiting pod's request has room."""
 
-from collections import defaultdict
 from dataclasses import dataclass
 
+from dashboard.common.colours import OwnerStyles
+from dashboard.rows.bars import build_pod_bar, pair_resources, present_pod
+from dashboard.rows.schemas import BarPod, PodBar
 from scheduler.analysis.node_tiles import NodeTile
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import format_readable
 from scheduler.engine.objects import Pod
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.requests import CPU, MEMORY, pod_requests
 
 MAX_CARDS = 12
 """A larger pool is drawn as the node map."""
 
 
 @dataclass(frozen=True)
-class NodeCard:
-    """`used`, `wanted` and `allocatable` are percentages of the bar, which has the same scale on every card."""
+class _NodeRow:
+    """`free` has, for cpu and memory: the name, the amount, and whether the waiting pod's request fits in it."""
 
     tile: NodeTile
-    free: str
-    has_room: bool
-    used: float
-    wanted: float
-    allocatable: float
+    bar: PodBar
+    incoming: BarPod | None
+    free: list[tuple[str, str, bool]]
 
 
-@dataclass(frozen=True)
-class NodeCards:
-    """`wanted` is the waiting pod's request of `resource`, or ""."""
-
-    resource: str
-    wanted: str
-    zones: list[tuple[str, list[NodeCard]]]
-
-
-def build_cards(state: SimulationState, tiles: list[NodeTile], pod: Pod | None) -> NodeCards:
-    """Draw cpu, or memory if that leaves the pod room on fewer of the nodes. There must be a node."""
-    columns, requests = state.cluster.peek_snapshot().columns, pod_requests(pod) if pod else {}
-    rows = [columns.row_of[tile.name] for tile in tiles]
-    amounts = {
-        name: list(zip(*(columns[side, name][rows].tolist() for side in ("requested", "allocatable")), strict=True))
-        for name in (CPU, MEMORY)
-    }
-    resource = min(
-        amounts, key=lambda name: sum(used + requests.get(name, 0) <= total for used, total in amounts[name])
-    )
-    wanted, zones = requests.get(resource, 0), defaultdict(list)
-    scale = 100 / max(max(used + wanted, total, 1) for used, total in amounts[resource])
-    for tile, (used, total) in zip(tiles, amounts[resource], strict=True):
-        free, lengths = max(total - used, 0), (round(amount * scale, 2) for amount in (used, wanted, total))
-        zones[tile.zone].append(NodeCard(tile, format_readable(resource, free), wanted <= free, *lengths))
-    return NodeCards(resource, format_readable(resource, wanted) if wanted else "", sorted(zones.items()))
+def list_node_rows(
+    state: SimulationState, tiles: list[NodeTile], pod: Pod | None, styles: OwnerStyles
+) -> list[_NodeRow]:
+    resources = pair_resources()
+    incoming = present_pod(PodInfo(pod), resources) if pod else None
+    rows = []
+    for tile in sorted(tiles, key=lambda tile: (tile.zone, tile.name)):
+        bar, free = build_pod_bar(state.cluster.infos[tile.name], resources, styles), []
+        for index, name in enumerate(resources):
+            left = max(bar["allocatable"][index] - sum(own["amounts"][index] for own in bar["pods"]), 0)
+            free.append((name, format_readable(name, left), not incoming or incoming["amounts"][index] <= left))
+        rows.append(_NodeRow(tile, bar, incoming, free))
+    return rows

@@ -1,4 +1,4 @@
-"""The page of a workload, and the replay and the simulated drain that it loads afterwards."""
+"""The page of a workload, and the simulations that it loads afterwards."""
 
 from urllib.parse import urlencode
 
@@ -14,9 +14,11 @@ from dashboard.common.views import PageNotFound, describe_last_seen, past_view, 
 from dashboard.workloads.presenters import page, survival
 from dashboard.workloads.presenters.placement import map_placement, present_fixes
 from dashboard.workloads.presenters.replicas import build_marked_bar
+from dashboard.workloads.presenters.room import describe_room
 from dashboard.workloads.presenters.scaling import Scaling
 from scheduler import store
 from scheduler.analysis.availability import assess_availability
+from scheduler.analysis.more_replicas import has_replicas
 from scheduler.analysis.placement.summaries import REPLAY_CAVEAT
 from scheduler.analysis.placement.workloads import explain_workload_placement
 from scheduler.analysis.workloads import WorkloadSummary, find_object, find_top_owner
@@ -100,10 +102,20 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         own=related,
         pods=[(get_pod_key(pod), node, ready) for ready, pod, node in pods[:LISTED_PODS]],
         scaling=Scaling(workload, autoscaler),
+        counts_room=has_replicas(workload) and (is_past(cluster) or cluster.wanted != Cluster.Wanted.RUNNING),
         is_stored=stored is not None,
         manifest=load_yaml(request, cluster, get_key(kind, stored)) if stored else "",
         **context,
     )
+
+
+@past_view
+def show_room(request: HttpRequest, cluster: Cluster, kind: str, namespace: str, name: str) -> HttpResponse:
+    """Render an HTML fragment that says how many more replicas fit."""
+    workload = get_workload(cluster, read_key(kind, namespace, name))
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        text = describe_room(simulation, workload)
+    return show(request, "workloads/room.html", "workloads", cluster, workload=workload, text=text)
 
 
 @past_view

@@ -3,14 +3,12 @@
 from collections.abc import Collection
 from contextlib import suppress
 
-from scheduler.analysis.capacity import count_schedulable_replicas
 from scheduler.analysis.caveats import Caveat
-from scheduler.analysis.subset_room import count_allocatable
-from scheduler.analysis.subsets import find_composite, list_parts
-from scheduler.analysis.workloads import build_sample_pod, summarize_workload
+from scheduler.analysis.more_replicas import count_more_replicas, list_pod_makers
+from scheduler.analysis.subsets import list_parts
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_sentences, join_words
-from scheduler.engine.objects import ObjectKey, Workload, api_kind, get_kind, select_kinds
+from scheduler.engine.objects import api_kind, select_kinds
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
@@ -70,36 +68,11 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
 def _count_more_replicas(state: Simulation, result: WorkloadResult) -> None:
     """Where replicas must be scheduled one by one, try about as many as the release itself has placed."""
     placed = 0 if result.status == "unaffected" else result.desired
-    makers = [maker for part in list_parts(state, result.controller) for maker in _list_pod_makers(state, part)]
-    samples = [build_sample_pod(state, key) for key in makers]
-    pods = [pod for pod in samples if pod]
-    if pods and len(pods) == len(samples):
-        with suppress(Invalid):
-            capacity = count_schedulable_replicas(state, *pods, max_tried=max(placed, _LEAST_TRIED))
-            replicas, limit = capacity.replicas.total(), capacity.limit
-            if composite := find_composite(state, result.controller):
-                replicas, may_fit_more = count_allocatable(state, composite, pods, capacity)
-                if replicas < capacity.replicas.total():
-                    limit = "search" if may_fit_more or capacity.method == "at least" else "nodes"
-            result.more_replicas, result.more_replicas_limit = replicas, limit
-    workloads = (state.cluster.get(*key) for key in makers)
-    has_claims = any(isinstance(found, Workload) and found.spec.volume_claim_templates for found in workloads)
-    if has_claims and result.more_replicas:  # the sample pods lack these claims
-        result.more_replicas_ignore_volumes = True
-
-
-def _list_pod_makers(state: Simulation, key: ObjectKey) -> list[ObjectKey]:
-    """Return the keys of the workloads at or below `key` that directly create its pods.
-
-    For a Deployment this is its newest ReplicaSet, whose hash label spread constraints may match on.
-    """
-    members = {key: one for key, one in summarize_workload(state, key).members.items() if isinstance(one, Workload)}
-    makers = [
-        key
-        for key, one in members.items()
-        if get_kind(key[0]).owns_pods and (key[0] != "ReplicaSet" or one.spec.replicas)
-    ]
-    return makers or list(members)[:1]
+    makers = [maker for part in list_parts(state, result.controller) for maker in list_pod_makers(state, part)]
+    with suppress(Invalid):
+        if more := count_more_replicas(state, result.controller, makers, max(placed, _LEAST_TRIED)):
+            result.more_replicas, result.more_replicas_limit = more.number, more.limit
+            result.more_replicas_ignore_volumes = more.ignores_volumes
 
 
 def _summarize(result: Result) -> str:

@@ -1,6 +1,7 @@
 // @ts-check
-// The page of a workload or a pool: it follows the cluster, and loads the replay, the drain and fixes after the rest.
+// The page of a workload or a pool: it follows the cluster, and loads its simulations and its YAML after the rest.
 import { awaitFindings } from '../findings.js';
+import { startFolds } from '../folds.js';
 import { followPage, refreshPage } from '../page-refresh.js';
 import { fetchWithRetry } from '../retry.js';
 import './problems.js';
@@ -13,14 +14,16 @@ async function loadPart(link) {
   link.removeAttribute('data-deferred');
   const response = await fetchWithRetry(link.getAttribute('href') ?? '').catch(() => null);
   const page = response?.ok ? new DOMParser().parseFromString(await response.text(), 'text/html') : null;
-  target.replaceChildren(...(page?.getElementById(target.id)?.childNodes ?? ['The simulation did not answer.', link]));
+  target.replaceChildren(...(page?.getElementById(target.id)?.childNodes ?? ['The server did not answer. ', link]));
 }
 
 function loadParts() {
-  for (const link of document.querySelectorAll('a[data-deferred]')) loadPart(link);
+  for (const link of document.querySelectorAll('a[data-deferred]')) if (!link.closest('details:not([open])')) loadPart(link);
 }
 
+startFolds();
 loadParts();
+document.addEventListener('toggle', loadParts, true);
 document.addEventListener('swapped', loadParts);
 followPage();
 awaitFindings(refreshPage);
