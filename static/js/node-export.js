@@ -75,7 +75,9 @@ function paint(pen, shape) {
     pen.fillStyle = fill;
     pen.strokeStyle = stroke;
     pen.lineWidth = parseFloat(shape.getAttribute('stroke-width')) || 1;
+    pen.globalAlpha = number('fill-opacity') || 1;
     if (fill !== 'none') pen.fill(path);
+    pen.globalAlpha = 1;
     if (stroke !== 'none') pen.stroke(path);
   }
 }

@@ -70,8 +70,8 @@ def test_the_map_is_walked_by_keys_and_a_node_is_cordoned_and_opened_again(visit
     side = page.get_by_role("complementary", name="Selected node")
     expect(side).to_be_focused()
     expect(side).to_contain_text("default/big")
-    expect(side).to_contain_text("Last 3 cycles: rejected in 3.")
-    expect(side.get_by_role("row", name="Insufficient cpu 3 3")).to_be_visible()
+    expect(side).to_contain_text("Last 3 cycles")
+    expect(side.get_by_text("insufficient cpu (3)")).to_be_visible()
     expect(page).to_have_url(f"{visit_url(page)}?view=map&group=pool&node=spot-0")
     side.get_by_role("button", name="Cordon").press("Enter")
     expect(page.locator("#status:not([aria-busy])")).to_contain_text("Cordon spot-0")
@@ -114,10 +114,20 @@ def test_the_page_follows_the_news_and_finds_what_is_searched_for(visit, cluster
 
 def test_a_drain_is_shown_before_it_is_done(visit, cluster):
     page = visit().log_in().open("/c/demo/nodes/spot-0/")
+    page.get_by_role("main").get_by_label("More").press("Enter")
     page.get_by_role("link", name="Drain…").click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("fails Draining node spot-0 leaves default/big")
     expect(page.get_by_role("region", name="Reasons")).to_contain_text("default/big")
     expect(page.locator(".plan")).to_contain_text("not managed by a controller")
     page.get_by_role("button", name="Drain spot-0").click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("has 0 pods and is cordoned")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("has 0 pods, and is cordoned")
     assert elsewhere(lambda: Node.objects.get(cluster=cluster, name="spot-0").unschedulable)
+
+
+def test_a_nodes_folds_follow_the_address_and_load_when_opened(visit, cluster):
+    page = visit().log_in().open("/c/demo/nodes/spot-0/?tab=yaml")
+    expect(page.locator("#manifest")).to_be_visible()
+    page.get_by_text("Scores by plugin").press("Enter")
+    expect(page.get_by_role("row", name="Insufficient cpu 3 3")).to_be_visible()
+    expect(page.locator("#manifest")).to_be_hidden()
+    assert page.url.endswith("?tab=scores")

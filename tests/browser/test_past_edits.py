@@ -38,6 +38,7 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
 
     visitor.open("/c/tour/nodes/node-a1/")
     press_and_wait(page, "b")
+    page.locator("#node-menu > summary").click()
     drain = page.get_by_role("link", name="Drain…")
     expect(drain).to_have_attribute("href", re.compile("at="))
     click_and_load(drain)

@@ -3,17 +3,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeResults, describeUsage, markWorkload } from '../../static/js/charts/overview-cells.js';
-import { arrangeNodes, findTile } from '../../static/js/charts/overview.js';
+import { across, pitchWithin } from '../../static/js/elements/node-layout.js';
 
 /** @param {string} zone @param {number} length */
 const makeTiles = (zone, length) => Array.from({ length }, (_, number) => ({ name: `${zone}${number}`, cpu: 0.5, state: 'ready' }));
 
-test('every node has one cell within the width, where the pointer finds it', () => {
-  for (const [width, ...sizes] of [[900, 334, 333, 333], [220, 4990, 1, 9], [900, 25]]) {
-    const zones = sizes.map((size, zone) => ({ name: `${zone}`, cpu: 0, tiles: makeTiles(`${zone}-`, size) }));
-    const grid = arrangeNodes(zones, width);
-    const names = grid.edges.flatMap((y) => Array.from({ length: Math.floor(width / grid.size) }, (_, column) => findTile(grid, column * grid.size, y)?.name));
-    assert.deepEqual(names.filter(Boolean).sort(), zones.flatMap((zone) => zone.tiles.map((tile) => tile.name)).sort());
+test('the squares are the largest that keep the map low, and never wider than it', () => {
+  for (const [width, pitch, ...counts] of [[900, 6, 334, 333, 333], [900, 3, 1667, 1667, 1666], [220, 3, 4990, 1, 9], [900, 18, 25]]) {
+    assert.equal(pitchWithin(counts, width, 72), pitch);
+    assert.ok(across(counts, width, pitch).every((/** @type {number} */ columns) => columns * pitch <= width));
   }
 });
 

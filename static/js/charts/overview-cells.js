@@ -1,14 +1,13 @@
 // @ts-check
 // What the overview says about each node: its result in a cycle, or else its requested cpu. Pure.
 import { count, percent } from '../format.js';
-import { SHADES } from './overview.js';
 
-/** @typedef {import('./overview.js').Tile} Tile */
-/** @typedef {import('./overview.js').Cell} Cell */
-/** @typedef {{cells: Cell[], legend: string[][]}} Picture the legend has a sign's name and its words */
+/** @typedef {{name: string, cpu: number, state: string, verdict?: string}} Tile */
+/** @typedef {{name: string, share?: number, look: string, marks: string[], text: string}} Cell see elements/node-shades.js */
+/** @typedef {{cells: Cell[], legend: string[][]}} Picture the legend has a look or a mark, and its words */
 
-/** @type {Record<string, string>} */
-const CLOSED = { cordoned: 'cordoned', not_ready: 'not ready' };
+/** @type {Record<string, string[]>} */
+const CLOSED = { cordoned: ['off', 'cordoned'], not_ready: ['down', 'not ready'] };
 
 /** @param {Tile[]} tiles @param {{names: string[], totals: number[] | null, bins: number[]}} rows @returns {Picture} */
 export function describeResults(tiles, { names, totals, bins }) {
@@ -17,27 +16,30 @@ export function describeResults(tiles, { names, totals, bins }) {
   const passed = totals ? 'ranks lower' : 'passes';
   const cells = tiles.map(({ name, verdict }) => {
     const total = known.get(name);
-    if (total !== undefined) return { name, shade: highest > lowest ? (total - lowest) / (highest - lowest) : 1, marks: [], text: `total ${count(total)}` };
-    if (verdict) return { name, shade: SHADES.rejected, marks: ['rejected'], text: `rejected (${verdict})` };
-    if (verdict === '') return { name, shade: SHADES.passed, marks: [], text: passed };
-    return { name, shade: SHADES.unexamined, marks: [], text: 'not examined' };
+    if (total !== undefined) return { name, look: 'total', share: highest > lowest ? (total - lowest) / (highest - lowest) : 1, marks: [], text: `total ${count(total)}` };
+    if (verdict) return { name, look: 'rejected', marks: [], text: `rejected (${verdict})` };
+    if (verdict === '') return { name, look: 'passed', marks: [], text: passed };
+    return { name, look: 'unexamined', marks: [], text: 'not examined' };
   });
   const legend = known.size ? [['total', `total ${count(lowest)} to ${count(highest)}`]] : [];
-  for (const [sign, words] of /** @type {[keyof SHADES, string][]} */ ([['passed', totals ? 'ranked lower' : 'passed'], ['rejected', 'rejected'], ['unexamined', 'not examined']])) {
-    const nodes = cells.filter((cell) => cell.shade === SHADES[sign]).length;
-    if (nodes) legend.push([sign, `${count(nodes)} ${words}`]);
-  }
-  return { cells, legend };
+  return { cells, legend: [...legend, ...countLooks(cells, [['passed', totals ? 'ranked lower' : 'passed'], ['rejected', 'rejected'], ['unexamined', 'not examined']])] };
+}
+
+/** @param {Cell[]} cells @param {string[][]} looks each with its words */
+function countLooks(cells, looks) {
+  return looks.flatMap(([look, words]) => {
+    const nodes = cells.filter((cell) => cell.look === look).length;
+    return nodes ? [[look, `${count(nodes)} ${words}`]] : [];
+  });
 }
 
 /** @param {Tile[]} tiles @returns {Picture} */
 export function describeUsage(tiles) {
   const cells = tiles.map(({ name, cpu, state }) => {
-    if (CLOSED[state]) return { name, shade: SHADES.rejected, marks: ['closed'], text: `${CLOSED[state]}, cpu ${percent(cpu)}` };
-    return { name, shade: Math.min(1, cpu), marks: [], text: `cpu ${percent(cpu)}` };
+    const [look, words] = CLOSED[state] ?? [''];
+    return { name, share: cpu, look, marks: [], text: `${words ? `${words}, ` : ''}cpu ${percent(cpu)}` };
   });
-  const closed = cells.filter((cell) => cell.marks.length).length;
-  return { cells, legend: [['cpu', 'cpu requested, 0 to 100%'], ...(closed ? [['closed', `${count(closed)} cordoned or not ready`]] : [])] };
+  return { cells, legend: [['', 'cpu requested, 0 to 100%'], ...countLooks(cells, Object.values(CLOSED))] };
 }
 
 /** Mark the nodes of a workload that is changing. @param {Picture} picture @param {{name: string, new: string[], old: string[]}} workload */

@@ -1,20 +1,25 @@
 // @ts-check
 // Every node of a cluster that is too large for a row each. Selecting a node shows its row, as Find a node does.
 import { describeResults, describeUsage, markWorkload } from '../charts/overview-cells.js';
-import { arrangeNodes, buildOverview, findTile } from '../charts/overview.js';
-import { drawWhole, look, token } from '../charts/plot.js';
-import { h, setProps, setText } from '../dom.js';
+import { h, setText } from '../dom.js';
 import { percent, plural } from '../format.js';
-import { morph } from '../morph.js';
 import { getShownCycle } from '../shown-cycle.js';
 import { isPlaying } from '../swap.js';
+import './node-field.js';
+import { scale, sign } from './node-legend.js';
 
-/** @typedef {import('../charts/overview.js').Grid} Grid */
-/** @typedef {import('../charts/overview.js').Zone} Zone */
+/** @typedef {{name: string, cpu: number, tiles: import('../charts/overview-cells.js').Tile[]}} Zone */
 
 const MAX_ROWS = 24; // as in dashboard/rows/nodes.py
 const MAX_ZONES = 5;
+const MAX_HEIGHT = 72; // px
 const RUN_INTERVAL_MS = 1000;
+
+/** @param {string[]} entry of a picture's legend */
+function buildSign([name, words]) {
+  if (name === '' || name === 'total') return scale(name, words);
+  return sign([['new', 'old', 'chosen'].includes(name) ? { look: 'unexamined', marks: [name] } : { look: name }], words);
+}
 
 class ClusterOverview extends HTMLElement {
   static aside = true;
@@ -22,56 +27,32 @@ class ClusterOverview extends HTMLElement {
   store = null;
   /** @type {unknown[]} */
   drawn = [];
-  /** @type {Grid | null} */
-  grid = null;
-  /** @type {Map<string, import('../charts/overview.js').Cell>} */
-  cells = new Map();
   base = '';
-  width = 0;
   isResting = false;
   heading = h('h2');
-  legend = h('p', { class: 'overview-legend' });
-  labels = h('div', { class: 'overview-zones' });
-  plot = h('div');
-  ring = h('i', { 'data-sign': 'chosen', hidden: true });
-  stage = h('div', { class: 'overview-stage', role: 'img' }, this.plot, this.ring);
+  legend = h('p', { class: 'node-field-legend label' });
+  /** @type {any} */
+  field = h('node-field');
 
   /** @param {import('../store.js').Store} store @param {{base: string}} room */
   start(store, { base }) {
     Object.assign(this, { store, base });
-    this.append(h('header', {}, this.heading, this.legend), this.labels, this.stage);
-    new ResizeObserver(([{ contentRect }]) => {
-      this.width = Math.floor(contentRect.width);
-      requestAnimationFrame(() => this.update(store.state));
-    }).observe(this.stage);
-    document.addEventListener('themechange', () => this.update(store.state));
-    this.stage.addEventListener('pointermove', (/** @type {MouseEvent} */ event) => {
-      const cell = this.findCell(event);
-      setProps(this.stage, { title: cell && `${cell.name}: ${cell.text}` });
-    });
-    this.stage.addEventListener('click', (/** @type {MouseEvent} */ event) => {
-      const name = this.findCell(event)?.name ?? '';
+    this.append(h('header', {}, this.heading, this.legend), this.field);
+    this.field.addEventListener('choose', (/** @type {CustomEvent} */ { detail: name }) => {
       store.dispatch({ type: 'ui', ui: { find: name === store.state.ui.find ? '' : name } });
     });
-  }
-
-  /** @param {MouseEvent} event */
-  findCell({ clientX, clientY }) {
-    const { left, top } = this.stage.getBoundingClientRect();
-    const tile = this.grid && findTile(this.grid, clientX - left, clientY - top);
-    return tile && this.cells.get(tile.name);
   }
 
   /** @param {any} state */
   async update(state) {
     this.hidden = state.map.node_count <= MAX_ROWS;
     const isRunning = isPlaying(state);
-    if (this.hidden || !this.width || (isRunning && this.isResting)) return;
+    if (this.hidden || (isRunning && this.isResting)) return;
     const isBeingScored = state.progress && state.cycle?.outcome === 'open';
-    if (isBeingScored && !isRunning && this.grid) return; // the tiles may still be those of an earlier step
+    if (isBeingScored && !isRunning && this.field.picture) return; // the tiles may still be those of an earlier step
     const shown = isRunning || state.ui.picked ? null : getShownCycle(state);
     const cycle = shown?.evaluated ? shown : null;
-    const inputs = [cycle?.number, cycle?.rows.totals, cycle?.winner, state.map, this.width, look(), !cycle && state.progress_line];
+    const inputs = [cycle?.number, cycle?.rows.totals, cycle?.winner, state.map, state.ui.find, !cycle && state.progress_line];
     if (inputs.every((input, index) => input === this.drawn[index])) return;
     this.drawn = inputs;
     this.isResting = isRunning;
@@ -95,33 +76,18 @@ class ClusterOverview extends HTMLElement {
   /** @param {any} map @param {any} cycle @param {any} workload */
   draw(map, cycle, workload) {
     const tiles = map.groups.flatMap((/** @type {Zone} */ zone) => zone.tiles);
+    /** @type {Zone[]} */
     const zones = map.groups.length > MAX_ZONES ? [{ name: 'all zones', cpu: map.cpu, tiles }] : map.groups;
     const picture = cycle ? describeResults(tiles, cycle.rows) : describeUsage(tiles);
+    const { cells, legend } = picture;
     if (workload) markWorkload(picture, workload);
-    if (cycle?.winner) picture.legend.push(['chosen', 'chosen']);
-    this.grid = arrangeNodes(zones, this.width);
-    this.cells = new Map(picture.cells.map((cell) => [cell.name, cell]));
+    if (cycle?.winner) legend.push(['chosen', 'chosen']);
+    cells.find(({ name }) => name === cycle?.winner)?.marks.push('chosen');
     setText(this.heading, `${plural(map.node_count, 'node')} with ${plural(map.pods_bound, 'pod')}`);
-    morph(this.legend, ...picture.legend.map(([sign, words]) => h('span', {}, h('i', { 'data-sign': sign }), `${words} `)));
-    setProps(this.stage, { 'aria-label': `All nodes by ${cycle ? 'their result in this cycle' : 'requested cpu'}. Find a node shows the row of any.` });
-    this.drawZones(this.grid);
-    this.placeRing(this.grid, cycle?.winner);
-    const scale = cycle ? look().heat : [[0, token('--ok-tint')], [1, token('--ok')]];
-    drawWhole(this.plot, buildOverview(this.grid, this.cells, { token, scale })).catch(() => setText(this.legend, 'The overview could not be drawn.'));
-  }
-
-  /** @param {Grid} grid */
-  drawZones({ bands, size }) {
-    this.labels.style.gridTemplateRows = bands.map(({ rows }) => `${rows * size}px`).join(' ');
-    morph(this.labels, ...bands.map(({ zone }) => h('p', {}, h('span', { class: 'clip', title: zone.name }, zone.name || 'no zone'), h('small', {}, ` cpu ${percent(zone.cpu)}`))));
-  }
-
-  /** @param {Grid} grid @param {string | undefined} winner */
-  placeRing({ tiles, edges, size }, winner) {
-    const columns = tiles.map((row) => row.findIndex((tile) => tile && tile.name === winner));
-    const row = columns.findIndex((column) => column >= 0);
-    this.ring.hidden = row < 0;
-    if (row >= 0) Object.assign(this.ring.style, { left: `${(columns[row] + 0.5) * size}px`, top: `${edges[row] + size / 2}px` });
+    this.legend.replaceChildren(...legend.map(buildSign));
+    const blocks = zones.map(({ name, cpu, tiles: own }) => ({ name: name || 'no zone', count: own.length, percent: percent(cpu), blocks: [] }));
+    const label = `All nodes by ${cycle ? 'their result in this cycle' : 'requested cpu'}. Use the arrow keys to move and Enter to show a node's row.`;
+    this.field.update({ shade: 'cpu', names: cells.map(({ name }) => name), cells, blocks, label, height: MAX_HEIGHT }, this.store.state.ui.find);
   }
 }
 

@@ -1,7 +1,8 @@
 // All nodes as one map, a square a node, in groups. `picture`: see dashboard.nodes.presenters.map. Enter chooses one.
+// A picture may instead bring `cells` (see node-shades.js) that each have a `text`, with its own `label` and `height` in px.
 import { announce, h, s, setText } from '../dom.js';
 import { plural } from '../format.js';
-import { across, pitchFor, walked } from './node-layout.js';
+import { across, pitchFor, pitchWithin, walked } from './node-layout.js';
 import { legend } from './node-legend.js';
 import { placeOf, shades } from './node-shades.js';
 
@@ -15,7 +16,7 @@ class NodeField extends HTMLElement {
     this.picture = picture;
     this.chosen = chosen;
     this.cursor = Math.min(this.cursor ?? Math.max(0, picture.names.indexOf(chosen)), picture.names.length - 1);
-    this.setAttribute('aria-label', this.label());
+    this.setAttribute('aria-label', picture.label ?? this.label());
     this.draw();
   }
 
@@ -24,7 +25,7 @@ class NodeField extends HTMLElement {
     this.setAttribute('role', 'application');
     this.tip = h('p', { class: 'node-field-tip' });
     this.field = h('div', { class: 'node-field-groups' });
-    this.append(this.tip, this.field, legend(this.dataset.shade));
+    this.append(this.tip, this.field, this.dataset.shade ? legend(this.dataset.shade) : '');
     this.addEventListener('keydown', (event) => this.key(event));
     this.field.addEventListener('pointermove', (event) => this.point(this.at(event)));
     this.field.addEventListener('pointerleave', () => this.point(-1));
@@ -41,7 +42,8 @@ class NodeField extends HTMLElement {
 
   draw() {
     this.width = this.field.clientWidth;
-    this.pitch = pitchFor(this.picture.names.length);
+    const { names, blocks, height } = this.picture;
+    this.pitch = height ? pitchWithin(blocks.map((block) => block.count), this.width, height) : pitchFor(names.length);
     this.blocks = [];
     const outer = this.picture.blocks.some((block) => block.blocks.length) ? this.picture.blocks : [{ name: null, blocks: this.picture.blocks }];
     let first = 0;
@@ -77,9 +79,8 @@ class NodeField extends HTMLElement {
   }
 
   cell(at) {
-    const { share, state } = this.picture;
-    const look = LOOKS[state[at]];
-    return { share: share[at] < 0 ? null : share[at] / 1000, look, slash: look === 'off' };
+    const { share, state, cells } = this.picture;
+    return cells?.[at] ?? { share: share[at] < 0 ? null : share[at] / 1000, look: LOOKS[state[at]] };
   }
 
   at(event) {
@@ -93,7 +94,8 @@ class NodeField extends HTMLElement {
   }
 
   words(at) {
-    const { names, share, state, pods, shade } = this.picture;
+    const { names, share, state, pods, shade, cells } = this.picture;
+    if (cells) return `${names[at]}: ${cells[at].text}`;
     const block = this.blockOf(at);
     const group = [block.outer, block.name].filter(Boolean).join(', ');
     const figure = share[at] < 0 ? `has no ${shade}` : `${shade} ${Math.floor(share[at] / 10)}%`;

@@ -28,6 +28,15 @@ export function below(counts, width, pitch) {
 
 export const across = (counts, width, pitch) => sideBySide(counts, width, pitch) ?? below(counts, width, pitch);
 
+// The largest squares with which the groups are at most `height` px high, or else the smallest.
+export function pitchWithin(counts, width, height) {
+  const heightAt = (pitch) => {
+    const rows = across(counts, width, pitch).map((columns, at) => Math.ceil(counts[at] / columns));
+    return pitch * (sideBySide(counts, width, pitch) ? Math.max(...rows) : rows.reduce((all, one) => all + one));
+  };
+  return [18, 15, 12, 10, 8, 6, 5, 4].find((pitch) => heightAt(pitch) <= height) ?? 3;
+}
+
 // Where a key leads from node `at`; blocks: [{first, count, columns}]. Gives null for a key that leads nowhere.
 export function walked(key, at, blocks) {
   const number = blocks.findLastIndex((block) => block.first <= at);

@@ -1,21 +1,15 @@
-// What the shades and signs of the maps of nodes mean.
+// What the shades and signs of the map of nodes mean.
 import { h, s } from '../dom.js';
-import { shadeClass, shades } from './node-shades.js';
+import { shades } from './node-shades.js';
 
-export function scale(shade) {
-  const steps = Array.from({ length: 11 }, (_, at) => s('rect', { class: shadeClass(at), x: at * 10, width: 10, height: 10 }));
-  return h('span', {}, `${shade} requested 0%`, s('svg', { width: 111, height: 10, 'aria-hidden': 'true' }, steps), '100%');
-}
+// `cells`: as node-shades.js draws them.
+export const sign = (cells, text) =>
+  h('span', {}, s('svg', { width: 11 * cells.length + 1, height: 12, viewBox: `-1 -1 ${11 * cells.length + 1} 12`, 'aria-hidden': 'true' }, shades(cells, cells.length, 11)), text);
 
-// `cell`: as node-shades.js draws it.
-export const sign = (cell, text) =>
-  h('span', {}, s('svg', { width: 12, height: 12, viewBox: '-1 -1 12 12', 'aria-hidden': 'true' }, shades([cell], 1, 11)), text);
+export const scale = (look, text) => sign([0, 0.25, 0.5, 0.75, 1].map((share) => ({ share, look })), text);
 
-export const OVER = [{ share: 1.1, look: '' }, 'over 100%'];
-export const CORDONED = [{ share: 0, look: 'off', slash: true }, 'cordoned'];
-export const DOWN = [{ share: 0, look: 'down' }, 'not ready'];
-const NONE = [{ share: null, look: '' }, 'not available'];
+const SIGNS = [[{ share: 1.1 }, 'over 100%'], [{ look: 'off' }, 'cordoned'], [{ look: 'down' }, 'not ready'], [{ share: null }, 'not available']];
 
 export function legend(shade) {
-  return h('p', { class: 'node-field-legend label' }, scale(shade), [OVER, CORDONED, DOWN, NONE].map((one) => sign(...one)));
+  return h('p', { class: 'node-field-legend label' }, scale('', `${shade} requested, 0 to 100%`), SIGNS.map(([cell, text]) => sign([cell], text)));
 }

@@ -332,4 +332,4 @@ def test_a_node_page_says_which_listed_pods_it_does_not_count(mira):
     services.cluster_create("jobs", [a_node("n1"), done])
     page = mira.get("/c/jobs/nodes/n1/").text
     assert "has 0 pods" in page
-    assert "1 (1 finished, not counted above)" in page
+    assert "1 finished pod, not counted" in page

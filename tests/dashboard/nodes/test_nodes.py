@@ -21,6 +21,7 @@ from dashboard.templatetags.podium import parted, tainted
 from scheduler import services, store
 from scheduler.models import Cluster, Node, Pod
 from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.what_if import manifests
 
 pytestmark = pytest.mark.django_db
 POOLS = ("general", "spot", "arm")
@@ -153,16 +154,22 @@ def test_what_a_search_cannot_mean_is_told_and_narrows_nothing(lab, text, fault)
     assert found.mask.all()
 
 
-def test_the_largest_free_block_is_on_a_node_that_takes_pods(lab):
-    takes = [node for node in Node.objects.filter(cluster=lab) if node.ready and not node.unschedulable]
-    best = max(takes, key=lambda node: node.milli_cpu - node.requested_milli_cpu)
-    with store.reading(lab.pk) as simulation:
-        block = find_largest_free(build_fleet(simulation, lab.pk))
-    assert block["node"] in {
-        node.name
-        for node in takes
-        if node.milli_cpu - node.requested_milli_cpu == best.milli_cpu - best.requested_milli_cpu
-    }
+def test_the_most_free_capacity_is_by_the_scarcer_resource_on_a_node_that_takes_pods():
+    full = manifests.node("no-slot", cpu="64", memory="64Gi")
+    full["status"]["allocatable"] = full["status"]["allocatable"] | {"pods": "0"}
+    nodes = [
+        manifests.node("little-memory", cpu="16", memory="1Gi"),
+        manifests.node("little-cpu", cpu="1", memory="32Gi"),
+        full,
+    ]
+    nodes += [
+        manifests.node("both", cpu="4", memory="8Gi"),
+        manifests.node("closed", cpu="64", memory="64Gi", unschedulable=True),
+    ]
+    services.cluster_create("c", nodes)
+    cluster = Cluster.objects.get(name="c")
+    with store.reading(cluster.pk) as simulation:
+        assert find_largest_free(build_fleet(simulation, cluster.pk)) == {"node": "both", "text": "4 cpu / 8Gi"}
 
 
 def test_the_headline_sums_up_what_most_nodes_offer(browser, lab):
@@ -258,7 +265,7 @@ def test_would_fit_takes_a_pod_and_says_why_none_fits(browser, lab):
         == "No more replicas of `default/big` fit: no node passes its filters."
     )
     page = browser.get("/c/lab/nodes/", {"fit": "default/nobody"})
-    assert "Pod default/nobody not found" in page.content.decode()
+    assert "Pod or workload default/nobody not found" in page.content.decode()
 
 
 def test_copies_that_look_at_each_other_are_tried_in_turn(browser):
@@ -360,14 +367,12 @@ def test_an_empty_cluster_says_what_to_do(browser):
     assert "This cluster has no nodes" in browser.get("/c/bare/nodes/").content.decode()
 
 
-@pytest.mark.parametrize(("nodes", "has_room"), [(3, True), (13, False)])
-def test_where_nodes_are_few_the_bars_say_whose_pods_they_hold(browser, nodes, has_room):
-    a_cluster(nodes=nodes, pods=0, bound=nodes, name="few")
-    page = browser.get("/c/few/nodes/")
-    told = [row["owners"] for section in page.context["sections"] for row in section["rows"]]
-    assert len(told) == nodes
-    assert all(bool(owners) == has_room for owners in told)
-    assert ("node-bars-owners" in page.content.decode()) == has_room
+@pytest.mark.parametrize(("shade", "allocatable"), [("cpu", 4000), ("pods", 110)])
+def test_a_bar_holds_the_nodes_pods_by_the_chosen_resource(browser, shade, allocatable):
+    services.cluster_create("few", [a_node("a", cpu="4"), a_pod("web", nodeName="a")])
+    [section] = browser.get("/c/few/nodes/", {"shade": shade}).context["sections"]
+    [bar] = [row["bar"] for row in section["rows"]]
+    assert (bar["allocatable"][0], [pod["key"] for pod in bar["pods"]]) == (allocatable, ["default/web"])
 
 
 @pytest.mark.parametrize(

@@ -115,7 +115,7 @@ def test_a_subset_has_one_colour_in_the_flow_on_nodes_and_in_the_queue(browser):
     run(cluster.pk, 12)
     flow = {lane["name"]: lane["colour"] for lane in browser.get(ADDRESS).context["flow"]["subsets"]}
     sections = browser.get(f"/c/{cluster.name}/nodes/").context["sections"]
-    owners = [owner for section in sections for row in section["rows"] for owner in row["owners"]]
-    assert {owner.name.split("-")[1]: owner.look for owner in owners} == flow
+    pods = [pod for section in sections for row in section["rows"] for pod in row["bar"]["pods"]]
+    assert {pod["owner"].split("-")[1]: pod["colour"] for pod in pods} == flow
     bound = browser.get(f"/c/{cluster.name}/queue/diagram.json").json()["diagram"]["bound"]["pods"]
     assert {pod["key"].split("-")[1]: pod["colour"] for pod in bound}.items() <= flow.items()

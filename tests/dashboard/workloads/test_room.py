@@ -1,0 +1,60 @@
+"""How many more replicas of a workload fit, on its page and on Nodes."""
+
+import pytest
+
+from scheduler import services
+from tests.what_if.manifests import apart, deployment, node, quota, running, workload
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+WEB = "/c/c/workloads/Deployment/default/web/"
+
+
+def create(*objects, nodes=2):
+    services.cluster_create("c", [*(node(f"n{number}") for number in range(nodes)), *objects])
+
+
+def build_revision(number, cpu, replicas):
+    manifest = workload("ReplicaSet", f"web-{number}", replicas, cpu)
+    owner = {"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout", "name": "web", "uid": "owner", "controller": True}
+    manifest["metadata"] |= {"ownerReferences": [owner], "annotations": {"rollout.argoproj.io/revision": str(number)}}
+    return running(manifest, *["n0"] * replicas)
+
+
+@pytest.mark.parametrize(
+    ("objects", "text"),
+    [
+        (running(deployment("web", 3), "n0", "n0", "n1"), "5 more fit"),
+        (running(deployment("web", 1, **apart("web")), "n0"), "1 more fits"),
+        (running(deployment("web", 2, cpu="3"), "n0", "n1"), "no more fit"),
+        ([*running(deployment("web", 1), "n0"), quota({"pods": "3"})], "2 more fit in its quota"),
+        ([deployment("web", 0, cpu="2")], "4 more fit"),
+        ([deployment("web", 1, cpu="2"), *running(deployment("web", 1), "n0")[1:]], "3 more fit"),
+        (running(deployment("web", 3), "n0"), ""),
+    ],
+    ids=["free", "anti-affinity", "full", "quota", "none yet", "new template", "owed to missing replicas"],
+)
+def test_a_workloads_page_counts_further_replicas_after_its_sentence(browser, objects, text):
+    create(*objects)
+    assert f'href="{WEB}room/"' in browser.get(WEB).text
+    assert browser.get(f"{WEB}room/").context["text"] == text
+
+
+def test_a_search_that_stops_early_gives_a_lower_bound(browser, monkeypatch):
+    monkeypatch.setattr("dashboard.workloads.presenters.room._MAX_TRIED", 2)
+    create(*running(deployment("web", 1, **apart("web")), "n0"), nodes=4)
+    assert browser.get(f"{WEB}room/").context["text"] == "at least 2 more fit"
+
+
+def test_a_rollout_is_counted_by_its_newest_revision(browser):
+    create(*build_revision(9, "1", 1), *build_revision(10, "2", 1))
+    assert browser.get("/c/c/workloads/Rollout/default/web/room/").context["text"] == "2 more fit"
+    for name in ("web", "default/web", "rollout/default/web"):
+        assert browser.get("/c/c/nodes/", {"fit": name}).context["room"].startswith(f"2 more of `{name}` would fit")
+
+
+def test_would_fit_refuses_an_ambiguous_name_and_a_daemon_set(browser):
+    create(deployment("web", 0), workload("DaemonSet", "web"))
+    several, daemons = (browser.get("/c/c/nodes/", {"fit": name}).context for name in ("web", "DaemonSet/default/web"))
+    assert "Deployment/default/web" in several["room_fault"]
+    assert daemons["room_fault"] == "DaemonSet default/web has no replicas to count."
+    assert "room/" not in browser.get("/c/c/workloads/DaemonSet/default/web/").text
