@@ -39,8 +39,7 @@ export class QueueDiagram extends HTMLElement {
     const [active, cycle, bound] = [new ActiveBox(base), new CycleRing(base), new BoundBox(base)];
     const [unschedulable, backoff] = [new UnschedulableBox(base), new BackoffBox(base)];
     this.boxes = { active, cycle, bound, unschedulable, backoff };
-    const head = s('marker', { id: this.marker, viewBox: '0 0 10 10', refX: 9, refY: 5, markerWidth: 10, markerHeight: 10, markerUnits: 'userSpaceOnUse', orient: 'auto' }, s('path', { d: 'M0 0 10 5 0 10z' }));
-    this.plot = s('svg', { class: 'qd-wires', 'aria-hidden': 'true' }, s('defs', {}, head), this.lines);
+    this.plot = s('svg', { class: 'qd-wires', 'aria-hidden': 'true' }, this.lines);
     const { exits } = this;
     this.stage = h(
       'div',
@@ -109,9 +108,11 @@ export class QueueDiagram extends HTMLElement {
     const arrows = this.diagram?.arrows ?? [];
     const identify = (/** @type {Arrow} */ { name }) => name;
     const isUsed = (/** @type {string} */ name) => this.diagram?.latest.some(({ arrow }) => arrow === name);
-    const createLine = (/** @type {Arrow} */ { name }) => s('path', { 'data-wire': name, 'marker-end': `url(#${this.marker})` });
-    keyed(this.lines, arrows.filter(({ name }) => this.wires[name]?.points.length), identify, createLine, (/** @type {Element} */ line, /** @type {Arrow} */ { name }) =>
-      setProps(line, { d: tracePath(this.wires[name].points), 'data-used': isUsed(name) }));
+    const createLine = (/** @type {Arrow} */ { name }) => createWire(name, `${this.marker}-${name}`);
+    keyed(this.lines, arrows.filter(({ name }) => this.wires[name]?.points.length), identify, createLine, (/** @type {Element} */ line, /** @type {Arrow} */ { name }) => {
+      setProps(line, { 'data-used': isUsed(name) });
+      setProps(line.lastElementChild, { d: tracePath(this.wires[name].points) });
+    });
     for (const [box, exits] of Object.entries(this.exits)) {
       keyed(exits, arrows.filter(({ source }) => source === box), identify, createLabel, (/** @type {HTMLElement} */ node, /** @type {Arrow} */ arrow) => {
         const wire = this.wires[arrow.name];
@@ -138,5 +139,12 @@ const countTrips = (old, arrows) =>
   arrows
     .map(({ name, source, target, count: total }) => ({ arrow: name, source, target, pods: [], count: total - (old.find((one) => one.name === name)?.count ?? 0) }))
     .filter((trip) => trip.count > 0);
+
+/** Each arrow has its own head, which inherits its colour: WebKit lacks `context-stroke`. @param {string} name @param {string} id */
+function createWire(name, id) {
+  const size = { viewBox: '0 0 10 10', refX: 9, refY: 5, markerWidth: 10, markerHeight: 10, markerUnits: 'userSpaceOnUse' };
+  const head = s('marker', { id, orient: 'auto', ...size }, s('path', { d: 'M0 0 10 5 0 10z' }));
+  return s('g', { 'data-wire': name }, head, s('path', { 'marker-end': `url(#${id})` }));
+}
 
 customElements.define('queue-diagram', QueueDiagram);
