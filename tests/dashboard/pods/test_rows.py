@@ -28,9 +28,13 @@ def check_node(view, row, explained):
     assert [sum(pod["amounts"][at] for pod in running) for at in (0, 1)] == [info["requested"][key] for key in fields]
     assert view["attempt"]["pod"]["amounts"] == [asked[field] for field in fields]
     verdict, rejection = row["verdict"], explained["rejected"].get(name)
-    assert (verdict["state"] == "passed", verdict["state"] == "rejected") == (
+    if verdict["state"] == "unexamined":  # the cycle stopped at the nominated node, but `explain` filters all
+        assert explained["feasible"] == [view["attempt"]["winner"]]
+        assert "nominated node" in view["attempt"]["note"]
+        return
+    assert (verdict["state"] == "passed", bool(rejection)) == (
         name in explained["feasible"],
-        bool(rejection),
+        verdict["state"] == "rejected",
     )
     for resource, field in FIELDS.items():
         if rejection and f"Insufficient {resource}" in rejection["reasons"] and running == row["bar"]["pods"]:
@@ -70,7 +74,7 @@ def test_every_number_of_every_attempt_equals_explain(browser, demo):
                 del plugin["weighted"]
             assert read_scores(view["scores"]) == explained["scores"]
         else:
-            assert len(explained["feasible"]) < 2 or record.decision.node in explained["feasible"]
+            assert explained["feasible"] == ([record.decision.node] if record.decision.node else [])
     assert scored > 0
 
 
