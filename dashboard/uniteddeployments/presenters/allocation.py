@@ -81,7 +81,7 @@ def build_allocation(read: PageData, opened: Container[str]) -> dict[str, Any]:
         "readiness": facts.summarize_readiness(
             total["ready"], total["pods"], _get_desired_replicas(view.ud, total), total["planned"]
         ),
-        "tells_readiness": not (view.wish.is_changed or read.number or read.fault or done.error),
+        **_split_summary(read, rows),
         "bars": subsets.build_bars(rows, "asked" if read.number and not read.has_valid_edits else "next"),
         **_build_heading(read, rows),
         "derivation": _explain_allocation(read.planned, done, read.told),
@@ -154,5 +154,16 @@ def _write_summary(read: PageData, rows: list[dict[str, Any]]) -> str:
         return sentence.describe_plan(moment, key, rows, done, *effects, has_dry_run=rollout.waiting is not None)
     if moment.number:
         return sentence.describe_reconcile(moment, key, rows, done)
-    wanted = sum(row["planned"] for row in rows) if view.ud.spec.replicas is None else view.ud.spec.replicas
-    return sentence.describe_state(moment, key, rows, wanted, read.fault, done.error)
+    return sentence.describe_state(moment, key, rows, _count_wanted(view.ud, rows), read.fault, done.error)
+
+
+def _split_summary(read: PageData, rows: list[dict[str, Any]]) -> dict[str, Any]:
+    """Split a plain state's sentence into a heading and facts: a second line would move the flow at each step."""
+    if not rows or read.view.wish.is_changed or read.number or read.fault or read.done.error:
+        return {}
+    heading, states = sentence.describe_replicas(read.moment, read.key, rows, _count_wanted(read.view.ud, rows))
+    return {"heading": f"{heading}.", "pod_states": states}
+
+
+def _count_wanted(ud: UnitedDeployment, rows: list[dict[str, Any]]) -> int:
+    return sum(row["planned"] for row in rows) if ud.spec.replicas is None else ud.spec.replicas

@@ -160,7 +160,7 @@ def describe_state(moment: Moment, key: ObjectKey, rows: Rows, replicas: int, fa
 
     `replicas` is the desired total. `fault` is the last reconcile's error, and `error` is the next one's.
     """
-    pods, due = sum(row["pods"] for row in rows), sum(row["planned"] for row in rows)
+    pods = sum(row["pods"] for row in rows)
     held = f"{moment.begun(key)} has {count(pods, 'pod') if pods else 'no pods'}"
     if error:
         return f"{held}. Reconcile fails: {error.rstrip('.')}."
@@ -168,19 +168,25 @@ def describe_state(moment: Moment, key: ObjectKey, rows: Rows, replicas: int, fa
         return f"{held}. The last reconcile failed: {fault.rstrip('.')}."
     if not rows:
         return f"{moment.begun(key)} has no subsets, so no pods are created."
+    heading, states = describe_replicas(moment, key, rows, replicas)
+    return f"{heading}; {', '.join(states)}." if states else f"{heading}."
+
+
+def describe_replicas(moment: Moment, key: ObjectKey, rows: Rows, replicas: int) -> tuple[str, list[str]]:
+    """Return how many of the desired `replicas` are ready, without a period, and what else is to say of the pods."""
+    pods, due, ready = (sum(row[name] for row in rows) for name in ("pods", "planned", "ready"))
     substitutes = max(min(pods, due) - replicas, 0)
     states = _describe_pod_states(rows, pods, replicas - due, substitutes)
-    rows = [row for row in rows if row["pods"] or not row.get("is_left")]
     if not pods:
+        subsets = count(sum(not row.get("is_left") for row in rows), "subset")
         asked = f"has no pods yet; {due:,} {'is' if due == 1 else 'are'} planned" if due else "has 0 desired replicas"
-        return f"{moment.begun(key)} {asked} over {count(len(rows), 'subset')}{states}."
-    ready = sum(row["ready"] for row in rows)
+        return f"{moment.begun(key)} {asked} over {subsets}", states
     if ready > replicas:
-        return f"{moment.begun(key)} has {count(ready, 'replica')} ready, and wants {replicas:,}{states}."
-    return f"{moment.begun(key)} has {ready:,} of {count(replicas, 'replica')} ready{states}."
+        return f"{moment.begun(key)} has {count(ready, 'replica')} ready, and wants {replicas:,}", states
+    return f"{moment.begun(key)} has {ready:,} of {count(replicas, 'replica')} ready", states
 
 
-def _describe_pod_states(rows: Rows, pods: int, dropped: int, substitutes: int) -> str:
+def _describe_pod_states(rows: Rows, pods: int, dropped: int, substitutes: int) -> list[str]:
     updated, pending = sum(row["updated"] for row in rows), sum(row["pending"] for row in rows)
     marked = [row["name"] for row in rows if row["condition"] is not None and row["condition"].status == "False"]
     held = [] if dropped > 0 else marked  # the flow's "No subset" row tells it
@@ -194,7 +200,7 @@ def _describe_pod_states(rows: Rows, pods: int, dropped: int, substitutes: int) 
         parts.append(f"{count(terminating, 'deleted pod')} still Terminating")
     if substitutes:
         parts.append(f"{count(substitutes, 'pod substitutes', 'pods substitute')} for reserved pods")
-    return f"; {', '.join(parts)}" if parts else ""
+    return parts
 
 
 def describe_plan(

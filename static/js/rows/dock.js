@@ -62,7 +62,8 @@ export class ScoreDock {
   findCell() {
     const { node, action, plugin } = this.selection ?? {};
     const line = [...this.picture.body.children].find(({ dataset }) => dataset.node === node);
-    return [...(line?.children ?? [])].find(({ dataset }) => dataset.action === action && dataset.plugin === plugin);
+    const cells = [...(line?.children ?? [])].filter(({ dataset }) => dataset.action === action);
+    return cells.find(({ dataset }) => dataset.plugin === plugin) ?? cells.at(-1); // a phone has only the total
   }
 
   /** Call after drawing. */

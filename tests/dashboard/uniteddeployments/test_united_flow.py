@@ -4,6 +4,7 @@ import pytest
 
 from dashboard.uniteddeployments.presenters import preview as rehearsal
 from dashboard.uniteddeployments.presenters.flow import PodPlacement, build_flow
+from dashboard.uniteddeployments.presenters.summary import Moment, describe_replicas
 from scheduler import services
 from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
 from tests.scheduler.builders import a_node
@@ -69,6 +70,29 @@ def test_the_bars_show_a_subsets_pods_now_or_after_the_forecast(browser):
 def test_a_subset_on_more_than_four_nodes_has_squares(nodes, has_bars):
     [lane] = build_flow(["a"], [PodPlacement(0, "z", f"n{number}") for number in range(nodes)])["subsets"]
     assert lane["has_bars"] is has_bars
+
+
+@pytest.mark.parametrize(
+    ("wanted", "text"), [(4, "has 4 of 4 replicas ready"), (3, "has 4 replicas ready, and wants 3")]
+)
+def test_the_heading_counts_ready_against_wanted_replicas(wanted, text):
+    row = {"name": "a", "planned": wanted, "pending": 0, "held_back": 0, "condition": None}
+    rows = [row | dict.fromkeys(("pods", "ready", "updated"), 4)]
+    assert describe_replicas(Moment(0, 0, ""), ("", "ns", "ud"), rows, wanted) == (f"`ns/ud` {text}", [])
+
+
+def test_without_replicas_the_subsets_say_how_many_are_wanted(browser):
+    cluster = made()
+
+    def unset_replicas(manifest):
+        del manifest["spec"]["replicas"]
+        for subset in manifest["spec"]["topology"]["subsets"]:
+            subset["replicas"] = 2
+        return manifest
+
+    services.objects_change(cluster.pk, [("UnitedDeployment", "default", "ud")], unset_replicas, "")
+    run(cluster.pk, 12)
+    assert browser.get(ADDRESS).context["sentence"] == "`default/ud` has 4 of 4 replicas ready."
 
 
 def test_partitions_show_once_the_image_changes_or_one_is_set(browser):
