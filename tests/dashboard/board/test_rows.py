@@ -97,9 +97,9 @@ def test_a_changed_node_comes_first_and_shows_a_taint_that_has_rejected_nobody()
 
 @pytest.mark.parametrize(("others", "drawn"), [([], ["default/old"]), ([a_pod("kept", cpu="1", nodeName="a")], [])])
 def test_a_deleted_pod_is_drawn_if_nothing_else_changed_on_its_node(others, drawn):
-    old = decode("Pod", a_pod("old", nodeName="a"))
-    before = {("Pod", "default", "old"): old} | {("Pod", "default", "kept"): None for _ in others}
-    after = dict.fromkeys(before) | {("Pod", "default", "kept"): decode("Pod", pod) for pod in others}
+    old = {("Pod", "default", "old"): decode("Pod", a_pod("old", nodeName="a"))}
+    new = {("Pod", "default", pod["metadata"]["name"]): decode("Pod", pod) for pod in others}
+    before, after = old | dict.fromkeys(new), new | dict.fromkeys(old)
     assert [pod.key for pod in find_deleted_pods(before, after).get("a", [])] == drawn
 
 

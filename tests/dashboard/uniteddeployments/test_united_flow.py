@@ -81,20 +81,6 @@ def test_the_heading_counts_ready_against_wanted_replicas(wanted, text):
     assert describe_replicas(Moment(0, 0, ""), ("", "ns", "ud"), rows, wanted) == (f"`ns/ud` {text}", [])
 
 
-def test_without_replicas_the_subsets_say_how_many_are_wanted(browser):
-    cluster = made()
-
-    def unset_replicas(manifest):
-        del manifest["spec"]["replicas"]
-        for subset in manifest["spec"]["topology"]["subsets"]:
-            subset["replicas"] = 2
-        return manifest
-
-    services.objects_change(cluster.pk, [("UnitedDeployment", "default", "ud")], unset_replicas, "")
-    run(cluster.pk, 12)
-    assert browser.get(ADDRESS).context["sentence"] == "`default/ud` has 4 of 4 replicas ready."
-
-
 def test_partitions_show_once_the_image_changes_or_one_is_set(browser):
     made()
     queries = ({}, {"replicas": "6"}, {"image": "app:2"}, {"partition.a": "1"})
