@@ -16,7 +16,7 @@ _REVISIONS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision
 
 
 @dataclass(frozen=True)
-class MoreReplicas:
+class _MoreReplicas:
     """`number` is below the total of `capacity` if a UnitedDeployment's subsets cannot use all of that."""
 
     number: int
@@ -27,7 +27,7 @@ class MoreReplicas:
 
 def count_more_replicas(
     state: Simulation, key: ObjectKey, makers: Sequence[ObjectKey], max_tried: int = 0
-) -> MoreReplicas | None:
+) -> _MoreReplicas | None:
     """Count further pods of `makers`, which create those of `key`. Return None if one lacks a valid template.
 
     Raises `Invalid` if the scheduling attempt fails with an error.
@@ -44,7 +44,7 @@ def count_more_replicas(
             limit = "search" if may_fit_more or capacity.method == "at least" else "nodes"
     workloads = (state.cluster.get(*maker) for maker in makers)
     has_claims = any(isinstance(found, Workload) and found.spec.volume_claim_templates for found in workloads)
-    return MoreReplicas(number, limit, has_claims and number > 0, capacity)  # the sample pods lack these claims
+    return _MoreReplicas(number, limit, has_claims and number > 0, capacity)  # the sample pods lack these claims
 
 
 def list_pod_makers(state: Simulation, key: ObjectKey) -> list[ObjectKey]:
@@ -67,7 +67,7 @@ def has_replicas(workload: WorkloadSummary) -> bool:
     return bool(kinds) and kinds.isdisjoint(("DaemonSet", "Job", "CronJob"))
 
 
-def count_workload_room(state: Simulation, workload: WorkloadSummary, max_tried: int = 0) -> MoreReplicas:
+def count_workload_room(state: Simulation, workload: WorkloadSummary, max_tried: int = 0) -> _MoreReplicas:
     """Count further pods of a top-level owner's newest template, also in a rollout. Raises `Invalid`."""
     if not has_replicas(workload):
         raise Invalid(f"{workload.title} has no replicas to count")
@@ -78,7 +78,9 @@ def count_workload_room(state: Simulation, workload: WorkloadSummary, max_tried:
 
 def _list_newest_makers(state: Simulation, workload: WorkloadSummary) -> list[ObjectKey]:
     if find_composite(state, workload.key):
-        return [_find_current_maker(state, part) for part in list_parts(state, workload.key)]
+        if parts := list_parts(state, workload.key):
+            return [_find_current_maker(state, part) for part in parts]
+        raise Invalid(f"{workload.title} has not created its subsets yet")
     if workload.key in workload.members:
         return [_find_current_maker(state, workload.key)]
     if any(key[0] != "ReplicaSet" for key in workload.members) and len(workload.members) > 1:

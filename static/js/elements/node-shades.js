@@ -2,6 +2,7 @@
 import { s } from '../dom.js';
 
 const SHADES = 11;
+const SIGNS = ['f-passed', 'f-unexamined', 'f-rejected', 'f-none', 'f-off', 'f-down', 'f-x', 'f-no', 'f-over', 'f-old', 'f-new', 'f-chosen']; // back to front
 const OUTLINES = 144; // of one path: the browser works out all of a path to draw any of it, and an outline is dear
 
 const square = (x, y, side) => `M${x} ${y}h${side}v${side}h-${side}z`;
@@ -16,7 +17,7 @@ export const placeOf = (at, across, pitch) => [(at % across) * pitch, Math.floor
 // marks?: ('new' | 'old' | 'chosen')[]}. Gives the paths, back to front.
 export function shades(cells, across, pitch) {
   const side = pitch - 1;
-  const lines = { passed: [], unexamined: [], rejected: [], none: [], off: [], down: [], x: [], no: [], over: [], old: [], new: [], chosen: [] };
+  const lines = Object.fromEntries(SIGNS.map((name) => [name.slice(2), []]));
   const [requested, totals] = [0, 1].map(() => Array.from({ length: SHADES }, () => []));
   cells.forEach((cell, at) => {
     const [x, y] = placeOf(at, across, pitch);
@@ -37,6 +38,6 @@ export function shades(cells, across, pitch) {
   return [
     ...requested.map((parts, shade) => path('f-used', parts, { 'fill-opacity': (12 + 8.8 * shade).toFixed() / 100 })),
     ...totals.map((parts, shade) => path(shadeClass(shade), parts)),
-    ...Object.entries(lines).flatMap(([name, parts]) => outlines(`f-${name}`, parts)),
+    ...SIGNS.flatMap((name) => outlines(name, lines[name.slice(2)])),
   ].filter(Boolean);
 }

@@ -3,7 +3,7 @@ import { bind, tell } from '../keys.js';
 import { announce } from '../dom.js';
 
 const page = document.querySelector('.lesson');
-const bar = page.querySelector('[data-bar]');
+const bar = page.querySelector('.present-bar');
 const slides = new Map(); // stage → its parts
 for (const part of page.querySelectorAll('[data-slide], [data-stage]')) {
   const stage = Number(part.dataset.slide ?? part.dataset.stage);

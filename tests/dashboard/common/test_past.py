@@ -93,7 +93,7 @@ def test_a_node_offers_what_it_offered(admin_client, lived):
     cluster, then = lived
     assert "node-9" in page(admin_client, cluster, "nodes/", None)
     assert "node-9" not in page(admin_client, cluster, "nodes/", then)
-    resources = admin_client.get(f"/c/{cluster.name}/nodes/node-0/", {"at": then}).context["resources"]
+    resources = admin_client.get(f"/c/{cluster.name}/nodes/node-0/", {"at": then}).context["drawn"].columns
     assert resources[0].allocatable == "4"
 
 

@@ -3,6 +3,8 @@
 import pytest
 
 from scheduler import services
+from tests.dashboard.uniteddeployments.test_united import made
+from tests.scheduler.test_controllers_tables import run
 from tests.what_if.manifests import apart, deployment, node, quota, running, workload
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -58,3 +60,10 @@ def test_would_fit_refuses_an_ambiguous_name_and_a_daemon_set(browser):
     assert "Deployment/default/web" in several["room_fault"]
     assert daemons["room_fault"] == "DaemonSet default/web has no replicas to count."
     assert "room/" not in browser.get("/c/c/workloads/DaemonSet/default/web/").text
+
+
+def test_a_united_deployment_is_counted_once_it_has_its_subsets(browser):
+    cluster = made()
+    assert browser.get("/c/demo/nodes/?fit=ud").context["room_fault"].endswith("has not created its subsets yet.")
+    run(cluster.pk, 12)
+    assert " more of `ud` would fit" in browser.get("/c/demo/nodes/?fit=ud").context["room"]
