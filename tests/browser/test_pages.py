@@ -78,7 +78,7 @@ def test_a_wrong_weight_is_told_at_its_field_and_nothing_is_saved(visit, cluster
 
 def test_the_schedulers_message_can_be_copied(visit, cluster):
     visitor = visit(permissions=["clipboard-read", "clipboard-write"])
-    page = visitor.open("/c/demo/pods/default/big/")
+    page = visitor.open("/c/demo/pods/default/big/?tab=message")
     page.get_by_role("button", name="Copy message").click()
     expect(page.locator("#live")).to_contain_text("Copied")
     text = page.evaluate("navigator.clipboard.readText()")

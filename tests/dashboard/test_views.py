@@ -446,5 +446,5 @@ def test_only_a_pod_that_was_refused_is_asked_why_it_was_not_retried(browser, cl
 def test_a_pod_page_leads_to_every_score_of_its_last_attempt(browser, cluster):
     page = browser.get("/c/demo/pods/default/big/").content.decode()
     [last, *_] = browser.get("/c/demo/pods/default/big/").context["one"].records
-    assert f'<a href="/c/demo/cycles/{last.number}/">Cycle ' in page
+    assert f'<a href="/c/demo/cycles/{last.number}/">Show this cycle' in page
     assert "/c/demo/cycles/" not in browser.get("/c/demo/pods/default/run-1/").content.decode()

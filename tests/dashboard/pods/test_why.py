@@ -491,7 +491,8 @@ def test_a_pod_whose_attempt_is_open_leads_to_its_cycle(browser):
     services.cycle_step_phase(cluster.pk)
     page = browser.get("/c/why/pods/default/next/").content.decode()
     assert "Scheduling <code>default/next</code>." in page
-    assert '<a href="/c/why/cycles/1/">Cycle 1</a>, at 0s; in progress' in page
+    assert "Cycle 1, at 0s; in progress" in page
+    assert '<a href="/c/why/cycles/1/">Show this cycle' in page
 
 
 def test_a_pod_that_is_being_deleted_says_so_and_asks_for_no_change(browser):
