@@ -68,7 +68,7 @@ function sameAs(element) {
     const path = CSS.escape(element.pathname); // the same link at another moment
     return `[href="${path}"], [href^="${path}?at="]`;
   }
-  const name = ['id', 'href', 'name', 'data-copy'].find((one) => element.hasAttribute(one));
+  const name = ['id', 'href', 'name', 'data-copy', 'aria-label'].find((one) => element.hasAttribute(one));
   return name ? `[${name}="${CSS.escape(element.getAttribute(name))}"]` : null;
 }
 

@@ -3,7 +3,7 @@
 import { startCopying } from '../copy.js';
 import { announce } from '../dom.js';
 import { awaitFindings } from '../findings.js';
-import { IN_BACKGROUND } from '../swap.js';
+import { IN_BACKGROUND, swap } from '../swap.js';
 import { startTransport } from '../transport.js';
 import { restoreFlow, startFlow } from '../united-flow.js';
 import { showNow, startUnitedFolds } from '../united-folds.js';
@@ -42,7 +42,10 @@ async function loadUntilCurrent() {
     const text = response?.ok ? await response.text().catch(() => '') : '';
     if (!text || document.documentElement.dataset.editing === 'saved') continue; // the drawer is loading its result
     const page = new DOMParser().parseFromString(text, 'text/html');
-    swapParts(page);
+    swap(page);
+    refreshForm(page);
+    restoreFlow();
+    document.dispatchEvent(new Event('swapped'));
   }
   if (readHeading() !== heading && (isEdited || store.state.cluster.wanted !== 'running')) announce(readHeading());
   isEdited = false;
@@ -57,36 +60,6 @@ function reload() {
 }
 
 const readHeading = () => document.getElementById('u-sentence')?.textContent ?? '';
-
-/** @param {Document} page */
-function swapParts(page) {
-  for (const fresh of page.querySelectorAll('[data-swap]')) {
-    const current = document.getElementById(fresh.id);
-    if (current && !current.isEqualNode(fresh)) swapPart(current, fresh);
-  }
-  refreshForm(page);
-  restoreFlow();
-  document.dispatchEvent(new Event('swapped'));
-}
-
-/**
- * Replace a part's content, keeping the focus, scroll positions and open details.
- * @param {HTMLElement} current
- * @param {Element} fresh
- */
-function swapPart(current, fresh) {
-  const focused = current.contains(document.activeElement) ? document.activeElement : null;
-  const attribute = ['id', 'href', 'aria-label', 'title'].find((name) => focused?.hasAttribute(name));
-  const open = [...current.querySelectorAll('details[open][data-open]')].map((details) => details.getAttribute('data-open'));
-  const offsets = [...current.querySelectorAll('[role=region]')].map(({ scrollLeft, scrollTop }) => ({ left: scrollLeft, top: scrollTop }));
-  current.className = fresh.className;
-  current.replaceChildren(...fresh.childNodes);
-  for (const name of open) current.querySelector(`[data-open="${name}"]`)?.setAttribute('open', '');
-  current.querySelectorAll('[role=region]').forEach((region, index) => region.scrollTo(offsets[index]));
-  if (!attribute) return;
-  const successor = current.querySelector(`[${attribute}="${CSS.escape(focused?.getAttribute(attribute) ?? '')}"]`);
-  if (successor instanceof HTMLElement || successor instanceof SVGElement) successor.focus({ preventScroll: true });
-}
 
 let shownSeq = store.state.cluster.seq;
 let refreshTimer = 0;
