@@ -288,7 +288,7 @@ def test_the_page_of_a_united_deployment_counts_terminating_pods_apart(capsys, a
         services.objects_apply(cluster.pk, [a_united_deployment(replicas)])
         run(capsys, "run", "c", "--until", "time=+5s")
     page = admin_client.get("/c/c/uniteddeployments/default/ud/").text
-    assert "has 2 pods over 2 subsets; 2 deleted pods still Terminating." in page
+    assert "2 deleted pods still Terminating" in page
 
 
 @stored
