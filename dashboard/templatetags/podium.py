@@ -2,10 +2,11 @@
 
 import re
 from datetime import UTC, datetime
+from functools import lru_cache
 
 from django import template
+from django.core.files.storage import Storage, storages
 from django.http import HttpRequest, QueryDict
-from django.templatetags.static import static
 from django.urls import reverse
 from django.utils.html import conditional_escape, format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
@@ -32,13 +33,18 @@ ONE_LINE, TAIL = 34, 10  # longer names lose their middle where room is scarce; 
 _NAME = re.compile(r"[\w.-]+(/[\w.-]+)?")
 
 
+@lru_cache(maxsize=1)
+def _locate_sprite(storage: Storage) -> str:
+    return storage.url("img/icons.svg")
+
+
 @register.simple_tag
 def icon(name: str, more: str = "") -> SafeString:
     """Render an icon from the SVG sprite, hidden from screen readers. `more` adds CSS classes,
     and "s" makes it small.
     """
     classes = " ".join(filter(None, ("icon", "icon-s" if more == "s" else more)))
-    sprite = static("img/icons.svg")
+    sprite = _locate_sprite(storages["staticfiles"])
     return format_html(
         '<svg class="{}" viewBox="0 0 16 16" aria-hidden="true"><use href="{}#i-{}"/></svg>', classes, sprite, name
     )
