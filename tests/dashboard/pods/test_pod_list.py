@@ -72,12 +72,12 @@ def test_what_is_older_than_the_clusters_clock_says_so(browser):
     old["metadata"]["creationTimestamp"] = "2026-01-01T00:00:00Z"
     cluster = services.cluster_create("list", [old, a_pod("young")], start_us=1767225600_000000 + 175_000_000)
     told = " ".join(re.sub(r"<[^>]+>", "", browser.get("/c/list/nodes/n-0/").content.decode()).split())
-    assert "Age: 2m55s (at snapshot)" in told
+    assert "2m55s old at the snapshot" in told
     assert "(at snapshot)" not in browser.get("/c/list/pods/default/young/").content.decode()
     services.clock_advance(cluster.pk, cluster.start_us + 3_000_000)
     later = " ".join(re.sub(r"<[^>]+>", "", browser.get("/c/list/nodes/n-0/").content.decode()).split())
-    assert "Age: 2m58s" in later
-    assert "(at snapshot)" not in later
+    assert "2m58s old" in later
+    assert "at the snapshot" not in later
 
 
 def test_the_page_has_requests_and_the_download_keeps_ip_and_readiness_gates(browser, cluster):
