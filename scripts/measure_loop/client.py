@@ -200,7 +200,8 @@ class Board:
             self.get(path, at=self.at)
 
     def open_pending_pod(self) -> None:
-        self.open(_PENDING_POD, f"{_PENDING_POD}nodes.json")
+        attempt = re.search(rf'data-base="{self.base}({_PENDING_POD}cycles/\d+/)"', self.get(_PENDING_POD).text)
+        self.open(f"{attempt[1]}node-rows.json" if attempt else f"{_PENDING_POD}nodes.json")  # as an older baseline
         first = 0
         while first is not None:
             first = self.get(f"{_PENDING_POD}fixes.json", **{"from": first}).json()["next"]
