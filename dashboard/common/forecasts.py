@@ -6,7 +6,7 @@ from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
-from scheduler.services.forecasts import Forecast, is_forecastable, list_edits_since, peek_forecast
+from scheduler.services.forecasts import Forecast, has_reached_end, is_forecastable, list_edits_since, peek_forecast
 from scheduler.services.requeued_pods import format_requeued_pods
 
 
@@ -24,8 +24,9 @@ class ForecastBar:
     @property
     def has_ended(self) -> bool:
         """Whether the cluster has run to the end of the forecast."""
-        end_us = self.forecast and self.forecast.end_us
-        return self.log.is_stepped and end_us is not None and self.now_us >= end_us
+        if self.forecast is None or not self.log.is_stepped:
+            return False
+        return has_reached_end(self.forecast.end_us, self.forecast.end_seq, self.now_us, self.log.state_seq)
 
     @property
     def awaits_run(self) -> bool:

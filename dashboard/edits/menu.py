@@ -11,6 +11,7 @@ from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.services.edit_removal import find_removable
+from scheduler.services.forecasts import has_reached_end
 from scheduler.services.history import is_in_lineage
 from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
 from scheduler.what_if.edit_outcome import EditOutcome
@@ -91,11 +92,11 @@ def _list_entries(cluster: Cluster, log: EditLog) -> tuple[list[_Entry], list[_R
     ends = [*(_find_previous_seq(lineage, later) for later in firsts[1:]), log.state_seq]
     events = Event.objects.filter(cluster_id=cluster.pk, seq__in=[*firsts, *ends])
     times = dict(events.values_list("seq", "at_us"))
-    removable = find_removable(rows, lineage)
+    removable = find_removable(rows, lineage, cluster.start_seqs)
     entries, results = [], []
     for edit, row, end_seq in zip(log.edits, rows, ends, strict=True):
-        played_us = times[end_seq] if end_seq > edit.end_seq else None
-        result = _read_result(cluster, edit, row, played_us) if is_in_lineage(lineage, edit.end_seq) else _Result()
+        played = (times[end_seq], end_seq) if end_seq > edit.end_seq else None
+        result = _read_result(cluster, edit, row, played) if is_in_lineage(lineage, edit.end_seq) else _Result()
         time = format_time(times[edit.first_seq], cluster.start_us)
         undo = _describe_undo(log, edit, is_removable=edit.first_seq in removable)
         entries.append(_Entry(edit, time, result.sentence, list_markers(result.outcome, None, result.skipped), *undo))
@@ -107,8 +108,8 @@ def _find_previous_seq(lineage: list[store.EventRange], seq: int) -> int:
     return max(min(last, seq - 1) for after, last in lineage if after < seq - 1)
 
 
-def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played_us: int | None) -> _Result:
-    """`played_us` is how far the run went while the edit was the latest, or None if it took no step."""
+def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played: tuple[int, int] | None) -> _Result:
+    """`played` is the time and event that the run reached with the edit as the latest, or None without a step."""
     if edit.outcome:
         return _Result(edit.outcome, edit.outcome.heading)
     if row.forecast is None:
@@ -118,8 +119,7 @@ def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played_us: int |
         return _Result(outcome, outcome.heading)
     if "end_us" not in row.forecast:  # an earlier release worded forecasts as facts
         return _Result(outcome, f"Forecast: {outcome.heading}")
-    end_us = row.forecast["end_us"]
-    has_ended = played_us is not None and end_us is not None and played_us >= end_us
+    has_ended = played is not None and has_reached_end(row.forecast["end_us"], row.forecast.get("end_seq", 0), *played)
     sentence = outcome.played_heading if has_ended and outcome.played_heading else outcome.heading
     return _Result(outcome, sentence, row.forecast["skipped"])
 

@@ -46,7 +46,7 @@ def move_start(cluster_id: int, seq: int | None) -> str:
         return "This is the start already."
     Cluster.objects.filter(pk=cluster_id).update(start_seqs=[*(cluster.start_seqs or ()), start_seq])
     text = "The start has moved." if has_moved else "The start stays here, and later edits follow it."
-    save_reversal(cluster_id, Reversal(text, "Undo", cluster.seq))
+    save_reversal(cluster, Reversal(text, "Undo", cluster.seq))
     return text
 
 
@@ -61,7 +61,7 @@ def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
         text = f"“{title}” is undone{steps}."
         with transaction.atomic():
             head = remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
-            save_reversal(cluster.pk, Reversal(text, "Redo", head, cluster.seq))
+            save_reversal(cluster, Reversal(text, "Redo", head, cluster.seq))
         return text
     text = f"Edit {edit.number:,} is undone{steps}."
     if edit is not log.last:

@@ -247,17 +247,16 @@ def _describe_problem(line: StatusLine, cluster: Cluster, end: RunEnd, purpose: 
     path, problems_url = urlsplit(line.page.address).path, reverse("problems", args=(cluster.name,))
     if path == problems_url:
         return ""
-    if not keys:
+    only_url = get_object_url(cluster, keys[0]) if len(keys) == 1 else ""
+    if not keys or path == only_url:
         line.why_url = problems_url if end.drains else ""
         return end.drains
-    only_url = get_object_url(cluster, keys[0]) if len(keys) == 1 else ""
-    if path == only_url:
-        return ""
     if keys != end.refused:
         line.why_url = only_url or problems_url
     names = [format_name(key) for key in keys]
-    if all(f"`{name}`" in purpose for name in names):
-        return ""
+    is_in_purpose = keys in (end.pending, end.short) and all(f"`{name}`" in purpose for name in names)
+    if is_in_purpose:
+        return end.drains
     if len(keys) > 1:
         subject = count(len(keys), {end.pending: "pod", end.refused: "object"}.get(keys, "workload"))
     else:

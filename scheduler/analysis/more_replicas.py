@@ -9,7 +9,7 @@ from scheduler.analysis.subset_room import count_allocatable
 from scheduler.analysis.subsets import find_composite, list_parts
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod, summarize_workload
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import KubernetesObject, ObjectKey, Workload, api_kind, get_kind
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, Workload, api_kind, get_kind
 from scheduler.engine.simulation.simulation import Simulation
 
 _REVISIONS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision")
@@ -71,9 +71,22 @@ def count_workload_room(state: Simulation, workload: WorkloadSummary, max_tried:
     """Count further pods of a top-level owner's newest template, also in a rollout. Raises `Invalid`."""
     if not has_replicas(workload):
         raise Invalid(f"{workload.title} has no replicas to count")
-    if more := count_more_replicas(state, workload.key, _list_newest_makers(state, workload), max_tried):
+    makers = _list_newest_makers(state, workload)
+    for pod in filter(None, (build_sample_pod(state, maker) for maker in makers)):
+        if obstacle := _describe_obstacle(state, pod):
+            raise Invalid(f"The pods of {workload.title} {obstacle}")
+    if more := count_more_replicas(state, workload.key, makers, max_tried):
         return more
     raise Invalid(f"{workload.title} has no valid pod template in the input")
+
+
+def _describe_obstacle(state: Simulation, pod: Pod) -> str:
+    """Say why the simulated scheduler does not choose this pod's node, or return ""."""
+    if pod.node_name:
+        return "name their node, so they are not scheduled"
+    if pod.spec.scheduling_gates:
+        return "have scheduling gates"
+    return "" if state.profiles.get(pod.spec.scheduler_name) else "use a scheduler that is not simulated"
 
 
 def _list_newest_makers(state: Simulation, workload: WorkloadSummary) -> list[ObjectKey]:

@@ -14,6 +14,7 @@ from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.carried_edits import CARRIED_COMMANDS, repeat_edit
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import separate_arrival
+from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.commit import write
 from scheduler.services.history import is_in_lineage
@@ -23,10 +24,16 @@ from scheduler.services.undo import undo_to
 _REPEATED_COMMANDS = CARRIED_COMMANDS - {CancelScenario.__struct_config__.tag}  # which needs its place in a plan
 
 
-def find_removable(edits: Sequence[Edit], lineage: list[store.EventRange]) -> set[int]:
-    """Return the first events of those among a run's latest `edits` that `remove_edit` can take back."""
+def find_removable(edits: Sequence[Edit], lineage: list[store.EventRange], starts: Sequence[int] | None) -> set[int]:
+    """Return the first events of those among a run's latest `edits` that `remove_edit` can take back.
+
+    It cannot take back one before any of the chosen `starts`, which would be lost among the repeated edits.
+    """
+    start_seq = max((seq for seq in starts or () if is_in_lineage(lineage, seq)), default=0)
     removable: set[int] = set()
     for later, edit in pairwise(reversed(edits)):
+        if edit.first_seq <= start_seq:
+            break
         next_seq = store.clip_ranges(lineage, edit.recorded_seq)[0].after + 1
         if next_seq != later.first_seq or not _is_repeatable(later, lineage) or edit.end_seq != edit.last_seq:
             break
@@ -49,7 +56,7 @@ def remove_edit(cluster_id: int, first_seq: int, actor: str, head: int) -> int:
     lineage = store.lineage(cluster_id, head)
     rows = Edit.objects.filter(cluster_id=cluster_id, first_seq__gte=first_seq)
     edits = [edit for edit in rows if is_in_lineage(lineage, edit.first_seq)]
-    if first_seq not in find_removable(edits, lineage):
+    if first_seq not in find_removable(edits, lineage, Cluster.objects.get(pk=cluster_id).start_seqs):
         raise Refused("This edit cannot be undone alone.")
     later = edits[1:]
     steps = collect_later_edits(cluster_id, [store.EventRange(edit.first_seq - 1, edit.last_seq) for edit in later])

@@ -33,7 +33,10 @@ from scheduler.what_if.run import Progress
 
 
 class Forecast(NamedTuple):
-    """`end_us` is when Run ends, or None if that is unknown. `skipped` names the later edits that no longer apply."""
+    """Run ends with event `end_seq` at `end_us`, which is None if that is unknown.
+
+    `skipped` names the later edits that no longer apply.
+    """
 
     outcome: EditOutcome
     has_work: bool
@@ -42,6 +45,7 @@ class Forecast(NamedTuple):
     skipped: Sequence[str]
     is_drawable: bool
     affected: Sequence[ObjectKey]
+    end_seq: int = 0
 
 
 _MAX_SAVED_OWNERS = 60  # more than the lanes draw
@@ -82,8 +86,13 @@ def save_forecast(edit: Edit, forecast: Forecast) -> None:
     if edit.forecast is None or not are_values_hidden():
         with suppress(DatabaseError):  # the user still gets the answer
             stored = msgspec.to_builtins(forecast.outcome) | {"affected": forecast.affected[:_MAX_SAVED_OWNERS]}
-            stored |= {"end_us": forecast.end_us, "skipped": len(forecast.skipped)}
+            stored |= {"end_us": forecast.end_us, "end_seq": forecast.end_seq, "skipped": len(forecast.skipped)}
             Edit.objects.filter(pk=edit.pk).update(forecast=stored)
+
+
+def has_reached_end(end_us: int | None, end_seq: int, now_us: int, seq: int) -> bool:
+    """Return whether a run is where its forecast ends. The clock alone can be moved there, and may stand still."""
+    return end_us is not None and now_us >= end_us and seq >= end_seq
 
 
 def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
@@ -92,6 +101,7 @@ def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
         describe_forecast(pair),
         has_work=run.is_exhausted or run.last_seq > last.recorded_seq,
         end_us=None if run.is_exhausted else run.end_us,
+        end_seq=run.last_seq,
         has_keyed_draws=bool(run.after.settings.keyed_draws),
         is_drawable=not pair.is_exhausted,
         affected=list_affected_owners(pair),

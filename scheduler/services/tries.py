@@ -47,7 +47,7 @@ class TriedChange(NamedTuple):
     """`apply` makes the change on a state that has its stored manifests, and returns the events.
 
     The objects `keys` must be as they were at event `result_seq`, for which the change was worked out.
-    `has_profiles` is that of `edit_at`.
+    So must the annotations of those that it `replaces`. `has_profiles` is that of `edit_at`.
     """
 
     apply: Callable[[Simulation, LoadFacts], Sequence[Event]]
@@ -56,6 +56,7 @@ class TriedChange(NamedTuple):
     result_seq: int = 0
     is_drain: bool = False
     has_profiles: bool = False
+    replaces: Collection[ObjectKey] = ()
 
 
 class Moment(NamedTuple):
@@ -99,7 +100,7 @@ def _try_in_branch(origin: Cluster, change: TriedChange, user: Any, seq: int | N
 def _save_change(cluster_id: int, change: TriedChange, user: Any, expected: dict[ObjectKey, object]) -> None:
     def decide(state: Simulation) -> Sequence[Event]:
         for key, content in expected.items():
-            if _read_object(state, key) != content:
+            if _read_object(state, key, change) != content:
                 raise Outdated(f"{_name_object(key)} changed after this result, so it was not tried.")
         events = change.apply(state, partial(load_snapshot_facts, cluster_id))
         _check_events(events, user)
@@ -115,10 +116,10 @@ def _read_result_objects(cluster: Cluster, change: TriedChange) -> dict[ObjectKe
     if change.result_seq < store.pruned_seq(cluster.pk):
         raise Outdated(f"This result is older than the history that `{cluster.name}` keeps, so it was not tried.")
     with reveal_values(), store.reading(cluster.pk, change.result_seq) as state:
-        return {key: _read_object(state, key) for key in change.keys}
+        return {key: _read_object(state, key, change) for key in change.keys}
 
 
-def _read_object(state: Simulation, key: ObjectKey) -> object:
+def _read_object(state: Simulation, key: ObjectKey, change: TriedChange) -> object:
     """Return what a result relies on. Statuses and annotations change with every step and heartbeat."""
     if key[0] == CONFIGURATION:
         return state.configuration, state.settings.behavior
@@ -128,8 +129,9 @@ def _read_object(state: Simulation, key: ObjectKey) -> object:
         return None
     fields = msgspec.to_builtins(found)
     status = fields.pop("status", None) or {}
-    del fields["metadata"]
-    return fields, found.uid, found.labels, status.get("allocatable")
+    metadata = fields.pop("metadata")
+    annotations = (metadata.get("annotations") or {}) if key in change.replaces else {}
+    return fields, found.uid, found.labels, annotations, status.get("allocatable")
 
 
 def _name_object(key: ObjectKey) -> str:

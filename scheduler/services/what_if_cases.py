@@ -72,6 +72,7 @@ def build_case_change(job: WhatIfJob, profile: str = "") -> TriedChange:
         [(CONFIGURATION, "", "")] if question.kind == "profile" else keys,
         job.seq,
         is_drain=question.kind in ("drain", "scale-down"),
+        replaces={step.key for step in changes if step.action == "update"},
     )
 
 

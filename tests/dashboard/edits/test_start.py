@@ -179,10 +179,10 @@ def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_bu
     save_forecast(cluster)
     assert re.match(r"5 edits .* Fails default/large would stay Pending", read_menu(browser))
     middle = services.take_step(cluster.pk)
-    assert re.match(r"Fails 5 edits .* Fails default/large would stay Pending", read_menu(browser))
+    assert re.match(r"5 edits Fails .* Fails default/large would stay Pending", read_menu(browser))
     run_to_end(cluster)
     ended = read_menu(browser)
-    assert ended.startswith("Fails 5 edits")
+    assert ended.startswith("5 edits Fails")
     assert "would" not in ended
     assert "would stay Pending" in read_menu(browser, at=middle)
     services.nodes_cordon(cluster.pk, ["a"])
@@ -208,4 +208,37 @@ def test_a_skipped_edit_is_listed_with_its_reason_and_marks_the_button(cluster, 
     head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
     edit_at(cluster.pk, moment, head, lambda: services.node_delete(cluster.pk, "b"))
     run_to_end(cluster)
-    assert re.match(r"1 edit skipped .* Cordon: b from the old run, skipped: Node b does not exist", read_menu(browser))
+    assert re.match(
+        r"5 edits 1 edit skipped .* Cordon: b from the old run, skipped: Node b does not exist", read_menu(browser)
+    )
+
+
+def test_the_undo_of_a_reset_outlasts_a_move_of_the_start_and_a_second_reset(cluster, browser):
+    run_to_end(cluster)
+    services.objects_apply(cluster.pk, [a_pod("later")])
+    restore(browser, cluster, "start")
+    move_start(browser)
+    restore(browser, cluster, "snapshot")
+    assert store.state_at(cluster.pk).pods == {}
+    for _ in range(3):
+        restore(browser, cluster, "reversal")
+    assert sorted(store.state_at(cluster.pk).pods) == ["default/later", "default/one", "default/two"]
+    assert read_log(cluster).reversal is None
+
+
+def test_an_edit_before_a_chosen_start_is_not_undone_alone(cluster, browser):
+    first = Edit.objects.first().first_seq
+    assert f"only-{first}" in browser.get("/c/test/edits/").text
+    move_start(browser)
+    head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
+    assert f"only-{first}" not in browser.get("/c/test/edits/").text
+    restore(browser, cluster, f"only-{first}")
+    assert Cluster.objects.get().seq == head
+
+
+def test_the_clock_alone_does_not_make_a_forecast_a_fact(cluster, browser):
+    browser.get("/c/test/status/wait/")
+    services.clock_advance(cluster.pk, store.state_at(cluster.pk).now_us + 60_000_000)
+    assert "default/two would go to" in read_menu(browser)
+    run_to_end(cluster)
+    assert "default/two went to" in read_menu(browser)

@@ -8,6 +8,7 @@ import pytest
 from django.contrib.auth.models import Permission
 
 from scheduler import services, store
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
@@ -23,6 +24,7 @@ from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.what_if.question import Question
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.dashboard.roles import create_user, log_in
+from tests.dashboard.status.test_status_line import read_sentence
 from tests.dashboard.what_if.test_results import read_heading
 from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
@@ -287,3 +289,24 @@ def test_only_the_limits_of_a_node_pool_are_known_to_have_no_other_effect(spec, 
     cluster = DEMOS["autoscaled"]()
     services.objects_change(cluster.pk, [("NodePool", "", "batch")], lambda old: old | {"spec": old["spec"] | spec})
     assert forecast_last(cluster).outcome.verdict == verdict
+
+
+def test_a_release_is_refused_if_its_object_was_annotated_since(operator):
+    web = deployment("web", 1)
+    cluster = create_shop(node("n1"), web)
+    finish_run(cluster)
+    job = answer(operator, seeds="1", kind="apply", manifest=json.dumps(deployment("web", 2)))
+    key, note = ("Deployment", "default", "web"), {"metadata": {"annotations": {"team": "x"}}}
+    services.objects_change(cluster.pk, [key], lambda manifest: merge_patch(manifest, note), "")
+    assert operator.post(f"{PAGE}{job.pk}/try/").status_code == 409
+    assert manifest_of(cluster.pk, key)["metadata"]["annotations"]["team"] == "x"
+
+
+def test_the_end_of_a_tried_drain_names_unready_pods_and_a_blocked_drain(operator):
+    web, database = running(deployment("web", 2), "n1", "n2"), running(deployment("db", 1), "n1")
+    web[-1]["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}
+    cluster = create_shop(node("n1"), node("n2"), *web, *database, budget("db", minAvailable=1), controllers=True)
+    try_question(operator, kind="drain", nodes="n1", node="n1")
+    finish_run(cluster)
+    sentence = read_sentence(operator.get("/c/shop/status/?page=quiet").text)
+    assert sentence.startswith("The run has ended. default/web has pods that are not Ready. The drain of n1 waits")

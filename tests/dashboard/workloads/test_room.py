@@ -32,8 +32,14 @@ def build_revision(number, cpu, replicas):
         ([deployment("web", 0, cpu="2")], "4 more fit"),
         ([deployment("web", 1, cpu="2"), *running(deployment("web", 1), "n0")[1:]], "3 more fit"),
         (running(deployment("web", 3), "n0"), ""),
+        ([deployment("web", 0, nodeName="n0")], ""),
+        ([deployment("web", 0, schedulerName="volcano")], ""),
+        ([deployment("web", 0, schedulingGates=[{"name": "wait"}])], ""),
     ],
-    ids=["free", "anti-affinity", "full", "quota", "none yet", "new template", "owed to missing replicas"],
+    ids=[
+        *("free", "anti-affinity", "full", "quota", "none yet", "new template", "owed to missing replicas"),
+        *("names a node", "other scheduler", "gated"),
+    ],
 )
 def test_a_workloads_page_counts_further_replicas_after_its_sentence(browser, objects, text):
     create(*objects)
