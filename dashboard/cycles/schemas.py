@@ -30,6 +30,8 @@ class RefusedNode(TypedDict):
     node: str
     zone: str
     failures: list[Failure]  # of every filter that refuses it, in order; the search stops at the first
+    instance_type: NotRequired[str]
+    preemption: NotRequired[str]  # its victims in a simulated preemption, or why there are none
 
 
 class RefusedNodes(TypedDict):
@@ -39,6 +41,7 @@ class RefusedNodes(TypedDict):
     count: int
     reason_count: int  # total reasons across all matching nodes
     nodes: list[RefusedNode]
+    preemption: NotRequired[str]  # the choice of a simulated preemption; names are in backticks
 
 
 class Victim(TypedDict):

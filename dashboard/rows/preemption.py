@@ -1,12 +1,16 @@
 """A preemption in the rows: each node's victims, and the rules that chose among the nodes."""
 
+from collections.abc import Iterable
+
 from dashboard.rows.bars import describe_amount, get_request
 from dashboard.rows.schemas import PreemptionRule, RowPreemption, RowsPreemption
 from dashboard.rows.verdicts import has_verdicts, summarize_status
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.explain.preemption import describe_nomination
 from scheduler.engine.formatting import age, capitalize, count, list_some
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.plugins.default_preemption.choice import RULES
+from scheduler.engine.plugins.default_preemption.importance import NOW, start_us
 from scheduler.engine.plugins.default_preemption.record import Preemption
 from scheduler.selectors.attempts import Attempt
 
@@ -72,10 +76,22 @@ def _format_measure(attempt: Attempt, record: Preemption, index: int, node: str)
     if value is None:
         return "not started"
     if index == _START:
-        return f"{age(max(0, attempt.record.popped_us - value))} ago"
+        return _format_start(attempt, value)
     if index == _SUM:  # each victim adds 2³¹, so their number counts first
         return f"{count(len(victims), 'victim')} (sum {sum(pod.priority for pod in victims):,})"
     return f"{value:,}"
+
+
+def _format_start(attempt: Attempt, started_us: int) -> str:
+    return f"{age(max(0, attempt.record.popped_us - started_us))} ago"
+
+
+def _describe_starts(attempt: Attempt, victims: Iterable[PodInfo]) -> str:
+    starts = {pod.key: start_us(pod) for pod in victims}
+    return ", ".join(
+        f"{key} not started" if at_us == NOW else f"{key} started {_format_start(attempt, at_us)}"
+        for key, at_us in starts.items()
+    )
 
 
 def present_victims(attempt: Attempt, record: Preemption, node: str, resource: str) -> RowPreemption:
@@ -83,11 +99,14 @@ def present_victims(attempt: Attempt, record: Preemption, node: str, resource: s
         return {"victims": [], "text": _explain_no_victims(attempt, record, node), "measures": []}
     victims = record.candidates[node].pods
     freed = sum(get_request(pod, resource) for pod in victims)
-    verb = "will" if node == record.nominated and attempt.record.number else "would"
+    is_made = attempt.record.number and not attempt.record.observation
+    verb = "will" if node == record.nominated and is_made else "would"
     remarks = [f"{verb} free {describe_amount(resource, freed)}"] if freed else []
     if protected := [pod.key for pod in victims if pod.key in record.candidates[node].breaking]:
         remarks.append(f"evicting {list_some(protected)} violates a budget")
     compared = [index for index, comparison in enumerate(record.comparisons) if node in comparison.values]
+    if _START in compared and (len(victims) > 1 or not is_made):  # a row has a column for one start
+        remarks.append(_describe_starts(attempt, victims))
     return {
         "victims": [pod.key for pod in victims],
         "text": "; ".join(remarks),

@@ -8,6 +8,8 @@ from dashboard.cycles.schemas import Failure, RefusedNode, RefusedNodes
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.framework import Status
+from scheduler.engine.objects import Node
+from scheduler.engine.objects.pool_labels import INSTANCE_TYPE
 from scheduler.selectors.attempts import Attempt
 
 
@@ -68,7 +70,7 @@ def _get_totals(made: Attempt) -> dict[int, int | None]:
 def list_rejected_nodes(
     made: Attempt, search: str = "", offset: int = 0, limit: int = 100, *, first_only: bool = False
 ) -> RefusedNodes:
-    """Return a page of the rejected nodes whose name, zone, rejecting plugin or reason contains `search`.
+    """Return a page of the rejected nodes whose name, zone, instance type, plugin or reason contains `search`.
 
     With `first_only`, only each node's first rejection is searched, which matches the cycle's counts. `reason_count` is
     the number of reasons across all matching nodes.
@@ -80,7 +82,7 @@ def list_rejected_nodes(
     for row in sorted(made.trace.first_failures):
         failures = find_failures(made, row)
         searched = failures[:1] if first_only else failures
-        if not search or _matches_search(search.casefold(), names[row], zone_of(nodes[row]), searched):
+        if not search or _matches_search(search.casefold(), names[row], nodes[row], searched):
             found.append((row, failures))
     return {
         "cycle": made.record.number,
@@ -90,15 +92,19 @@ def list_rejected_nodes(
     }
 
 
-def _matches_search(search: str, name: str, zone: str, failures: Sequence[Status]) -> bool:
-    texts = [name, zone, *(text for status in failures for text in (status.plugin, *status.reasons))]
+def _matches_search(search: str, name: str, node: Node, failures: Sequence[Status]) -> bool:
+    texts = [name, zone_of(node), node.labels.get(INSTANCE_TYPE, "")]
+    texts += [text for status in failures for text in (status.plugin, *status.reasons)]
     return any(search in text.casefold() for text in texts)
 
 
 def _present_rejected_node(made: Attempt, row: int, failures: Sequence[Status]) -> RefusedNode:
-    zone = zone_of(made.cycle.snapshot.columns.nodes[row])
-    return {
+    node = made.cycle.snapshot.columns.nodes[row]
+    rejected: RefusedNode = {
         "node": made.trace.names[row],
-        "zone": zone,
+        "zone": zone_of(node),
         "failures": [format_failures(made, row, one) for one in failures],
     }
+    if instance_type := node.labels.get(INSTANCE_TYPE):
+        rejected["instance_type"] = instance_type
+    return rejected

@@ -20,6 +20,7 @@ from dashboard.cycles.presenters.node_results import list_node_results, list_rej
 from dashboard.cycles.presenters.scores import pick_rows, score_table
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.presenters.topology import build_topology
+from dashboard.cycles.schemas import RefusedNodes
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt
@@ -109,13 +110,13 @@ def nodes_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespo
         with open_attempt_or_404(cluster, number) as made:
             return json_response({"cycle": number, "nodes": list_node_results(made)})
     with open_attempt_or_404(cluster, number) as made:
-        return page_rejected_nodes(request, made)
+        return json_response(page_rejected_nodes(request, made))
 
 
-def page_rejected_nodes(request: HttpRequest, attempt: Attempt) -> HttpResponse:
+def page_rejected_nodes(request: HttpRequest, attempt: Attempt) -> RefusedNodes:
     offset, limit = read_number(request, "offset", 0), min(MAX_NODES, read_number(request, "limit", 100))
     search, first_only = request.GET.get("q", "").strip(), request.GET.get("first") == "1"
-    return json_response(list_rejected_nodes(attempt, search, offset, limit, first_only=first_only))
+    return list_rejected_nodes(attempt, search, offset, limit, first_only=first_only)
 
 
 @past_view

@@ -5,11 +5,13 @@ from collections import Counter
 from dashboard.pods.presenters.columns import Columns, Reason
 from dashboard.pods.presenters.evidence import Evidence
 from dashboard.pods.schemas import NodeResource, WhyNodes, WhyReason
+from scheduler.engine.formatting import list_some
 from scheduler.engine.framework.reasons import decode_reason
 from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 
 NEW = -1
 """A placeholder reason index for a node that did not exist at the previous attempt."""
+_LISTED_NODES = 100
 
 
 def list_reasons(found: Evidence, before: Evidence | None) -> list[WhyReason]:
@@ -65,6 +67,28 @@ def build_node_columns(found: Evidence, before: Evidence | None) -> WhyNodes | N
         "kept": [", ".join(table.kept.get(row, ())) for row in order] if table.kept else None,
         "resources": [_present_resource(one, order) for one in table.rooms],
     }
+
+
+def list_changed_nodes(found: Evidence | None, before: Evidence | None) -> list[str]:
+    """Describe the nodes whose reasons differ from the previous attempt's. Nodes that changed alike share a line."""
+    table, earlier = found and found.columns, before and before.columns
+    if not table or not earlier:
+        return []
+    known = list(table.reasons)
+    changed: dict[tuple[tuple[int, ...], tuple[int, ...]], list[str]] = {}
+    for row, had in zip(table.order, _list_previous_reasons(table, earlier, known), strict=True):
+        if had is not None:
+            changed.setdefault((tuple(had), tuple(table.of[row])), []).append(f"`{table.names[row]}`")
+
+    def summarize(numbers: tuple[int, ...]) -> str:
+        if numbers == (NEW,):
+            return "did not exist"
+        return ", ".join(known[number][1] for number in numbers) or "not rejected"
+
+    return [
+        f"{list_some(names, _LISTED_NODES)}: {summarize(had)} → {summarize(has)}"
+        for (had, has), names in changed.items()
+    ]
 
 
 def _present_resource(room: FreeCapacity, order: list[int]) -> NodeResource:

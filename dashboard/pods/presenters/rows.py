@@ -32,9 +32,10 @@ class _Position(NamedTuple):
 def forecast_attempt(simulation: Simulation, key: str) -> Attempt:
     """Filter the nodes for a queued pod, or schedule a placed one again. May raise `Refused` or `PluginError`."""
     if attempt := preview_attempt(simulation, key):
+        attempt.record.popped_us = simulation.now_us
         return attempt
     cycle = preview_reschedule(simulation, key)
-    return Attempt(cycle, CycleRecord(0, key, decision=cycle.decision), len(PHASES) - 1)
+    return Attempt(cycle, CycleRecord(0, key, popped_us=simulation.now_us, decision=cycle.decision), len(PHASES) - 1)
 
 
 def build_attempt_rows(attempt: Attempt, styles: OwnerStyles, query: RowQuery) -> RowsView:

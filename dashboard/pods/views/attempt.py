@@ -12,6 +12,7 @@ from dashboard.cycles.presenters.loading import open_styled_attempt
 from dashboard.cycles.views.detail import get_cycle_or_404, page_rejected_nodes
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.pods.presenters.comparison import compare_nodes
+from dashboard.pods.presenters.preemption import add_simulated_preemption
 from dashboard.pods.presenters.rows import build_attempt_rows, forecast_attempt
 from dashboard.rows.views import read_row_query
 from scheduler import store
@@ -40,7 +41,9 @@ def explain_result(request: HttpRequest, cluster: Cluster, namespace: str, name:
 @past_view
 def list_rejected(request: HttpRequest, cluster: Cluster, namespace: str, name: str, number: int) -> HttpResponse:
     with _open_attempt(cluster, f"{namespace}/{name}", number) as (attempt, _):
-        return page_rejected_nodes(request, attempt)
+        rejected = page_rejected_nodes(request, attempt)
+        add_simulated_preemption(rejected, attempt)
+        return json_response(rejected)
 
 
 @past_view

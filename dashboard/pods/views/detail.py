@@ -33,7 +33,7 @@ from dashboard.pods.presenters.export import node_table, write_bug_report
 from dashboard.pods.presenters.findings import sort_findings
 from dashboard.pods.presenters.message import FORMS, parse_format
 from dashboard.pods.presenters.page import PodPage, build_pod_page, compare_with_node, export_pod_page
-from dashboard.pods.presenters.reasons import build_node_columns
+from dashboard.pods.presenters.reasons import build_node_columns, list_changed_nodes
 from dashboard.pods.presenters.requests import break_down_requests, summarize_requests
 from dashboard.pods.presenters.reschedule import build_reschedule_preview
 from dashboard.pods.presenters.retries import build_retry_history
@@ -81,6 +81,7 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         may_reschedule=_may_reschedule(one),
         is_rescheduled=is_forecast,
         found=None if is_forecast else one.found,
+        changed_nodes=[] if is_forecast else list_changed_nodes(one.found, one.before),
         has_fixes=has_fixes,
         findings=findings,
         part=f"{_compute_reload_key(one)}-{is_forecast}-{bool(findings.reported)}-{bool(findings.causes)}",

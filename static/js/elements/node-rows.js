@@ -199,7 +199,7 @@ export class NodeRows extends HTMLElement {
     if (!node) return;
     if (action === 'score' || action === 'filters') this.select({ node: node.name, action, plugin });
     else if (action === 'node') this.menu.showNode(cell, node, this.isCordoned(node.name));
-    else if (action === 'victims') this.menu.showPods(cell, `Victims on ${node.name}`, node.bar.pods.filter(({ key }) => node.preemption?.victims.includes(key)));
+    else if (action === 'victims') this.menu.showPods(cell, `Victims on ${node.name}`, node.bar.pods.filter(({ key }) => node.preemption?.victims.includes(key)), node.preemption?.text.split('; '));
     else this.openPods(cell, node, target.closest('[data-pod]')?.getAttribute('data-pod'));
   }
 

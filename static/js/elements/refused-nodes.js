@@ -1,5 +1,5 @@
 // Every refused node with all that speaks against it. Read page by page, once it is in view.
-import { announce, h, icon } from '../dom.js';
+import { announce, h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { then } from '../past.js';
 import { filterSteps } from './filter-steps.js';
@@ -16,11 +16,13 @@ class RefusedNodes extends HTMLElement {
     this.base = document.documentElement.dataset.base;
     this.box = h('input', { class: 'input', type: 'search', placeholder: 'node, zone, reason', 'aria-label': 'Filter rejected nodes', oninput: () => this.typed() });
     this.says = h('p', { class: 'dim refused-says' });
+    this.preemption = h('p', { hidden: true });
     this.reasons = h('div', { class: 'row row-wrap refused-reasons' });
     this.body = h('tbody');
     this.next = h('button', { class: 'button', type: 'button', hidden: true, onclick: () => this.load(this.body.querySelectorAll('[data-node]').length) }, 'Show more');
     const heads = ['node', 'zone', 'filter', 'reason', 'distance'].map((text) => h('th', { scope: 'col', class: text === 'node' ? 'stick' : null }, text));
     this.replaceChildren(
+      this.preemption,
       h('div', { class: 'refused-head' }, h('div', { class: 'filter' }, icon('search'), this.box), this.says, this.reasons),
       h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of rejected nodes' }, h('table', { class: 'data-table' }, h('thead', {}, h('tr', {}, heads)), this.body)),
       h('div', { class: 'refused-next' }, this.next),
@@ -100,6 +102,8 @@ class RefusedNodes extends HTMLElement {
       .catch(() => null);
     if (asked !== this.question) return;
     if (!found) return this.says.replaceChildren('The rejected nodes could not be loaded.');
+    this.preemption.hidden = !found.preemption;
+    this.preemption.replaceChildren(...sentence(found.preemption ?? ''));
     const rows = found.nodes.map((node) => this.line(node));
     if (offset) this.body.append(...rows);
     else this.body.replaceChildren(...rows);
@@ -109,17 +113,17 @@ class RefusedNodes extends HTMLElement {
     if (!first) announce(text);
   }
 
-  line({ node, zone, failures }) {
-    const each = (text, title = () => null) => h('td', {}, failures.map((one) => h('div', { class: 'refused-line', title: title(one) }, text(one))));
+  line({ node, zone, failures, instance_type: type, preemption }) {
+    const each = (text, title = () => null, note = '') => h('td', {}, failures.map((one) => h('div', { class: 'refused-line', title: title(one) }, text(one))), note);
     const missing = (one) => one.missing.join('; ');
     const open = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-expanded': 'false', 'aria-label': `Filter details for ${node}`, onclick: () => this.unfold(node, open) }, chevron());
     return h(
       'tr',
       { 'data-node': node },
       h('td', { class: 'name stick' }, open, h('a', { href: `${this.base}nodes/${encodeURIComponent(node)}/` }, node)),
-      h('td', { class: 'dim nowrap' }, zone),
+      h('td', { class: 'dim nowrap' }, [zone, type].filter(Boolean).join(' · ')),
       each((one) => h('span', { class: 'dim' }, one.predicate ?? one.plugin)),
-      each((one) => one.reasons.join(', ')),
+      each((one) => one.reasons.join(', '), undefined, preemption && h('div', { class: 'dim' }, preemption)),
       each(missing, (one) => missing(one) || null),
     );
   }

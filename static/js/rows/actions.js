@@ -44,11 +44,11 @@ export class RowMenu {
     this.show(cell, pod.key, [describePod(pod)], copyEntries('pod-menu', { NAMESPACE, NAME }));
   }
 
-  /** @param {HTMLElement} cell @param {string} title @param {BarPod[]} pods */
-  showPods(cell, title, pods) {
+  /** @param {HTMLElement} cell @param {string} title @param {BarPod[]} pods @param {string[]} facts */
+  showPods(cell, title, pods, facts = []) {
     if (pods.length === 1) return this.showPod(cell, pods[0]);
     const entries = pods.map((pod) => h('button', { type: 'button', onclick: () => this.showPod(cell, pod) }, pod.key, ' ', h('small', {}, describePod(pod))));
-    this.show(cell, title, pods.length ? [] : ['None.'], entries);
+    this.show(cell, title, pods.length ? facts : ['None.'], entries);
   }
 
   /** @param {HTMLElement} cell @param {string} title @param {string[]} facts @param {HTMLElement[]} entries */

@@ -2,13 +2,15 @@
 
 import pytest
 
-from dashboard.cycles.schemas import RowsView
+from dashboard.cycles.schemas import RefusedNodes, RowsView
 from dashboard.rows.bars import describe_amount
 from scheduler import services
+from scheduler.engine.clock import to_rfc3339
 from scheduler.models import Cluster
 from tests.dashboard.pods.explained import explain_attempt, run_demo
 from tests.dashboard.shapes import faults
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import START_US, a_cluster, a_node, a_pod
+from tests.scheduler.mirror.feed import Feed, failing
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 FIELDS = {"cpu": "milli_cpu", "memory": "memory"}
@@ -119,3 +121,65 @@ def test_arrows_lead_through_the_attempts_of_pods_that_had_one_name_even_after_t
     services.object_delete(cluster.pk, "Pod", "default", "db")
     assert list(walk_back()) == expected
     assert browser.get("/c/why/pods/default/db/?cycle=9").status_code == 404
+
+
+def load_rejected(browser, address, **query):
+    rejected = browser.get(f"{browser.get(address).context['attempt_url']}nodes.json", query).json()
+    assert faults(rejected, RefusedNodes) == []
+    return rejected
+
+
+def create_victims():
+    """Two pods fill each of the nodes `a` and `b`. Those on `b` started later."""
+    return [
+        a_pod(name, cpu="2", nodeName=name[0])
+        | {"status": {"phase": "Running", "startTime": to_rfc3339(START_US - hours * 3600 * 10**6)}}
+        for name, hours in {"a1": 9, "a2": 5, "b1": 7, "b2": 6}.items()
+    ]
+
+
+def test_a_pod_without_an_attempt_has_a_simulated_preemption_and_then_its_rows_have_each_start(browser):
+    more = [a_node("a"), a_node("b"), *create_victims(), a_pod("high", cpu="4", priority=9), a_pod("low", cpu="4")]
+    cluster, address = a_cluster(nodes=0, pods=0, bound=0, name="why", more=more), "/c/why/pods/default/high/"
+    starts = "default/b1 started 7h ago, default/b2 started 6h ago"
+    rejected = load_rejected(browser, address)
+    assert rejected["preemption"] == (
+        "Simulated preemption, if the pod were tried now: evict `default/b1` and `default/b2` from `b`. "
+        "That node beat `a` with top victims that have run for less time."
+    )
+    assert rejected["nodes"][1]["preemption"] == f"Would evict default/b1 and default/b2; would free 4 cpu; {starts}"
+    assert load_rejected(browser, "/c/why/pods/default/low/")["preemption"].endswith(": it helps on no node.")
+    services.cycle_step(cluster.pk)
+    assert "preemption" not in load_rejected(browser, address)
+    assert load_rows(browser, browser.get(address))["nodes"][1]["preemption"]["text"] == f"will free 4 cpu; {starts}"
+
+
+def test_a_real_schedulers_attempt_has_a_simulated_preemption(admin_client):
+    feed = Feed(nodes=[a_node("a"), a_node("b")])
+    feed.put(*create_victims())
+    feed.put(high := a_pod("high", cpu="4", priority=9))
+    feed.put(failing(high))
+    admin_client.defaults["SERVER_NAME"] = "localhost"
+    rejected = load_rejected(admin_client, "/c/prod/pods/default/high/")
+    assert rejected["preemption"].startswith("Simulated preemption: evict `default/b1` and `default/b2` from `b`. That")
+    assert "; would free 4 cpu; " in rejected["nodes"][1]["preemption"]
+
+
+def test_changed_nodes_are_named_and_rejected_ones_have_their_instance_type(browser):
+    typed = a_node("typed", **{"node.kubernetes.io/instance-type": "m5.xlarge"})
+    cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[typed, a_pod("big", cpu="9")])
+    address = "/c/why/pods/default/big/"
+
+    def try_again():
+        services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 400_000_000)
+        services.cycle_step(cluster.pk)
+        return browser.get(address)
+
+    services.cycle_step(cluster.pk)
+    assert "Changed since" not in try_again().text
+    [found] = load_rejected(browser, address, q="m5.")["nodes"]
+    assert (found["node"], found["instance_type"]) == ("typed", "m5.xlarge")
+    services.objects_apply(cluster.pk, [a_node("typed", cpu="16"), a_node("new")])
+    page = try_again()
+    assert "<code>typed</code>: Insufficient cpu → not rejected" in page.text
+    assert page.context["changed_nodes"][1:] == ["`new`: did not exist → Insufficient cpu"]
