@@ -165,11 +165,9 @@ def test_the_lesson_has_the_scores_and_draws_of_the_classic_demo(classic):
 
 
 def test_a_weight_of_ten_thousand_flattens_neither_a_comparison_nor_a_nodes_history(classic):
-    page = Client(SERVER_NAME="localhost").get("/c/classic/pods/shop/web-6/", {"vs": "node-b3"})
-    bars = page.context["bars"]
-    assert bars.shortened == ("NodePreferAvoidPodsPriority",)
-    assert min(bar.width for bar in bars.bars) > 2
-    assert [bar.text for bar in bars.bars if bar.kind != "less"] == ["52", "+100000", "100043"]
+    page = Client(SERVER_NAME="localhost").get("/c/classic/pods/shop/web-6/cycles/1/comparison/", {"vs": "node-b3"})
+    points = {part["algorithm"]: part["points"] for part in page.context["versus"]["parts"]}
+    assert points["NodePreferAvoidPodsPriority"] == 100_000
     classic.refresh_from_db()
     best, worse = (
         summarize_recent_cycles(load_recent_cycles(classic), node).bars[0] for node in ("node-a1", "node-a2")
