@@ -102,6 +102,7 @@ def _check_page(browser: Browser, url: str) -> Iterator[str]:
 def _check_step(browser: Browser, server: Server) -> Iterator[str]:
     tour = Board(server, "tour")
     branch = tour.send("branch", seq=tour.get("position.json", to="start").json()["at"])
+    server.request("GET", "/")  # takes the branch's message, which the next browser would show
     yield from _check_page(browser, server.site + branch["address"])
     browser.evaluate("document.querySelector('.transport .button-primary').click()")
     if not _wait_for(browser, _HAS_STEPPED):
