@@ -33,6 +33,8 @@ def test_the_drawer_and_a_form_edit_the_moment_on_screen_and_other_tabs_follow(v
     assert page.url.endswith("/c/tour/")
     expect(other.locator("#status-details")).to_contain_text("Add: early. operator went back to make it.")
     assert list_cordoned() == []
+    expect(page.locator("#status-sentence")).to_contain_text("would no longer be preempted")
+    page.wait_for_load_state()
     press_and_wait(page, "s")
     expect(page.locator("#status-details")).to_contain_text("The edit “Cordon: node-a3” is repeated.")
 
