@@ -1,7 +1,7 @@
 """Indexes what a cluster's objects reveal: their ages, owners and dependents, and what was reported about them."""
 
 from collections import defaultdict
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import cached_property
 from itertools import islice
 from typing import Any, TypeVar, cast
@@ -13,13 +13,14 @@ from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import Report, ReportIndex, list_conditions
 from scheduler.analysis.workloads import SERVING_KINDS, WorkloadSummary, find_top_owner, summarize_workloads
 from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
-from scheduler.engine.explain.unknown import has_described
+from scheduler.engine.explain.unknown import is_described
 from scheduler.engine.formatting import age, strip_controls
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Opaque, Pod, VolumeAttachment, Workload, kind_of
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.kinds import get_kind
-from scheduler.engine.objects.pods import is_active
+from scheduler.engine.objects.pods import is_active, is_unassigned
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.families import Family, get_families
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import iter_claim_names
@@ -44,6 +45,10 @@ def get_created_us(value: KubernetesObject) -> int | None:
 def is_from_cluster(pod: Pod) -> bool:
     """Return whether a real API server created the pod. Only a server sets the QoS class."""
     return bool(pod.status and pod.status.qos_class)
+
+
+def _is_inactive(pod: Pod) -> bool:
+    return not is_active(pod)
 
 
 def quote(report: Report) -> str:
@@ -77,7 +82,7 @@ class Evidence:
     @cached_property
     def now_us(self) -> int:
         """When the cluster was last seen: the newest time in the input. Simulated time does not count."""
-        pending = (pod for pod in self.state.pods.values() if not pod.node_name and is_from_cluster(pod))
+        pending = filter(is_from_cluster, self.state.cluster.select("Pod", is_unassigned))
         times = [self._observed_us, self.state.start_us, self.reports.newest_us, *map(get_created_us, pending)]
         return max(filter(None, [*times, parse_time(self.state.settings.get_coverage().read_at)]), default=0)
 
@@ -116,6 +121,17 @@ class Evidence:
             self._remembered[key] = compute()
         return cast(T, self._remembered[key])
 
+    def recall(self, name: str, summary: WorkloadSummary, compute: Callable[[], T], inputs: object = None) -> T:
+        """Return the result of `compute` for one of `workloads`, which a related state may have computed already.
+
+        `inputs` must stand for all that `compute` reads besides the workload's own objects.
+        """
+        return self._families[summary.key].recall(lambda family: compute(), (summary, inputs), name)
+
+    @cached_property
+    def _families(self) -> Mapping[ObjectKey, Family]:
+        return get_families(self.state).by_owner
+
     def get_node(self, name: str) -> Node | None:
         return cast(Node | None, self.state.cluster.get("Node", "", name))
 
@@ -136,18 +152,21 @@ class Evidence:
         state = self.state
         if get_kind("Pod").resource in state.settings.get_coverage().lists:
             return False
-        return len(state.pods) == 1 or not any(state.objects("Node")) or has_described(state.pods.values())
+        return len(state.pods) == 1 or not any(state.objects("Node")) or bool(state.cluster.select("Pod", is_described))
+
+    @cached_property
+    def _inactive_pods(self) -> list[Pod]:
+        return self.state.cluster.select("Pod", _is_inactive)
 
     @cached_property
     def terminating(self) -> list[Pod]:
-        return [pod for pod in self.state.pods.values() if pod.is_terminating and pod.node_name and not pod.is_finished]
+        return [pod for pod in self._inactive_pods if pod.is_terminating and pod.node_name and not pod.is_finished]
 
     @cached_property
     def inactive(self) -> dict[ObjectKey, list[Pod]]:
         """The finished and terminating pods of each top-level owner, oldest first."""
         groups: dict[ObjectKey, list[Pod]] = {}
-        pods = (pod for pod in self.state.pods.values() if not is_active(pod))
-        for pod in sorted(pods, key=lambda pod: get_created_us(pod) or 0):
+        for pod in sorted(self._inactive_pods, key=lambda pod: get_created_us(pod) or 0):
             groups.setdefault(self.find_owner(pod), []).append(pod)
         return groups
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable
 from copy import deepcopy
+from functools import cache, partial
 from typing import Literal
 
 import msgspec
@@ -43,6 +44,7 @@ class Preparation:
         pods: Iterable[Pod] | None = None,
     ) -> None:
         self._state, self._change = state, change
+        self._knows_limit_ranges = cache(partial(_knows_limit_ranges, state))
         self.samples = choose_samples(state.pods.values() if pods is None else pods)
         self.injected: set[ObjectKey] = set()
         self.sidecars: dict[str, str] = {}
@@ -92,8 +94,7 @@ class Preparation:
         if injection.is_resized(pod) and injection.requests_more(pod, expected):
             text = f"{pod.key} was resized in place. A replacement gets its template's requests."
             self.caveats.append(Caveat.assumption("resized-pod", text, subject=get_key("Pod", pod)))
-        knows_ranges = bool(state.list_namespace("LimitRange", namespace)) or is_listed(state, "LimitRange", namespace)
-        pod = injection.reset_resources(pod, expected, knows_limit_ranges=knows_ranges)
+        pod = injection.reset_resources(pod, expected, knows_limit_ranges=self._knows_limit_ranges(namespace))
         additions = injection.find_injected(pod, expected)
         if owner[0] == "DaemonSet":  # its controller pins each pod to a node by affinity
             additions.pop("affinity", None)
@@ -107,6 +108,10 @@ class Preparation:
         if expected is None or injection.requests_more(pod, expected):
             text = "Its pods request more than its template does, so new pods may be larger."
             self.workload_caveats[top] = Caveat.unknown("larger-pods", text)
+
+
+def _knows_limit_ranges(state: Simulation, namespace: str) -> bool:
+    return bool(state.list_namespace("LimitRange", namespace)) or is_listed(state, "LimitRange", namespace)
 
 
 def choose_samples(pods: Iterable[Pod]) -> dict[ObjectKey, Pod]:

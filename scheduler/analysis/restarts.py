@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
-from typing import cast
+from typing import NamedTuple, cast
 
 from msgspec import to_builtins
 from msgspec.structs import replace
@@ -14,6 +14,7 @@ from scheduler.analysis.preparation import choose_samples
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod, find_obstacle, find_top_owner
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.cluster.affinity_terms import get_valid_terms
+from scheduler.engine.cluster.incremental import select_in_order
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.controllers.daemons import eligible_nodes
@@ -79,12 +80,30 @@ def list_changed_nodes(before: Simulation, after: Simulation) -> list[tuple[Node
 
 def list_overcommitted(state: SimulationState, node: Node, resources: Iterable[str]) -> list[str]:
     """Name those of the resources that a node has less of than its pods request."""
-    pods, allocatable, names = state.cluster.pods_on(node.name), node_allocatable(node), []
-    for name in resources:
-        requested = len(pods) if name == "pods" else sum([info.requests.get(name, 0) for info in pods])
-        if requested > allocatable.get(name, 0):
-            names.append("pod slots" if name == "pods" else name)
-    return names
+    info, allocatable = state.cluster.infos.get(node.name), node_allocatable(node)
+    requested = {**info.sum_requests(), "pods": len(info.pods)} if info else {}
+    lacking = (name for name in resources if requested.get(name, 0) > allocatable.get(name, 0))
+    return ["pod slots" if name == "pods" else name for name in lacking]
+
+
+class _HardRules(NamedTuple):
+    """The topology keys of a pod's hard spread constraints, and of its required affinity and anti-affinity."""
+
+    spread_keys: tuple[str, ...]
+    term_keys: tuple[str, ...] = ()
+    needs_pods: bool = False
+
+
+def _read_hard_rules(pod: Pod) -> _HardRules | None:
+    spread, affinity = pod.spec.topology_spread_constraints or (), pod.spec.affinity
+    if not (spread or affinity) or not pod.node_name:
+        return None
+    spread_keys = tuple([rule.topology_key for rule in spread if rule.when_unsatisfiable == "DoNotSchedule"])
+    if not affinity or not (affinity.pod_affinity or affinity.pod_anti_affinity):
+        return _HardRules(spread_keys) if spread_keys else None
+    terms = get_valid_terms(PodInfo(pod))
+    term_keys = tuple([term.key for term in (*terms.required, *terms.required_anti)])
+    return _HardRules(spread_keys, term_keys, needs_pods=bool(terms.required))
 
 
 class _Change:
@@ -175,12 +194,7 @@ class _Change:
                 if controller_of(pod) == key and pod.node_name and not is_daemon(pod)
             ]
         if self._changed_labels or self._departed:
-            pods += [
-                pod
-                for pod in self.after.pods.values()
-                if (pod.spec.affinity or pod.spec.topology_spread_constraints) and pod.node_name
-                if self._depends_on_change(pod)
-            ]
+            pods += self._list_dependent_pods()
         groups = defaultdict[ObjectKey, dict[str, Pod]](dict)
         for pod in pods:
             old, owner = self.before.pod(pod.key), controller_of(pod)
@@ -212,21 +226,20 @@ class _Change:
         gone = [old for old, new in pairs if old and old.node_name and (not new or new.node_name != old.node_name)]
         return [PodInfo(pod) for pod in {controller_of(pod) or pod.key: pod for pod in gone}.values()]
 
-    def _depends_on_change(self, pod: Pod) -> bool:
-        spread = pod.spec.topology_spread_constraints or ()
-        if any(
-            rule.when_unsatisfiable == "DoNotSchedule" and rule.topology_key in self._changed_labels for rule in spread
-        ):
-            return True
-        affinity = pod.spec.affinity
-        if not affinity or not (affinity.pod_affinity or (affinity.pod_anti_affinity and self.nodes)):
-            return False
-        terms = get_valid_terms(PodInfo(pod))
-        if self.nodes and any(term.key in self._changed_labels for term in (*terms.required, *terms.required_anti)):
-            return True
+    def _list_dependent_pods(self) -> list[Pod]:
+        """Return the running pods with a hard rule about a changed topology, or about a pod that has left."""
+        pods, dependent = self.after.pods, dict[str, None]()
+        for rules, keys in self.after.cluster.group_keys("Pod", _read_hard_rules).items():
+            if not self._changed_labels.isdisjoint((*rules.spread_keys, *(rules.term_keys if self.nodes else ()))):
+                dependent |= dict.fromkeys(keys)
+            elif rules.needs_pods and self._departed:
+                dependent |= dict.fromkeys(key for key in keys if self._has_lost_partner(pods[key]))
+        return [pods[key] for key in select_in_order(pods, dependent)] if dependent else []
+
+    def _has_lost_partner(self, pod: Pod) -> bool:
         return any(
             term.matches(other, get_namespace_labels(self.after, namespace_of(other.pod)))
-            for term in terms.required
+            for term in get_valid_terms(PodInfo(pod)).required
             for other in self._departed
         )
 

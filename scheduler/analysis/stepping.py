@@ -29,10 +29,12 @@ from scheduler.engine.events import (
 )
 from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT
-from scheduler.engine.simulation.dispatch import run_due
+from scheduler.engine.simulation.dispatch import iterate_due
 from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.families import Family, get_families
 from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
@@ -158,10 +160,15 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     ending = Ending(trial, lambda timer: timer.action == "reconcile")
     while ending.find_next_us(trial) is not None and trial.seq < last_seq:
         trial.clock.now_us = trial.work.next_us() or trial.now_us
-        run_due(trial)
-        if any(map(is_visible, trial.take_emitted())):
+        if _has_visible_work(trial):
             return _start_controllers(state, facts, held)
     return []
+
+
+def _has_visible_work(trial: Simulation) -> bool:
+    """Run the controllers that are due, until one makes a visible change."""
+    is_found = any(any(map(is_visible, trial.take_emitted())) for _ in iterate_due(trial))
+    return is_found or any(map(is_visible, trial.take_emitted()))
 
 
 def force_controllers(state: Simulation, load_facts: LoadFacts, *, wakes_autoscalers: bool) -> list[Event]:
@@ -173,9 +180,10 @@ def force_controllers(state: Simulation, load_facts: LoadFacts, *, wakes_autosca
 
 def _list_held(state: Simulation, facts: SnapshotFacts) -> list[ObjectKey]:
     held: list[ObjectKey] = []
+    families = get_families(state).by_owner
     for key, summary in summarize_workloads(state).items():
         is_still_stuck = key in facts.stuck and facts.stuck[key] == _read_inputs(state, summary)
-        if is_still_stuck or not _is_controllable(summary):
+        if is_still_stuck or summary.is_too_large or not families[key].recall(_is_controllable):
             held += summary.members
     return held
 
@@ -224,12 +232,12 @@ def _has_undeclared_autoscaler(state: Simulation) -> bool:
     return autoscaling.mode == "declared" and not all(declared[key] for key in detect_autoscalers(state))
 
 
-def _is_controllable(summary: WorkloadSummary) -> bool:
+def _is_controllable(family: Family) -> bool:
     """Return whether a simulated controller can create the workload's pods, and would recognize those that exist."""
-    if summary.is_too_large or not summary.has_template:
+    if not WorkloadSummary(family.key, family.members).has_template:
         return False
-    owners = filter(None, map(controller_of, summary.pods))
-    return all(owner in summary.members and get_kind(owner[0]).owns_pods for owner in owners)
+    owners = filter(None, map(controller_of, filter(is_active, family.pods)))
+    return all(owner in family.members and get_kind(owner[0]).owns_pods for owner in owners)
 
 
 def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:

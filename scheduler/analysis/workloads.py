@@ -2,14 +2,16 @@
 
 import itertools
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Container, Hashable, Iterable
 from dataclasses import dataclass, field
-from typing import Any, Literal, Self, cast
+from functools import partial
+from typing import Any, Literal, Self, TypeVar, cast
 
 import msgspec
 
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.rejections import Denied, Rejected, RejectionCode, get_rejection_code
+from scheduler.engine.cluster.incremental import select_in_order
 from scheduler.engine.controllers.creation import (
     MAX_PODS,
     admit_claim,
@@ -19,14 +21,13 @@ from scheduler.engine.controllers.creation import (
     list_claim_templates,
     spec_of,
 )
-from scheduler.engine.controllers.daemons import eligible_nodes, list_eligible_nodes
+from scheduler.engine.controllers.daemons import list_eligible_nodes, select_eligible_nodes
 from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.unknown import has_described
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import (
-    KINDS,
     KubernetesObject,
     ObjectKey,
     Pod,
@@ -35,16 +36,21 @@ from scheduler.engine.objects import (
     decode,
     get_kind,
     kind_of,
-    select_kinds,
 )
 from scheduler.engine.objects.base import OwnerReference, get_controller, get_key, namespace_of, read_field
-from scheduler.engine.objects.pods import is_active, is_node_bound, is_static, is_stopping
+from scheduler.engine.objects.pods import is_active, is_node_bound, is_static, is_stopping, is_unassigned
 from scheduler.engine.objects.uniteddeployment import REVISION_LABEL, get_subset_name, is_reserved
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.dispatch import find_denial
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.objects import list_nodes, owners_of
-from scheduler.engine.state.owners import MANAGED, controller_of, guess_deployment
+from scheduler.engine.state.families import WORKLOAD_KINDS as WORKLOAD_KINDS
+from scheduler.engine.state.families import Family, find_pod_owners, find_starting_owners, get_families
+from scheduler.engine.state.objects import owners_of
+from scheduler.engine.state.owner_chains import find_object as find_object
+from scheduler.engine.state.owner_chains import find_top_owner as find_top_owner
+from scheduler.engine.state.owner_chains import list_owners as list_owners
+from scheduler.engine.state.owner_chains import look_up_object
+from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
@@ -52,11 +58,11 @@ from scheduler.engine.workloads.daemon_template import get_target_node, pod_temp
 from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION
 from scheduler.engine.workloads.job import count_wanted_pods
 
-WORKLOAD_KINDS = select_kinds(lambda kind: kind.is_simulated or (kind.is_workload and not kind.owns_pods))
-"""The kinds whose pods Podium can create. A CronJob has no controller here, but its Job does."""
 SERVING_KINDS = ("Deployment", "StatefulSet", "AdvancedStatefulSet", "CloneSet", "UnitedDeployment")
 """The kinds that users scale to run a service."""
+_FAILURE_CONDITIONS = "ReplicaFailure", "FailedScale"
 _NO_KEY = ("", "", "")
+_T = TypeVar("_T")
 
 
 @dataclass
@@ -122,35 +128,13 @@ class WorkloadSummary:
     def reported_failure(self) -> str:
         """The real controller's message about pods that it could not create."""
         for one in self.members.values():
-            if isinstance(one, Workload) and (condition := one.find_condition("ReplicaFailure", "FailedScale")):
+            if isinstance(one, Workload) and (condition := one.find_condition(*_FAILURE_CONDITIONS)):
                 return str(condition.get("message") or condition["type"])
         return ""
 
 
-def list_owners(state: SimulationState, key: ObjectKey, earlier: SimulationState | None = None) -> list[ObjectKey]:
-    """Return `key`, its controller, that one's controller, and so on. The last need not be in the state.
-
-    Objects that `state` lacks are looked up in `earlier`. A static pod has no owners: its Node is no workload.
-    """
-    chain: list[ObjectKey] = []
-    while key not in chain:
-        chain.append(key)
-        if (found := _look_up(state, key, earlier)) is None:
-            if (guess := guess_deployment(key)) and _look_up(state, guess, earlier):
-                key = guess
-        elif (owner := get_controller(found)) and not (isinstance(found, Pod) and is_static(found)):
-            key = kind_of(owner.api_version, owner.kind), key[1], owner.name
-            if key[0] not in KINDS and not _look_up(state, key, earlier) and find_object(state, (key[0], "", key[2])):
-                key = key[0], "", key[2]
-    return chain
-
-
-def find_object(state: SimulationState, key: ObjectKey) -> KubernetesObject | None:
-    """Return the object with this key, or None. A cluster-scoped custom resource is stored under "default"."""
-    if key[1] or key[0] in KINDS:
-        return state.cluster.get(*key)
-    found = state.cluster.get(key[0], "default", key[2])
-    return None if found is None or found.namespace else found
+def reports_failure(workload: KubernetesObject) -> bool:
+    return isinstance(workload, Workload) and bool(workload.find_condition(*_FAILURE_CONDITIONS))
 
 
 def get_workload(state: SimulationState, key: ObjectKey) -> AnyWorkload | None:
@@ -159,20 +143,10 @@ def get_workload(state: SimulationState, key: ObjectKey) -> AnyWorkload | None:
     return workload if isinstance(workload, AnyWorkload) else None
 
 
-def _look_up(state: SimulationState, key: ObjectKey, earlier: SimulationState | None) -> KubernetesObject | None:
-    found = find_object(state, key)
-    return find_object(earlier, key) if found is None and earlier is not None else found
-
-
-def find_top_owner(state: SimulationState, key: ObjectKey, earlier: SimulationState | None = None) -> ObjectKey:
-    """Return the workload that an object belongs to. It may be `key` itself, or an object that is not in the state."""
-    return list_owners(state, key, earlier)[-1]
-
-
 def find_controller(state: SimulationState, key: ObjectKey, earlier: SimulationState | None = None) -> ObjectKey:
     """Return the highest simulated workload from `key` upwards, such as one ReplicaSet of an Argo Rollout."""
     for owner in list_owners(state, key, earlier)[1:]:
-        if owner[0] not in MANAGED or _look_up(state, owner, earlier) is None:
+        if owner[0] not in MANAGED or look_up_object(state, owner, earlier) is None:
             break
         key = owner
     return key
@@ -215,35 +189,52 @@ def is_workload(owner: ObjectKey) -> bool:
 
 def list_pending_pods(state: SimulationState) -> list[Pod]:
     """Return the pods that wait for a node. A Terminating one does not."""
-    return [pod for pod in state.pods.values() if not pod.node_name and is_active(pod)]
+    return list(filter(is_active, state.cluster.select("Pod", is_unassigned)))
 
 
 def summarize_workloads(state: SimulationState, namespace: str = "") -> dict[ObjectKey, WorkloadSummary]:
-    """Group workloads and pods, or those of `namespace`, by top-level owner. A bare pod is its own workload."""
+    """Group workloads and pods, or those of `namespace`, by top-level owner. A bare pod is its own workload.
 
-    def list_objects(kind: str) -> Iterable[KubernetesObject]:
-        return state.list_namespace(kind, namespace) if namespace else state.objects(kind)
+    Do not modify the summaries, which related states share.
+    """
+    families: Iterable[Family] = get_families(state).by_owner.values()
+    if namespace:
+        related = (family for family in families if family.key[1] in ("", namespace))
+        families = [family if family.key[1] else _select_namespace(family, namespace) for family in related]
+    summaries = _recall_counts(state, families, _summarize_family, find_starting_owners(state))
+    return {summary.key: summary for summary in summaries if summary.members or summary.pods}
 
-    members: defaultdict[ObjectKey, dict[ObjectKey, KubernetesObject]] = defaultdict(dict)
-    pods: defaultdict[ObjectKey, list[Pod]] = defaultdict(list)
-    for kind in WORKLOAD_KINDS:
-        for one in list_objects(kind):
-            members[find_top_owner(state, get_key(kind, one))][get_key(kind, one)] = one
-    owners: dict[tuple[str | None, OwnerReference], ObjectKey] = {}
-    for pod in filter(is_active, cast("Iterable[Pod]", list_objects("Pod"))):
-        if (owner := get_controller(pod)) is None or owner.kind == "Pod" or is_static(pod):
-            top = find_top_owner(state, get_key("Pod", pod))
-        elif (top := owners.get((pod.metadata.namespace, owner), _NO_KEY)) is _NO_KEY:
-            top = owners[pod.metadata.namespace, owner] = find_top_owner(state, get_key("Pod", pod))
-        pods[top].append(pod)
-    summaries = {key: WorkloadSummary(key, members[key], pods[key]) for key in dict.fromkeys([*members, *pods])}
-    for summary in summaries.values():
-        _count_running(state, summary)
-        tops = {key: one for key, one in summary.members.items() if controller_of(one) not in summary.members}
-        summary.desired = (
-            sum(count_desired(state, key[0], one) for key, one in tops.items()) if tops else len(summary.pods)
-        )
-    return summaries
+
+def _select_namespace(family: Family, namespace: str) -> Family:
+    part = Family(family.key)
+    part.members = {key: member for key, member in family.members.items() if key[1] == namespace}
+    part.pods = [pod for pod in family.pods if namespace_of(pod) == namespace]
+    return part
+
+
+def _recall_counts(
+    state: SimulationState,
+    families: Iterable[Family],
+    compute: Callable[[SimulationState, Family], _T],
+    uncached: Container[ObjectKey],
+    name: Hashable = None,
+) -> list[_T]:
+    """Return the result for each family. It is reused unless its owner is in `uncached`, or nodes change its count."""
+    nodes = state.cluster.get_version("Node"), state.ignored_workloads
+    bound, name = partial(compute, state), name or compute
+    return [
+        bound(family) if family.key in uncached else family.recall(bound, nodes if family.is_node_bound else None, name)
+        for family in families
+    ]
+
+
+def _summarize_family(state: SimulationState, family: Family) -> WorkloadSummary:
+    members = family.members
+    summary = WorkloadSummary(family.key, members, list(filter(is_active, family.pods)))
+    _count_running(state, summary)
+    tops = [(key[0], member) for key, member in members.items() if controller_of(member) not in members]
+    summary.desired = sum(count_desired(state, *top) for top in tops) if tops else len(summary.pods)
+    return summary
 
 
 def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummary:
@@ -265,15 +256,37 @@ def count_all_replicas(state: SimulationState, lost: Collection[str] = ()) -> di
     """Summarize every controller that has pods or wants some. Pods on the `lost` nodes do not run.
 
     An operator's workloads stay apart, so that spare replicas of one cannot hide the loss of another.
+    Do not modify the summaries, which related states share.
     """
-    groups: dict[ObjectKey, list[Pod]] = {
-        find_controller(state, get_key(kind, workload)): [] for kind in MANAGED for workload in state.objects(kind)
-    }
+    on_lost_nodes = (info.pod for node in lost for info in state.cluster.pods_on(node))
+    uncached = find_starting_owners(state) | find_pod_owners(state, on_lost_nodes)
+    families = get_families(state).by_owner.values()
+    if lost:  # they also count for a DaemonSet that has no pod there
+        uncached.update(family.key for family in families if family.is_node_bound)
+    by_first: defaultdict[str, dict[str, WorkloadSummary]] = defaultdict(dict)
+    for counts in _recall_counts(state, families, partial(_count_family, lost=lost), uncached, _count_family):
+        for kind, key, summary in counts:
+            by_first[kind][key] = summary
+    firsts = ((by_first[kind], state.cluster.objects[kind]) for kind in (*MANAGED, "Pod") if kind in by_first)
+    summaries = [by_key[key] for by_key, objects in firsts for key in select_in_order(objects, by_key)]
+    return {summary.key: summary for summary in summaries}
+
+
+def _count_family(
+    state: SimulationState, family: Family, lost: Collection[str]
+) -> list[tuple[str, str, WorkloadSummary]]:
+    """Summarize a family's controllers, each with the kind and `namespace/name` of its first workload or else pod."""
+    groups: dict[ObjectKey, tuple[str, str, list[Pod]]] = {}
+    for key in family.members:
+        if key[0] in MANAGED:
+            groups.setdefault(find_controller(state, key), (key[0], f"{key[1]}/{key[2]}", []))
     controllers = ControllerFinder(state)
-    for pod in filter(is_active, state.pods.values()):
-        groups.setdefault(controllers.find(pod), []).append(pod)
-    summaries = (count_replicas(state, key, pods, lost=lost) for key, pods in groups.items())
-    return {summary.key: summary for summary in summaries if summary.pods or summary.desired}
+    for pod in filter(is_active, family.pods):
+        if (key := controllers.find(pod)) not in groups:
+            groups[key] = "Pod", pod.key, []
+        groups[key][2].append(pod)
+    counts = ((kind, name, count_replicas(state, key, pods, lost=lost)) for key, (kind, name, pods) in groups.items())
+    return [(kind, name, summary) for kind, name, summary in counts if summary.pods or summary.desired]
 
 
 def count_replicas(
@@ -346,7 +359,7 @@ def count_desired(state: SimulationState, kind: str, workload: KubernetesObject)
     if read_status_count(status, "desiredNumberScheduled") or not spec.get("template"):
         return read_status_count(status, "desiredNumberScheduled")
     try:
-        return len(eligible_nodes(spec["template"], list_nodes(state)))
+        return len(select_eligible_nodes(state, spec["template"]))
     except Invalid:
         return 1
 

@@ -9,7 +9,7 @@ import msgspec
 from scheduler.analysis.causes import Progress, RootCause
 from scheduler.analysis.evidence import Evidence
 from scheduler.analysis.workloads import WorkloadSummary, list_owners
-from scheduler.diagnosis.containers import trace_assigned, trace_pod_resize
+from scheduler.diagnosis.containers import awaits_resize, trace_assigned, trace_pod_resize
 from scheduler.diagnosis.creation import (
     trace_cron_job,
     trace_failed_job,
@@ -22,7 +22,7 @@ from scheduler.diagnosis.exits import find_crash
 from scheduler.diagnosis.failures import trace_failures
 from scheduler.diagnosis.findings import Audit, Symptom, convert_problem, group_symptoms
 from scheduler.diagnosis.notes import list_notes
-from scheduler.diagnosis.objects import trace_object
+from scheduler.diagnosis.objects import may_fall_short, trace_object
 from scheduler.diagnosis.problems import Problem, ProblemFinder
 from scheduler.diagnosis.rollouts import list_held_rollouts, trace_revision
 from scheduler.diagnosis.scope import count_checked, list_lacking
@@ -110,15 +110,23 @@ def _names_missing_node(evidence: Evidence, pod: Pod) -> bool:
     return pod.status is None and bool(pod.node_name) and is_active(pod) and evidence.get_node(pod.node_name) is None
 
 
+def _may_be_symptom(pod: Pod) -> bool:
+    return pod.status is None or _has_restarted(pod) or awaits_resize(pod)
+
+
+def _has_restarted(pod: Pod) -> bool:
+    return pod.status is not None and any(status.restart_count for status in pod.status.container_statuses or ())
+
+
 def _list_pod_symptoms(evidence: Evidence, listed: set[str]) -> Iterator[Symptom]:
     """Yield the pods that workloads do not count as lacking: ready but crashing, not resized, failed or terminating."""
     has_nodes = any(evidence.state.objects("Node"))
-    for pod in evidence.state.pods.values():
+    for pod in evidence.state.cluster.select("Pod", _may_be_symptom):
         if has_nodes and pod.key not in listed and _names_missing_node(evidence, pod):
             yield _build_symptom(evidence, [pod], "not-started", trace_assigned(evidence, pod))
         if pod.status is None or pod.key in listed or not is_active(pod):
             continue
-        if any(status.restart_count for status in pod.status.container_statuses or ()) and find_crash(evidence, pod):
+        if _has_restarted(pod) and find_crash(evidence, pod):
             yield _build_symptom(evidence, [pod], "restarting", trace_assigned(evidence, pod))
         elif cause := trace_pod_resize(evidence, pod):
             yield _build_symptom(evidence, [pod], "not resized", cause)
@@ -163,7 +171,7 @@ def _list_object_symptoms(evidence: Evidence, known: list[Symptom]) -> Iterator[
         for owner in _list_involved(evidence, symptom)
     }
     for kind in state.cluster.objects:
-        for value in state.objects(kind) if kind not in ("Pod", "Event") else ():
+        for value in state.cluster.select(kind, may_fall_short) if kind not in ("Pod", "Event") else ():
             key = identify(kind, value)
             if (
                 isinstance(value, Opaque)

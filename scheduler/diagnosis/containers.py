@@ -199,10 +199,14 @@ def _attribute_to_image(evidence: Evidence, pod: Pod, report: Report, cause: Roo
     return replace(cause, origin=("Image", namespace, image), variant=kind)
 
 
+def awaits_resize(pod: Pod) -> bool:
+    conditions = (pod.status and pod.status.conditions) or ()
+    return any(condition.type == "PodResizePending" and condition.status == "True" for condition in conditions)
+
+
 def trace_pod_resize(evidence: Evidence, pod: Pod) -> RootCause | None:
     """Return why a pod's in-place resize has not been applied, or None if none is pending."""
-    conditions = (pod.status and pod.status.conditions) or ()
-    if not any(condition.type == "PodResizePending" and condition.status == "True" for condition in conditions):
+    if not awaits_resize(pod):
         return None
     pending, key = find_condition(pod, "PodResizePending"), get_key("Pod", pod)
     assert pending is not None

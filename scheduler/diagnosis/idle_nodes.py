@@ -92,9 +92,8 @@ def _measure_nodes(evidence: Evidence) -> dict[str, float]:
 
 def _measure_requests(evidence: Evidence, node: Node) -> float:
     """Return the requested share of the node's CPU or memory, whichever is higher."""
-    requests = [info.requests for info in evidence.state.cluster.pods_on(node.name)]
-    allocatable = node_allocatable(node)
-    return max(sum(pod.get(name, 0) for pod in requests) / (allocatable.get(name) or 1) for name in ("cpu", "memory"))
+    requests, allocatable = evidence.state.cluster.infos[node.name].sum_requests(), node_allocatable(node)
+    return max(requests.get(name, 0) / (allocatable.get(name) or 1) for name in ("cpu", "memory"))
 
 
 def _list_movable(evidence: Evidence, full: set[str], empty: list[Node]) -> Iterator[ObjectKey]:

@@ -79,11 +79,12 @@ def trace_unavailable(evidence: Evidence, node: Node) -> RootCause | None:
 
 def trace_health(evidence: Evidence, node: Node) -> RootCause | None:
     """Return the cause in a node's conditions, or None if they are healthy."""
-    ready = find_condition(node, "Ready")
+    conditions = list_conditions(node)
+    ready = next((condition for condition in conditions if condition.type == "Ready"), None)
     if ready and ready.status != "True":
         return _trace_unready(evidence, node, ready)
     key = _get_node_key(node)
-    for condition in list_conditions(node):
+    for condition in conditions:
         if condition.type in NODE_CONDITIONS and condition.status == "True":
             advice = f"{NODE_CONDITIONS[condition.type]} The node takes pods again when the condition clears."
             title, path = f"{format_key(key)} has {condition.type}", tuple(_list_warnings(evidence, key))

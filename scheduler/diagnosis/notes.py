@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from itertools import chain
 from typing import cast
 
@@ -33,10 +34,10 @@ from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.disruption import KIND, PodIndex, list_budgets
+from scheduler.engine.state.disruption import KIND, PodIndex, compute_all_statuses
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.values.taints import first_untolerated, format_taint
-from scheduler.fixes.budgets import count_budget
+from scheduler.fixes.budgets import read_budget_counts
 
 _MAX_EXPLAINED = 3
 _BLOCKS_REMOVAL = ("pdb", "PodDisruptionBudget", "do-not-disrupt")
@@ -59,6 +60,7 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
     """Yield the workloads that run, but not where their rules suggest. Only the first few are explained in full."""
     nodes, explained = list_nodes(evidence.state), Counter[str]()
     reserved = [node for node in nodes if any(map(_is_reservation, node.taints))]
+    inputs = evidence.state.cluster.get_version("Node"), evidence.state.settings.behavior.is_classic
     for key, summary in evidence.workloads.items():
         note = None
         with suppress(Invalid):
@@ -68,8 +70,9 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
                 )
             elif key[0] == "DaemonSet":
                 note = _check_daemon_set(summary, nodes, reserved)
-            elif len(summary.pods) > 1 and not summary.pending:
-                note = _check_spread(evidence, summary, nodes) or _check_single_node(evidence, summary, nodes)
+            elif len(summary.pods) == summary.scheduled > 1:
+                check = partial(_check_nodes, evidence, summary, nodes)
+                note = _check_selectors(evidence, summary) or evidence.recall("placement", summary, check, inputs)
         if note is None:
             continue
         explained[note.code] += 1
@@ -138,12 +141,24 @@ def _describe_selection(pod: Pod) -> tuple[str, str]:
     return f"No node matches {join_words(rules)}.", "Label the nodes on which it should run, or correct its selector."
 
 
-def _check_spread(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node]) -> RootCause | None:
-    """Return a note if a workload's rule selects no pod, or its replicas are closer together than a rule asks."""
-    key, pod = summary.key, evidence.state.adapt_pod(summary.pods[0])
+def _check_selectors(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
+    """Return a note if a workload's rule selects no pod."""
+    pod = summary.pods[0]
+    if not (pod.spec.affinity or pod.spec.topology_spread_constraints):
+        return None
     if idle := join_sentences(*find_idle_selectors(evidence.state, pod)):
         advice = "Make the rule's labelSelector match the pods' labels."
-        return build_note("idle-selector", key, "has a rule without effect", idle, advice)
+        return build_note("idle-selector", summary.key, "has a rule without effect", idle, advice)
+    return None
+
+
+def _check_nodes(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node]) -> RootCause | None:
+    return _check_spread(evidence, summary, nodes) or _check_single_node(evidence, summary, nodes)
+
+
+def _check_spread(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node]) -> RootCause | None:
+    """Return a note if a workload's replicas are closer together than a rule asks."""
+    key, pod = summary.key, evidence.state.adapt_pod(summary.pods[0])
     anti_affinity = pod.spec.affinity.pod_anti_affinity if pod.spec.affinity else None
     skews = {term.topology_key: 1 for term in list_affinity_terms(anti_affinity)}
     skews |= {rule.topology_key: rule.max_skew for rule in pod.spec.topology_spread_constraints or ()}
@@ -225,8 +240,8 @@ def _list_cron_job_notes(evidence: Evidence) -> Iterator[RootCause]:
 def _list_drain_notes(evidence: Evidence) -> Iterator[RootCause]:
     """Yield the budgets and pods that would block a drain or keep an autoscaler from removing a node."""
     state, index = evidence.state, PodIndex(evidence.state)
-    for budget in list_budgets(state):
-        healthy, required, expected = count_budget(state, budget, index)
+    for budget, status in compute_all_statuses(state):
+        healthy, required, expected = read_budget_counts(status)
         if healthy != expected or not 0 < expected <= required:
             continue
         nodes = (evidence.get_node(pod.node_name) for pod in index.select(budget))

@@ -17,10 +17,17 @@ from scheduler.engine.objects import (
     Opaque,
     PersistentVolume,
     PersistentVolumeClaim,
+    PodDisruptionBudget,
     VolumeAttachment,
+    Workload,
 )
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.karpenter import NodeClaim, NodeClass, NodePool
+
+
+def may_fall_short(value: KubernetesObject) -> bool:
+    """Return whether `trace_object` needs to see an object. Workloads and budgets matter only if being deleted."""
+    return not isinstance(value, Workload | PodDisruptionBudget) or bool(value.metadata.deletion_timestamp)
 
 
 def trace_object(evidence: Evidence, key: ObjectKey, value: KubernetesObject) -> RootCause | None:

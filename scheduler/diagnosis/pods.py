@@ -63,7 +63,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError
 from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
 from scheduler.engine.explain.pending.text import describe_pending
-from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_described
 from scheduler.engine.formatting import count, join_sentences, join_words, list_names, strip_markup
 from scheduler.engine.framework.reasons import Reason, ReasonCode, decode_fit_error
 from scheduler.engine.objects import ObjectKey, Pod
@@ -349,8 +349,8 @@ class Diagnoser:
 
     @cached_property
     def _is_cluster_described(self) -> bool:
-        placed = (pod for pod in self.state.pods.values() if pod.node_name)
-        return has_described(self.state.objects("Node")) or has_described(placed)
+        pods: list[Pod] = self.state.cluster.select("Pod", is_described)
+        return bool(self.state.cluster.select("Node", is_described)) or any(pod.node_name for pod in pods)
 
     def diagnose(self, pod: Pod, cycle: Cycle | None = None) -> Diagnosis:
         """Diagnose a pod that `needs_diagnosis` or that the simulation has bound. `cycle` is its finished attempt."""

@@ -20,7 +20,10 @@ from scheduler.analysis.settling import list_busy_workloads
 from scheduler.analysis.subsets import divide_missing
 from scheduler.analysis.withdrawn_pods import restore_withdrawn_pod
 from scheduler.analysis.workloads import (
+    WORKLOAD_KINDS,
     WorkloadSummary,
+    find_top_owner,
+    reports_failure,
     summarize_workloads,
 )
 from scheduler.diagnosis.creation import trace_inaction, trace_rejection
@@ -29,9 +32,11 @@ from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome, needs_diagno
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.families import find_pod_owners
 
 _UNFINISHED = Diagnosis(
     Outcome.UNKNOWN,
@@ -180,9 +185,11 @@ class ProblemFinder:
         """
         settled = summarize_workloads(self.run.after) if self.expandable else {}
         expanded = {summary.key: settled.get(summary.key, summary) for summary in self.expandable}
+        suspects = self._find_suspects() | expanded.keys()
         problems = [
             problem
             for key, summary in self.evidence.workloads.items()
+            if key in suspects or summary.missing or not summary.pods
             for problem in self._diagnose_workload(summary, expanded.get(key))
         ]
         for key, error in (forbidden or {}).items():
@@ -196,6 +203,16 @@ class ProblemFinder:
                 found = Diagnosis(Outcome.UNKNOWN, "Unknown: its pods are not simulated", describe_gaps(resource, gaps))
                 problems.append(Problem(identify_manifest(resource), 0, 1, found, 1))
         return sorted(problems, key=_rank)
+
+    def _find_suspects(self) -> set[ObjectKey]:
+        """Return the top-level owners that have a pod to diagnose or a victim, or that report a failure."""
+        state = self.simulation
+        pods = [*state.cluster.select("Pod", needs_diagnosis), *filter(None, map(state.pod, self._preempted))]
+        owners = find_pod_owners(state, pods)
+        for kind in WORKLOAD_KINDS:
+            failing = state.cluster.select(kind, reports_failure)
+            owners.update(find_top_owner(state, get_key(kind, workload)) for workload in failing)
+        return owners
 
     def _diagnose_workload(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> Iterator[Problem]:
         ready, summary = summary.ready, expanded or summary

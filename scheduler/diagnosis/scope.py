@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from scheduler.analysis.coverage import describe_custom_gaps, list_unchecked_kinds
 from scheduler.analysis.evidence import Evidence
 from scheduler.analysis.workloads import find_object, is_workload
-from scheduler.engine.explain.unknown import has_described
+from scheduler.engine.explain.unknown import is_described
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.kinds import KINDS, get_kind
@@ -55,8 +55,8 @@ def list_lacking(evidence: Evidence, state: Simulation) -> list[str]:
         ("Event", "events"),
         ("PodDisruptionBudget", "poddisruptionbudgets.policy"),
     ):
-        is_described = kind == "Event" and has_described(state.pods.values())  # a description has its pod's Events
-        if resource not in coverage.lists and not any(state.objects(kind)) and not is_described:
+        is_shown = kind == "Event" and state.cluster.select("Pod", is_described)  # a description has its pod's Events
+        if resource not in coverage.lists and not any(state.objects(kind)) and not is_shown:
             lacking.append(resource)
     lacking += [kind.resource for kind in list_unchecked_kinds(state) if not kind.pod_annotation]
     owners = {key[0] for key in evidence.workloads if key[0] != "Node" and not find_object(state, key)}

@@ -10,7 +10,7 @@ from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.formatting import count, list_names
 from scheduler.engine.framework.fixes.change import Path
-from scheduler.engine.objects import Opaque, Pod, PodDisruptionBudget, get_kind
+from scheduler.engine.objects import Opaque, Pod, PodDisruptionBudget, PodDisruptionBudgetStatus, get_kind
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.workloads import AnyWorkload
@@ -54,7 +54,10 @@ def count_budget(
     state: SimulationState, budget: PodDisruptionBudget, index: PodIndex | None = None
 ) -> tuple[int, int, int]:
     """Return the numbers of a budget's pods that are healthy, that must stay healthy, and that should exist."""
-    status = compute_status(state, budget, index or PodIndex(state))
+    return read_budget_counts(compute_status(state, budget, index or PodIndex(state)))
+
+
+def read_budget_counts(status: PodDisruptionBudgetStatus) -> tuple[int, int, int]:
     healthy, required, expected = (
         read_field(value, int, 0) for value in (status.current_healthy, status.desired_healthy, status.expected_pods)
     )

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from functools import cached_property
+from itertools import product
 from typing import Any
 
 from msgspec.structs import replace
@@ -23,12 +24,12 @@ from scheduler.analysis.workloads import (
 from scheduler.engine.cluster.pod_groups import get_group, list_grouped_pods
 from scheduler.engine.commands import CancelScenario, CompleteDeletions, UpdateObject
 from scheduler.engine.errors import Refused
-from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_unsupported
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, is_described, is_unsupported
 from scheduler.engine.formatting import count, join_words, list_some
 from scheduler.engine.framework.fixes.change import Clone
 from scheduler.engine.labels import label_selector
-from scheduler.engine.objects import ObjectKey, Pod, Workload, get_kind, merge_patch
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, Workload, get_kind, merge_patch
+from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs, build_autoscaler_commands
 from scheduler.engine.simulation.simulation import Simulation
@@ -172,7 +173,7 @@ class Baseline:
         self.caveats += preparation.caveats
         self.workload_caveats |= preparation.workload_caveats
         self.injected, self.sidecars = preparation.injected, preparation.sidecars
-        state.ignored_workloads = frozenset(self._find_uncontrollable(preparation.samples))
+        state.ignored_workloads = frozenset(self._find_uncontrollable())
         settings = state.settings
         if self.autoscalers or inputs.no_autoscaler:
             settings = settings.change_autoscaling(mode="detected" if self.is_autoscaled else "off")
@@ -202,27 +203,28 @@ class Baseline:
         stored = self.amended.get(key) or (self.source.get_manifest(key) if self.source.cluster.get(*key) else {})
         return merge_patch(stored, self.state.get_manifest(key))
 
-    def _find_uncontrollable(self, samples: dict[ObjectKey, Pod]) -> set[ObjectKey]:
+    def _find_uncontrollable(self) -> set[ObjectKey]:
         """Return the workloads whose controllers must stay off: they lack a template, or would duplicate their pods."""
-        state, found = self.state, set[ObjectKey]()
+        cluster = self.state.cluster
+        ignored = {get_key(kind, workload) for kind in MANAGED for workload in cluster.select(kind, _lacks_template)}
+        pod_owners = cluster.group_keys("Pod", _get_active_controller)
+        indirect = {kind for kind in MANAGED if not get_kind(kind).owns_pods}
+        ignored.update(key for key in pod_owners if key[0] in indirect and isinstance(cluster.get(*key), Workload))
         orphans: defaultdict[str, list[Pod]] = defaultdict(list)
-        for pod in filter(is_orphan, state.pods.values()):
-            orphans[pod.namespace or "default"].append(pod)
-        with_pods = {find_controller(state, owner) for owner in samples}
-        for kind in MANAGED:
-            for one in state.objects(kind):
-                key = get_key(kind, one)
-                if isinstance(one, Workload) and (
-                    not one.spec.template or (not get_kind(kind).owns_pods and key in samples)
-                ):
-                    found.add(key)
-                elif isinstance(one, Workload) and is_orphan(one) and key not in with_pods:
-                    selector = label_selector(one.pod_selector)
-                    if any(is_active(pod) and selector.matches(pod.labels) for pod in orphans[key[1]]):
-                        found.add(key)
-                        text = "Pods without an owner reference match its selector."
-                        self.workload_caveats[key] = Caveat.unknown("orphans-match", text)
-        return found
+        for pod in cluster.select("Pod", _is_active_orphan):
+            orphans[namespace_of(pod)].append(pod)
+        with_pods = {find_controller(self.state, owner) for owner in pod_owners if owner[1] in orphans}
+        for kind, namespace in product(MANAGED, orphans):
+            for workload in filter(is_orphan, cluster.list_namespace(kind, namespace)):
+                key = get_key(kind, workload)
+                if not isinstance(workload, Workload) or key in ignored or key in with_pods:
+                    continue
+                selector = label_selector(workload.pod_selector)
+                if any(selector.matches(pod.labels) for pod in orphans[namespace]):
+                    ignored.add(key)
+                    text = "Pods without an owner reference match its selector."
+                    self.workload_caveats[key] = Caveat.unknown("orphans-match", text)
+        return ignored
 
     @cached_property
     def _reports(self) -> ReportIndex:
@@ -257,7 +259,7 @@ class Baseline:
         source, state, run = self.source, self.state, self.run
         if run.stop or run.is_exhausted:
             yield run.explain_cut("The cluster did not settle")
-        if has_described(source.objects("Node")) or has_described(source.pods.values()):
+        if any(source.cluster.select(kind, is_described) for kind in ("Node", "Pod")):
             yield Caveat.unknown("described-input", f"{DESCRIBE_OMITS}. Use kubectl get -o json.")
         if groups := list_some(_list_undecided_groups(state, self._reports)):
             yield Caveat.unknown("pod-group", f"Where the Pending pods of the group {groups} go is not simulated.")
@@ -294,6 +296,18 @@ def _list_undecided_groups(state: Simulation, reports: ReportIndex) -> list[str]
     pending = (pod for pod in list_grouped_pods(state.cluster.objects) if not pod.node_name)
     undecided = (pod for pod in pending if is_unsupported(state.last_message(pod.key)))
     return sorted({get_group(pod).name for pod in undecided if not reports.find_scheduling_failure(pod)})
+
+
+def _lacks_template(workload: KubernetesObject) -> bool:
+    return isinstance(workload, Workload) and not workload.spec.template
+
+
+def _get_active_controller(pod: Pod) -> ObjectKey | None:
+    return controller_of(pod) if is_active(pod) else None
+
+
+def _is_active_orphan(pod: Pod) -> bool:
+    return is_orphan(pod) and is_active(pod)
 
 
 def _get_replicas(workload: object) -> int:

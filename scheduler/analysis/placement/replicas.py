@@ -10,11 +10,14 @@ from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.families import get_families
 
 
 def list_owned_pods(state: Simulation, key: ObjectKey) -> list[Pod]:
     """Return the active pods that an object owns, directly or not."""
-    return [pod for pod in _list_active(state, key[1]) if key in list_owners(state, get_key("Pod", pod))]
+    family = get_families(state).find(key)
+    pods = filter(is_active, family.pods) if family else _list_active(state, key[1])
+    return [pod for pod in pods if namespace_of(pod) == key[1] and key in list_owners(state, get_key("Pod", pod))]
 
 
 def list_replicas(state: Simulation, pod: Pod) -> list[Pod]:

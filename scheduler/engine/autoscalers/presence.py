@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
-from typing import cast
 
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, read_field
@@ -20,20 +19,33 @@ _IMAGES = {
 
 def list_own_pods(state: SimulationState, autoscaler: ObjectKey) -> list[Pod]:
     """Return the pods that run the autoscaler. One that the cloud provider manages has none."""
-    return [
-        pod
-        for pod in state.pods.values()
-        if any(_is_own_image(autoscaler, container.image) for container in pod.spec.containers or ()) and is_active(pod)
-    ]
+    pods = state.cluster.select("Pod", _runs_autoscaler)
+    return [pod for pod in pods if _has_own_image(autoscaler, pod) and is_active(pod)]
+
+
+def _runs_autoscaler(pod: Pod) -> bool:
+    return any(identify_autoscaler(container.image or "") for container in pod.spec.containers or ())
+
+
+def _has_own_image(autoscaler: ObjectKey, pod: Pod) -> bool:
+    return any(_is_own_image(autoscaler, container.image) for container in pod.spec.containers or ())
 
 
 def list_own_containers(state: SimulationState, autoscaler: ObjectKey) -> Iterator[tuple[Workload, Manifest]]:
     """Yield each Deployment that runs the autoscaler, with the container of its template that does."""
-    for deployment in cast(list[Workload], state.objects("Deployment")):
-        spec = read_field((deployment.spec.template or {}).get("spec"), Manifest, {})
-        for container in read_field(spec.get("containers"), list[Manifest], []):
+    for deployment in state.cluster.select("Deployment", _deploys_autoscaler):
+        for container in _list_containers(deployment):
             if _is_own_image(autoscaler, str(container.get("image"))):
                 yield deployment, container
+
+
+def _deploys_autoscaler(deployment: Workload) -> bool:
+    return any(identify_autoscaler(str(container.get("image"))) for container in _list_containers(deployment))
+
+
+def _list_containers(deployment: Workload) -> list[Manifest]:
+    spec = read_field((deployment.spec.template or {}).get("spec"), Manifest, {})
+    return read_field(spec.get("containers"), list[Manifest], [])
 
 
 def explain_stopped(state: SimulationState, autoscaler: ObjectKey) -> str:
@@ -51,6 +63,7 @@ def is_unavailable(state: SimulationState, labels: Mapping[str, str]) -> bool:
     return any(labels.get(label) == value for label, value in state.settings.get_autoscaling().unavailable)
 
 
+@lru_cache(maxsize=8192)
 def identify_autoscaler(image: str) -> str:
     """Return the name of the autoscaler that an image runs, or ""."""
     return next((autoscaler[2] for autoscaler in _IMAGES if _is_own_image(autoscaler, image)), "")

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from copy import copy
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, cast
 
+from scheduler.engine.cluster.incremental import Difference
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import NOTHING, Selector, label_selector
 from scheduler.engine.labels.index import SelectorIndex
@@ -17,6 +18,7 @@ from scheduler.engine.objects.pods import get_readiness
 KIND = "PodDisruptionBudget"
 _MAX_LABEL_SETS = 1024
 _WORKLOAD_KINDS = frozenset(select_kinds(lambda kind: kind.is_simulated))
+BUDGET_INPUTS = (KIND, "Pod", *sorted(_WORKLOAD_KINDS))
 
 
 def compile_selector(budget: PodDisruptionBudget) -> Selector:
@@ -130,3 +132,22 @@ class BudgetIndex:
         other.covered = {key: pods.copy() for key, pods in self.covered.items()}
         other.outdated = set(self.outdated)
         return other
+
+
+def update_budget_indexes(
+    earlier: Mapping[str, BudgetIndex], differences: Mapping[str, Difference]
+) -> Mapping[str, BudgetIndex]:
+    """Return the indexes by namespace after these changes, without those that must be rebuilt."""
+    indexes = dict(earlier)
+    for kind, difference in differences.items() if earlier else ():
+        for old, new in difference.iterate_pairs():
+            namespace = namespace_of(cast(KubernetesObject, old or new))
+            index = indexes.get(namespace)
+            if index is None or not index.depends_on(kind, old, new):
+                continue
+            if index is earlier[namespace]:
+                index = indexes[namespace] = index.copy()
+            may_have_moved = kind == KIND and old and new and old.metadata is not new.metadata
+            if may_have_moved or not index.update(old, new):
+                del indexes[namespace]
+    return indexes

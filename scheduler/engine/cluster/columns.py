@@ -74,7 +74,7 @@ class Columns:
 
     def __getstate__(self) -> dict[str, Any]:
         """Pickle without the caches, which refer to the columns weakly."""
-        return {name: value for name, value in self.__dict__.items() if name not in ("memo", "domains")}
+        return {name: value for name, value in self.__dict__.items() if name not in ("memo", "domains", "_census")}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         self.__dict__.update(state)
@@ -341,6 +341,7 @@ class Columns:
             copy.name_hashes = self.name_hashes
         copy._owned = set()
         copy._start_logs(keep)
+        copy._census = self._census.fork()
         return copy
 
     def detach(self) -> None:

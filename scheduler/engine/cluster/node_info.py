@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.pod_info import HostPort, PodInfo
@@ -16,7 +16,7 @@ class NodeInfo:
     the last pod into the gap. `ports` is a set: removing one pod frees a port even if another pod uses the same one.
     """
 
-    __slots__ = ("epoch", "name", "node", "pods", "ports")
+    __slots__ = ("_requests", "epoch", "name", "node", "pods", "ports")
 
     def __init__(self, name: str, node: Node | None = None, epoch: int = 0) -> None:
         self.name = name
@@ -24,6 +24,17 @@ class NodeInfo:
         self.pods: list[PodInfo] = []
         self.ports: set[HostPort] = set()
         self.epoch = epoch
+        self._requests: dict[str, int] | None = None
+
+    def sum_requests(self) -> Mapping[str, int]:
+        """Return what the pods request together, by resource. Do not modify it."""
+        if self._requests is None:
+            totals: dict[str, int] = {}
+            for pod in self.pods:
+                for name, amount in pod.requests.items():
+                    totals[name] = totals.get(name, 0) + amount
+            self._requests = totals
+        return self._requests
 
     def clone(self, epoch: int = 0) -> NodeInfo:
         copy = NodeInfo(self.name, self.node, epoch)
@@ -32,12 +43,14 @@ class NodeInfo:
         return copy
 
     def add(self, pod: PodInfo) -> None:
+        self._requests = None
         self.pods.append(pod)
         self.ports.update(pod.ports)
 
     def remove(self, pod: PodInfo) -> None:
         """Remove a pod and free its host ports. Raise ValueError if it is not on this node."""
         place = self._place_of(pod)
+        self._requests = None
         last = self.pods.pop()
         if place < len(self.pods):
             self.pods[place] = last
@@ -53,6 +66,7 @@ class NodeInfo:
 
     def adapt_pods(self, is_classic: bool) -> list[tuple[PodInfo, PodInfo]]:
         """Apply `adapt_pod` to each pod, and return the (old, new) pairs of those that changed."""
+        self._requests = None
         before, self.pods = self.pods, [adapt_pod(pod, is_classic) for pod in self.pods]
         changed = [(old, new) for old, new in zip(before, self.pods, strict=True) if old is not new]
         if changed:

@@ -22,23 +22,36 @@ MAX_VALUES = 200_000
 
 
 @dataclass(slots=True)
-class _LabelIndex:
-    """Node names by the value of one label. It lacks the changes of `unread` nodes, and those after `position`."""
+class _Sightings:
+    """Node names by the value of one label, and the pods that were last `read` on each node. Entries are only added."""
 
-    position: int = -1
     nodes: dict[str, set[str]] = field(default_factory=dict)
+    read: dict[str, list[PodInfo]] = field(default_factory=dict)
+
+
+@dataclass(slots=True)
+class _LabelIndex:
+    """The `sightings` of one label. They may lack the changes of `unread` nodes, and those after `position`."""
+
+    sightings: _Sightings
+    position: int = -1
     unread: set[str] = field(default_factory=set)
-    removed_nodes: int = 0
 
 
 class PodLabelIndex:
     """An index from pod labels to the nodes that have, or once had, such a pod.
 
-    Keys are indexed on first use.
+    Keys are indexed on first use. Forks share what they have seen, because a surplus node changes no count.
     """
 
     def __init__(self) -> None:
         self._indexes: dict[str, _LabelIndex] = {}
+        self._shared: dict[str, _Sightings] = {}
+
+    def fork(self) -> PodLabelIndex:
+        other = PodLabelIndex()
+        other._shared = self._shared
+        return other
 
     def count(
         self, columns: Columns, key: Key, pods: Callable[[int], Iterable[PodInfo]], selector: Selector = EVERYTHING
@@ -55,13 +68,11 @@ class PodLabelIndex:
 
     def hand_over(self, old: Columns, new: Columns) -> PodLabelIndex:
         """Move the entries to a new index for `new`, which has been made from `old` by adding or removing nodes."""
-        other = PodLabelIndex()
+        other = self.fork()
         indexes, self._indexes = self._indexes, {}
-        removed = len(old.row_of.keys() - new.row_of.keys()) if indexes else 0
         for label, index in indexes.items():
             changed = old.pod_log.since(index.position)
-            index.removed_nodes += removed
-            if changed is not None and index.removed_nodes <= new.size:
+            if changed is not None:
                 index.unread.update([old.nodes[row].name for row in changed])
                 index.position, other._indexes[label] = 0, index
         return other
@@ -69,17 +80,21 @@ class PodLabelIndex:
     def _update_index(
         self, columns: Columns, label: str, pods: Callable[[int], Iterable[PodInfo]]
     ) -> dict[str, set[str]]:
-        index = self._indexes.get(label) or _LabelIndex()
+        index, sightings = self._indexes.get(label), self._shared.get(label)
+        if sightings is None or len(sightings.nodes) > MAX_VALUES or len(sightings.read) > 2 * columns.size:
+            sightings = self._shared[label] = _Sightings()
+        if index is None or index.sightings is not sightings:
+            index = _LabelIndex(sightings)
         changed = columns.pod_log.since(index.position)
-        if changed is None or len(index.nodes) > MAX_VALUES:
-            changed, index = list(range(columns.size)), _LabelIndex()
-        for row in _find_rows(columns, index.unread).union(changed):
-            name = columns.nodes[row].name
-            for pod in pods(row):
-                if (value := pod.labels.get(label)) is not None:
-                    index.nodes.setdefault(value, set()).add(name)
+        for row in range(columns.size) if changed is None else _find_rows(columns, index.unread).union(changed):
+            name, current = columns.nodes[row].name, pods(row)
+            if sightings.read.get(name) != current:
+                for pod in current:
+                    if (value := pod.labels.get(label)) is not None:
+                        sightings.nodes.setdefault(value, set()).add(name)
+                sightings.read[name] = list(current)
         index.position, index.unread, self._indexes[label] = columns.pod_log.position, set(), index
-        return index.nodes
+        return sightings.nodes
 
 
 def _find_rows(columns: Columns, names: Iterable[str]) -> set[int]:

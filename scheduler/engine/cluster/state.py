@@ -7,21 +7,31 @@ pods, nodes are reordered only when one is added or removed, and image counts ar
 from __future__ import annotations
 
 import weakref
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
-from functools import cached_property
-from typing import cast
+from dataclasses import dataclass
+from functools import cached_property, partial
+from itertools import count
+from typing import Any, TypeVar, cast
 
-from scheduler.engine.cluster.budget_index import KIND, BudgetIndex
+from scheduler.engine.cluster.budget_index import BUDGET_INPUTS, KIND, BudgetIndex, update_budget_indexes
 from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.dependents import DependentIndex
 from scheduler.engine.cluster.images import ImageStates
+from scheduler.engine.cluster.incremental import IncrementalCache, Update, regroup_keys
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import NodeTree
 from scheduler.engine.cluster.pod_info import PodInfo, intern_template
 from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.labels import Selector
+from scheduler.engine.labels.index import find_candidates
 from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, Node, Pod, PodDisruptionBudget
+from scheduler.engine.objects.base import namespace_of
+
+_T = TypeVar("_T")
+_Object = TypeVar("_Object", bound=KubernetesObject)
+_version_numbers = count(1)  # shared, so that two forks never give one number to different objects
 
 
 def object_key(kind: str, namespace: str, name: str) -> str:
@@ -36,6 +46,27 @@ def _arrange_columns(columns: Columns, rows: Sequence[NodeInfo], known: Containe
     for info in new:
         arranged.write_ports(arranged.row_of[info.name], len(info.ports))
     return arranged
+
+
+@dataclass(frozen=True, slots=True)
+class _LabelReader:
+    label: str
+
+    def __call__(self, value: KubernetesObject) -> str | None:
+        return value.labels.get(self.label)
+
+
+class _NamespaceIndex:
+    """The objects of one kind by namespace. A namespace is filled in before it is first read or written."""
+
+    def __init__(self, keys: Mapping[str, Sequence[str]]) -> None:
+        self._keys = keys
+        self._filled: dict[str, dict[str, KubernetesObject]] = {}
+
+    def get(self, namespace: str, objects: Mapping[str, KubernetesObject]) -> dict[str, KubernetesObject]:
+        if (filled := self._filled.get(namespace)) is None:
+            filled = self._filled[namespace] = {key: objects[key] for key in self._keys.get(namespace, ())}
+        return filled
 
 
 class _FirstColumns:
@@ -80,10 +111,11 @@ class ClusterState:
         self._shared: list[weakref.ref[Snapshot]] = []
         self._own_kinds: set[str] = set()
         self._versions: dict[str, int] = {}
+        self._derived = IncrementalCache()
         self._owns_images = True
         self._current: weakref.ref[Snapshot] | None = None
         self._glance: weakref.ref[Snapshot] | None = None
-        self._by_namespace: dict[str, dict[str, dict[str, KubernetesObject]]] = {}
+        self._by_namespace: dict[str, _NamespaceIndex] = {}
         self._budgets: dict[str, BudgetIndex] = {}
         self._shared_budgets: set[str] = set()
         self._cloned_position = 0
@@ -131,11 +163,12 @@ class ClusterState:
     def delete(self, kind: str, namespace: str, name: str) -> None:
         """Delete an object. Raise KeyError if it does not exist."""
         key = object_key(kind, namespace, name)
-        old = self._objects_for_writing(kind).pop(key)
+        objects = self._objects_for_writing(kind)
+        if kind in self._by_namespace:
+            del self._by_namespace[kind].get(namespace or "default", objects)[key]
+        old = objects.pop(key)
         if old.metadata.owner_references:
             self.dependents.replace(kind, old, None)
-        if kind in self._by_namespace:
-            del self._by_namespace[kind][namespace or "default"][key]
         if (namespace or "default") in self._budgets:
             self._update_budgets(kind, namespace or "default", old, None)
         if isinstance(old, Node):
@@ -151,11 +184,8 @@ class ClusterState:
         """Return a namespace's objects of one kind, in insertion order. The index is built on first use."""
         index = self._by_namespace.get(kind)
         if index is None:
-            index = {}
-            for key, one in self.objects.get(kind, {}).items():
-                index.setdefault(one.metadata.namespace or "default", {})[key] = one
-            self._by_namespace[kind] = index
-        return list(index.get(namespace, {}).values())
+            index = self._by_namespace[kind] = _NamespaceIndex(self.group_keys(kind, namespace_of))
+        return list(index.get(namespace, self.objects.get(kind, {})).values())
 
     def _put(self, kind: str, new: KubernetesObject) -> None:
         namespace = new.metadata.namespace or "default"
@@ -166,9 +196,46 @@ class ClusterState:
             self._update_budgets(kind, namespace, old, new)
         if new.metadata.owner_references is not (None if old is None else old.metadata.owner_references):
             self.dependents.replace(kind, old, new)
-        objects[key] = new
         if kind in self._by_namespace:
-            self._by_namespace[kind].setdefault(namespace, {})[key] = new
+            self._by_namespace[kind].get(namespace, objects)[key] = new
+        objects[key] = new
+
+    # --- what follows from the objects --------------------------------------------------------------------------------
+
+    def get_version(self, kind: str) -> int:
+        """Return a number that is equal in this cache and a fork only if their objects of this kind are the same."""
+        return self._versions.get(kind, 0)
+
+    def derive(self, name: Hashable, kinds: Iterable[str], empty: _T, update: Update[_T]) -> _T:
+        """Return a value that follows from the objects of these kinds; see `IncrementalCache`. Do not modify it."""
+        return self._derived.derive(name, self.objects, self._list_versions(kinds), empty, update)
+
+    def _list_versions(self, kinds: Iterable[str]) -> dict[str, int]:
+        return {kind: self.get_version(kind) for kind in kinds}
+
+    def group_keys(self, kind: str, classify: Callable[[Any], _T | None]) -> Mapping[_T, Sequence[str]]:
+        """Group the keys of a kind's objects, in insertion order. Those for which `classify` is None are left out.
+
+        Only changed objects are classified again, so pass the same function each time, which reads nothing else.
+        """
+        empty: Mapping[_T, Sequence[str]] = {}
+        return self.derive((kind, classify), [kind], empty, partial(regroup_keys, classify))
+
+    def select(self, kind: str, condition: Callable[[_Object], bool]) -> list[_Object]:
+        """Return the objects of a kind that meet a condition, which must suit `group_keys`, in insertion order."""
+        objects = cast("Mapping[str, _Object]", self.objects.get(kind, {}))
+        return [objects[key] for key in self.group_keys(kind, condition).get(True, ())]
+
+    def select_by_labels(self, kind: str, selector: Selector) -> list[KubernetesObject]:
+        """Return the objects of a kind that a selector matches, in all namespaces and in no particular order."""
+        objects = self.objects.get(kind, {})
+        keys = find_candidates(selector, lambda label: self.group_keys(kind, _LabelReader(label)))
+        candidates = objects.values() if keys is None else map(objects.__getitem__, dict.fromkeys(keys))
+        return [candidate for candidate in candidates if selector.matches(candidate.labels)]
+
+    def detach_derived(self) -> None:
+        """Stop sharing derived values, before most objects change in this fork alone."""
+        self._derived = IncrementalCache()
 
     # --- disruption budgets -------------------------------------------------------------------------------------------
 
@@ -181,6 +248,18 @@ class ClusterState:
                 index.count(cast(Pod, pod))
             self._budgets[namespace] = index
         return index
+
+    def share_budget_indexes(self) -> None:
+        """Offer the indexes to related caches, with their record of which statuses are right."""
+        indexes = {namespace: index.copy() for namespace, index in list(self._budgets.items())}
+        self._derived.put(BudgetIndex, self.objects, self._list_versions(BUDGET_INPUTS), indexes)
+
+    def take_budget_indexes(self) -> None:
+        """Use the indexes that a related cache has offered, in place of building them."""
+        empty: Mapping[str, BudgetIndex] = {}
+        indexes = self.derive(BudgetIndex, BUDGET_INPUTS, empty, update_budget_indexes)
+        self._budgets |= indexes
+        self._shared_budgets.update(indexes)
 
     def mark_budget_current(self, namespace: str, key: str) -> None:
         """Record that a budget's status is right, until its pods or their controllers change."""
@@ -306,7 +385,7 @@ class ClusterState:
 
     def _objects_for_writing(self, kind: str) -> dict[str, KubernetesObject]:
         self._prepare_write()
-        self._versions[kind] = self._versions.get(kind, 0) + 1
+        self._versions[kind] = next(_version_numbers)
         if kind not in self._own_kinds:
             self.objects[kind] = dict(self.objects.get(kind, {}))
             self._own_kinds.add(kind)

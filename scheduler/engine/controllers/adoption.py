@@ -11,28 +11,33 @@ import msgspec
 
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.state.objects import owners_of, update
-from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.owners import Owners, is_orphan
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.adoption import Candidate, Ownership, claim_workloads, remove_owner_reference
 from scheduler.engine.uniteddeployment.rendering import add_owner_reference
+from scheduler.engine.uniteddeployment.revisions import selector_of
 
 
 def compute_ownership(
     state: SimulationState, key: ObjectKey, ud: UnitedDeployment, owners: Owners
 ) -> Mapping[WorkloadKind, Ownership]:
     """Return the workloads that the UnitedDeployment would keep, adopt and release now, by kind. Raises Invalid."""
-    return {kind: claim_workloads(ud, _candidates(state, key, kind, owners)) for kind in WorkloadKind}
+    return {kind: claim_workloads(ud, _list_candidates(state, key, ud, kind, owners)) for kind in WorkloadKind}
 
 
-def _candidates(state: SimulationState, key: ObjectKey, kind: WorkloadKind, owners: Owners) -> Iterator[Candidate]:
-    for keys, is_owned in ((owners.of(key, kind.label), True), (owners.orphans(kind.label), False)):
-        for _, namespace, name in keys:
-            one = state.cluster.get(kind.label, namespace, name)
-            if one is not None:
-                is_deleting = one.metadata.deletion_timestamp is not None
-                yield Candidate(kind, namespace, name, one.uid, one.labels, is_owned, is_deleting, one)
+def _list_candidates(
+    state: SimulationState, key: ObjectKey, ud: UnitedDeployment, kind: WorkloadKind, owners: Owners
+) -> Iterator[Candidate]:
+    owned = filter(None, (state.cluster.get(*part) for part in owners.of(key, kind.label)))
+    orphans = filter(is_orphan, state.cluster.select_by_labels(kind.label, selector_of(ud)))
+    for workloads, is_owned in ((owned, True), (orphans, False)):
+        for workload in workloads:
+            is_deleting = workload.metadata.deletion_timestamp is not None
+            identity = namespace_of(workload), workload.name, workload.uid
+            yield Candidate(kind, *identity, workload.labels, is_owned, is_deleting, workload)
 
 
 def adopt_and_release(state: SimulationState, key: ObjectKey, ud: UnitedDeployment) -> Mapping[WorkloadKind, Ownership]:

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Container, Sequence
-from typing import Any, cast
+from dataclasses import dataclass, field
+from typing import Any
+
+import msgspec
 
 from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.creation import make_pod, spec_of
@@ -53,8 +56,15 @@ def list_eligible_nodes(state: SimulationState, key: ObjectKey, template: dict[s
     """
     cache = {} if state.owners is None else state.owners.eligible
     if key not in cache or cache[key][0] != template:
-        cache[key] = template, eligible_nodes(template, [cast(Node, one) for one in state.objects("Node")])
+        cache[key] = template, select_eligible_nodes(state, template)
     return cache[key][1]
+
+
+def select_eligible_nodes(state: SimulationState, template: dict[str, Any]) -> list[str]:
+    """Return the `eligible_nodes` of the whole cluster. A node that a related state had is not checked again."""
+    if not state.cluster.objects.get("Node"):
+        return []
+    return list(state.cluster.group_keys("Node", _NodeRules.from_template(template, HARD_EFFECTS)).get(True, ()))
 
 
 def eligible_nodes(
@@ -64,18 +74,30 @@ def eligible_nodes(
 
     nodeName, node affinity and taints with these `effects` are checked, but resources are not.
     """
-    if not nodes:
-        return []
-    tolerations = pod_template(template, "")["spec"]["tolerations"]
-    pod = decode_manifest(
-        "Pod", {"metadata": {"name": "daemon"}, "spec": {**template.get("spec", {}), "tolerations": tolerations}}
-    )
-    assert isinstance(pod, Pod)
-    affinity = RequiredNodeAffinity.of(pod)
-    return [
-        node.name
-        for node in nodes
-        if pod.node_name in ("", node.name)
-        and affinity.matches(node.name, node.labels)
-        and first_untolerated([one for one in node.taints if one.effect in effects], pod.spec.tolerations or ()) is None
-    ]
+    return [node.name for node in filter(_NodeRules.from_template(template, effects), nodes)] if nodes else []
+
+
+@dataclass(frozen=True, slots=True)
+class _NodeRules:
+    """Says whether a node should run a daemon pod. Pods with the same `signature` have the same rules."""
+
+    signature: bytes
+    pod: Pod = field(compare=False)
+    affinity: RequiredNodeAffinity = field(compare=False)
+    effects: Container[str] = field(compare=False)
+
+    @classmethod
+    def from_template(cls, template: dict[str, Any], effects: Container[str]) -> _NodeRules:
+        tolerations = pod_template(template, "")["spec"]["tolerations"]
+        pod = decode_manifest(
+            "Pod", {"metadata": {"name": "daemon"}, "spec": {**template.get("spec", {}), "tolerations": tolerations}}
+        )
+        assert isinstance(pod, Pod)
+        rules = pod.node_name, pod.spec.node_selector, pod.spec.affinity, pod.spec.tolerations
+        return cls(msgspec.json.encode(rules), pod, RequiredNodeAffinity.of(pod), effects)
+
+    def __call__(self, node: Node) -> bool:
+        if self.pod.node_name not in ("", node.name) or not self.affinity.matches(node.name, node.labels):
+            return False
+        taints = [taint for taint in node.taints if taint.effect in self.effects]
+        return first_untolerated(taints, self.pod.spec.tolerations or ()) is None

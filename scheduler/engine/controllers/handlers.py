@@ -8,6 +8,7 @@ from __future__ import annotations
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.kubelet import awaits_volume
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, UnitedDeployment, Workload
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active, is_stopping
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.queue.entry import UNSCHEDULABLE
@@ -27,10 +28,10 @@ def apply_controller_setting(state: SimulationState) -> None:
     if not state.settings.controllers:
         state.owners, state.work = None, Work()
     elif state.owners is None:
-        state.owners = Owners(state.cluster.objects)
-        for kind in MANAGED:
-            for value in state.objects(kind):
-                _queue_reconcile(state, (kind, value.namespace or "default", value.name))
+        state.owners = Owners.from_cluster(state.cluster)
+        due_us = state.owners.first_pass_us = state.now_us + max(state.settings.controller_us, 1)
+        keys = (get_key(kind, workload) for kind in MANAGED for workload in state.objects(kind))
+        state.work.reconciles.mark_all([key for key in keys if key not in state.ignored_workloads], due_us)
 
 
 def on_added(state: SimulationState, kind: str, new: KubernetesObject) -> None:

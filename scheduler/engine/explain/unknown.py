@@ -16,7 +16,11 @@ DESCRIBE_OMITS = "kubectl describe omits fields that decide scheduling, such as 
 
 def has_described(objects: Iterable[KubernetesObject]) -> bool:
     """Return whether any of these objects was imported from `kubectl describe` output."""
-    return any(one.annotations.get(SOURCE_KEY) == DESCRIBE_SOURCE for one in objects)
+    return any(map(is_described, objects))
+
+
+def is_described(value: KubernetesObject) -> bool:
+    return value.annotations.get(SOURCE_KEY) == DESCRIBE_SOURCE
 
 
 def uses_described(cycle: Cycle) -> bool:

@@ -207,6 +207,10 @@ def is_active(pod: Pod) -> bool:
     return pod.metadata.deletion_timestamp is None and not pod.is_finished
 
 
+def is_unassigned(pod: Pod) -> bool:
+    return not pod.spec.node_name
+
+
 def is_stopping(pod: Pod) -> bool:
     """Return whether the simulation has made the pod Terminating. Nothing removes one that a real cluster has."""
     return pod.metadata.deletion_timestamp is not None and DELETION_CAUSE in pod.annotations

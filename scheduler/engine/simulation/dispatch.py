@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from scheduler.engine.admission.rejections import Denied
@@ -17,6 +17,7 @@ from scheduler.engine.controllers.deletions import OPERATOR, replace_deleted_pod
 from scheduler.engine.controllers.deployments import reconcile_deployment
 from scheduler.engine.controllers.kubelet import start_pod
 from scheduler.engine.controllers.pod_autoscalers import keep_within_bounds, reconcile_autoscaler
+from scheduler.engine.controllers.resting import RestingWorkloads
 from scheduler.engine.controllers.sets import (
     reconcile_clone_set,
     reconcile_job,
@@ -31,7 +32,7 @@ from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state.autoscalers import KIND as POD_AUTOSCALER
-from scheduler.engine.state.disruption import sync_outdated_budgets
+from scheduler.engine.state.disruption import sync_all_budgets, sync_outdated_budgets
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
@@ -73,15 +74,38 @@ _AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {
 
 def run_due(state: SimulationState) -> None:
     """Mark the due pods ready, then run the due reconciles, so that controllers see current pod states."""
-    now_us = state.now_us
+    for _ in iterate_due(state):
+        pass
+
+
+def iterate_due(state: SimulationState) -> Iterator[ObjectKey]:
+    """Do `run_due`, and yield each workload whose controller has run. One at rest only gets its `Reconciled` event."""
+    now_us, due = state.now_us, state.work.reconciles
     while (pod := state.work.readying.first(now_us)) is not None:
         start_pod(state, state.pods[pod])
-    namespaces = set()
-    while (key := state.work.reconciles.first(now_us)) is not None:
-        _reconcile_after_parts(state, key)
+    is_first_pass = state.owners is not None and state.owners.first_pass_us == now_us
+    resting, namespaces = None, set()
+    while (key := due.first(now_us)) is not None:
         namespaces.add(key[1])
-    if namespaces:
+        if resting is None and (is_first_pass or _is_unread_daemon_set(state, key)):
+            resting = RestingWorkloads(state)
+        if resting is not None and resting.is_resting(key) and not _has_subset_parts(state, key):
+            state.emit(Reconciled(*key))
+            continue
+        seq = state.seq
+        _reconcile_after_parts(state, key)
+        if resting is not None:
+            resting.follow_reconcile(key, state.list_emitted_since(seq)[1:])
+        yield key
+    if namespaces and is_first_pass:
+        sync_all_budgets(state, namespaces)
+    elif namespaces:
         sync_outdated_budgets(state, namespaces)
+
+
+def _is_unread_daemon_set(state: SimulationState, key: ObjectKey) -> bool:
+    """Any change of a node wakes every DaemonSet, whose controller would first have to read a pod for each node."""
+    return key[0] == "DaemonSet" and state.owners is not None and not state.owners.has_pod_cache(key)
 
 
 def _reconcile_after_parts(state: SimulationState, key: ObjectKey) -> None:

@@ -48,6 +48,7 @@ class Masker:
             return state
         masked = fork_for_run(state)
         masked.is_masked = True
+        masked.cluster.detach_derived()
         for family in self._families.values():
             for kind, hidden in family.hidden:
                 masked.cluster.substitute(kind, hidden)

@@ -112,6 +112,14 @@ def sync_outdated_budgets(state: SimulationState, namespaces: Iterable[str]) -> 
             cluster.mark_budget_current(namespace, key)
 
 
+def sync_all_budgets(state: SimulationState, namespaces: Iterable[str]) -> None:
+    """Do `sync_outdated_budgets` for controllers that start. A status that was right in a related state is skipped."""
+    if state.cluster.objects.get(KIND):
+        state.cluster.take_budget_indexes()
+        sync_outdated_budgets(state, namespaces)
+        state.cluster.share_budget_indexes()
+
+
 def sync_simulated_budgets(state: SimulationState, namespace: str) -> None:
     """Update a namespace's budgets after a change that no reconcile follows. An imported status that applies stays."""
     if not state.has_grace_periods or not state.cluster.objects.get(KIND):
@@ -141,6 +149,17 @@ def compute_status(state: SimulationState, budget: PodDisruptionBudget, index: P
     for pod in index.select(budget):
         covered.count(pod)
     return _derive_status(state, budget, covered)
+
+
+def compute_all_statuses(state: SimulationState) -> list[tuple[PodDisruptionBudget, PodDisruptionBudgetStatus]]:
+    """Return each budget with the result of `compute_status`, without a scan of the pods that a related state had."""
+    cluster, budgets = state.cluster, list_budgets(state)
+    if not budgets:
+        return []
+    cluster.take_budget_indexes()
+    covered = [cluster.get_budget_index(namespace_of(budget)).covered[get_budget_key(budget)] for budget in budgets]
+    cluster.share_budget_indexes()
+    return [(budget, _derive_status(state, budget, pods)) for budget, pods in zip(budgets, covered, strict=True)]
 
 
 def _derive_status(state: SimulationState, budget: PodDisruptionBudget, pods: CoveredPods) -> PodDisruptionBudgetStatus:

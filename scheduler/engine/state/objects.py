@@ -38,7 +38,7 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.kinds import identify
-from scheduler.engine.objects.pods import uid_of
+from scheduler.engine.objects.pods import is_unassigned, uid_of
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE
 from scheduler.engine.state.garbage import names_owner
@@ -184,11 +184,11 @@ def sync_queue_with_profiles(state: SimulationState) -> None:
     """Update the queue after the profiles changed: add pending pods that gained a profile, and
     remove pods that lost it.
     """
-    for pod in list(state.pods.values()):
+    for pod in state.cluster.select("Pod", is_unassigned):
         queued, ours = state.queue.get(pod.key), has_matching_profile(state, pod)
         if queued is not None and not ours:
             state.control.remove(pod.key)
-        elif queued is None and ours and not pod.node_name and not pod.is_finished:
+        elif queued is None and ours and not pod.is_finished:
             state.control.add(pod)
 
 
@@ -336,7 +336,7 @@ def owners_of(state: SimulationState, namespace: str = "") -> Owners:
     if state.owners is not None:
         return state.owners
     if not namespace:
-        return Owners(state.cluster.objects)
+        return Owners.from_cluster(state.cluster)
     kinds = (kind for kind in state.cluster.objects if is_indexed(kind))
     return Owners({kind: {value.name: value for value in state.list_namespace(kind, namespace)} for kind in kinds})
 

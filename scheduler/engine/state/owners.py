@@ -8,6 +8,7 @@ from threading import Lock
 from typing import Any
 
 from scheduler.engine.cluster.dependents import CONTROLLED_KINDS
+from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, kind_of, select_kinds
 from scheduler.engine.objects.base import Manifest, get_controller, get_key
 from scheduler.engine.objects.uniteddeployment import WorkloadKind
@@ -51,11 +52,13 @@ class Owners:
 
     `eligible` maps each DaemonSet to its template and eligible nodes. It is cleared whenever a node changes.
     `current_sets` has the current ReplicaSet of each Deployment that has nothing to scale, and `replicas` the last pod
-    that was admitted for each workload.
+    that was admitted for each workload. `first_pass_us` is when controllers that start reconcile everything.
     """
 
     def __init__(self, objects: Mapping[str, Mapping[str, KubernetesObject]]) -> None:
         self._owned: dict[ObjectKey, dict[str, dict[ObjectKey, None]]] = {}
+        self._initial: dict[str, Mapping[ObjectKey, Sequence[str]]] = {}  # by kind; `_owned` overrides an owner
+        self.first_pass_us: int | None = None
         self._orphans: dict[str, dict[ObjectKey, None]] = {kind: {} for kind in sorted(_ADOPTABLE)}
         self._crews: dict[ObjectKey, dict[str, OwnedPodCache]] = {}
         self._inherited: dict[ObjectKey, dict[str, OwnedPodCache]] = {}  # the original's, copied on first use
@@ -69,6 +72,24 @@ class Owners:
                 for value in by_key.values():
                     self.add(kind, value)
 
+    @classmethod
+    def from_cluster(cls, cluster: ClusterState) -> Owners:
+        """Return the index of a cluster. Only what differs from the last related cluster is read."""
+        owners = cls({})
+        for kind in filter(is_indexed, cluster.objects):
+            owners._initial[kind] = cluster.group_keys(kind, controller_of)
+            if kind in _ADOPTABLE:
+                owners._orphans[kind] = {get_key(kind, orphan): None for orphan in cluster.select(kind, is_orphan)}
+        return owners
+
+    def _read_owned(self, owner: ObjectKey) -> dict[str, dict[ObjectKey, None]]:
+        if (owned := self._owned.get(owner)) is None:
+            start, owned = len(owner[1]) + 1, {}
+            for kind, groups in self._initial.items():
+                if keys := groups.get(owner):
+                    owned[kind] = {(kind, owner[1], key[start:]): None for key in keys}
+        return owned
+
     def add(self, kind: str, value: KubernetesObject) -> ObjectKey | None:
         """Index a new or updated object, and return its controller's key."""
         owner, key = controller_of(value), get_key(kind, value)
@@ -77,26 +98,27 @@ class Owners:
             if is_orphan(value):
                 self._orphans[kind][key] = None
         if owner is not None and kind in CONTROLLED_KINDS:
-            self._owned.setdefault(owner, {}).setdefault(kind, {})[key] = None
+            owned = self._owned[owner] = self._read_owned(owner)
+            owned.setdefault(kind, {})[key] = None
             self._invalidate(owner, kind, value.name)
         return owner
 
     def remove(self, kind: str, value: KubernetesObject) -> ObjectKey | None:
         owner, key = controller_of(value), get_key(kind, value)
         self._orphans.get(kind, {}).pop(key, None)
-        owned = self._owned.get(owner) if owner is not None else None
-        if owned is not None and owner is not None:
+        if owner is not None and (owned := self._read_owned(owner)):
+            self._owned[owner] = owned
             owned.get(kind, {}).pop(key, None)
             if not owned.get(kind, True):
                 del owned[kind]
-            if not owned:
+            if not owned and not any(owner in groups for groups in self._initial.values()):
                 del self._owned[owner]
             self._invalidate(owner, kind, value.name, gone=True)
         return owner
 
     def of(self, owner: ObjectKey, kind: str = "") -> Sequence[ObjectKey]:
         """Return the keys of the objects that `owner` controls, grouped by kind, or only those of `kind`."""
-        owned = self._owned.get(owner, {})
+        owned = self._read_owned(owner)
         return list(owned.get(kind, ())) if kind else [key for one in sorted(owned) for key in owned[one]]
 
     def orphans(self, kind: str) -> Sequence[ObjectKey]:
@@ -112,6 +134,9 @@ class Owners:
             pod_caches[label] = OwnedPodCache(owner, [name for _, _, name in self.of(owner, "Pod")])
         return pod_caches[label]
 
+    def has_pod_cache(self, owner: ObjectKey) -> bool:
+        return owner in self._crews
+
     def copy(self) -> Owners:
         """Return a copy of the index. The original must not change while the copy is in use."""
         copied = Owners({})
@@ -119,6 +144,7 @@ class Owners:
         copied._owned = {
             owner: {kind: dict(keys) for kind, keys in owned.items()} for owner, owned in self._owned.items()
         }
+        copied._initial, copied.first_pass_us = self._initial, self.first_pass_us
         copied._orphans = {kind: dict(keys) for kind, keys in self._orphans.items()}
         copied.current_sets, copied.replicas = self.current_sets, self.replicas
         return copied

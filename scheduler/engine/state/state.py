@@ -152,6 +152,10 @@ class SimulationState(ABC):
         self.apply(event)
         self._emitted.append(event)
 
+    def list_emitted_since(self, seq: int) -> list[Event]:
+        """Return the events after number `seq`, which must not have been taken yet."""
+        return self._emitted[len(self._emitted) - (self.seq - seq) :]
+
     @property
     def can_schedule(self) -> bool:
         """Whether a cycle is open or a pod can be popped."""

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import repeat
 from typing import Generic, TypeVar
 
 from scheduler.engine.objects import ObjectKey
@@ -39,6 +40,16 @@ class DueQueue(Generic[Key]):
             self._at[key] = (at_us, self._marks)
             heapq.heappush(self._heap, (at_us, self._marks, key))
 
+    def mark_all(self, keys: Sequence[Key], at_us: int) -> None:
+        """Do `mark` for each of these distinct keys."""
+        if self._at:
+            self.load(zip(keys, repeat(at_us)))
+            return
+        marks = range(self._marks + 1, self._marks + len(keys) + 1)
+        self._at = dict(zip(keys, zip(repeat(at_us), marks), strict=True))
+        self._heap = list(zip(repeat(at_us), marks, keys))
+        self._marks += len(keys)
+
     def remove(self, key: Key) -> None:
         self._at.pop(key, None)
 
@@ -48,9 +59,13 @@ class DueQueue(Generic[Key]):
         return held[0] if held is not None else None
 
     def next_us(self) -> int | None:
-        while self._heap and self._at.get(self._heap[0][2]) != self._heap[0][:2]:
-            heapq.heappop(self._heap)
-        return self._heap[0][0] if self._heap else None
+        heap = self._heap
+        while heap:
+            at_us, mark, key = heap[0]
+            if (held := self._at.get(key)) is not None and held[1] == mark:
+                return at_us
+            heapq.heappop(heap)
+        return None
 
     def first(self, now_us: int) -> Key | None:
         """Return the earliest key that is due by `now_us` without removing it, or None."""

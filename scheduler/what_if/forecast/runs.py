@@ -5,7 +5,6 @@ from collections.abc import Iterable, Sequence
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.autoscaling.review import Launch, list_launches
-from scheduler.analysis.preparation import choose_samples
 from scheduler.analysis.stepping import LoadFacts, force_controllers
 from scheduler.analysis.workloads import count_all_replicas, summarize_workloads
 from scheduler.engine.events import Event, ObjectDeleted, Reconciled
@@ -123,7 +122,7 @@ class UneditedBaseline(Baseline):
     def conclude(self) -> None:
         self.autoscalers = detect_autoscalers(self.state)
         self.is_autoscaled = bool(self.autoscalers) and self.state.settings.get_autoscaling().mode != "off"
-        self.state.ignored_workloads = frozenset(self._find_uncontrollable(choose_samples(self.state.pods.values())))
+        self.state.ignored_workloads = frozenset(self._find_uncontrollable())
         self._compare_reports()
         self.replicas = count_all_replicas(self.state)
         self.caveats += self._judge_input()

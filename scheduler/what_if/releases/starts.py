@@ -92,13 +92,15 @@ def _find_repeated_failure(before: Simulation, key: ObjectKey, spec: Manifest) -
     """Describe a pod that fails with what `spec` keeps, and return whether no pod that has the same is ready."""
     if before.cluster.get(*key) is None:
         return None
-    failing, ready = {}, set[str]()
+    failing, ready, sameness = {}, set[str](), dict[ObjectKey, bool]()
     for pod in summarize_workload(before, key).pods:
         maker = before.cluster.get(*owner) if (owner := controller_of(pod)) else None
         if owner is None or not isinstance(maker, Workload) or not has_current_template(owner, maker, pod):
             continue
         old = _get_pod_spec(maker)
-        is_same = are_equivalent(old | _PLACEMENT, spec | _PLACEMENT)
+        if owner not in sameness:
+            sameness[owner] = are_equivalent(old | _PLACEMENT, spec | _PLACEMENT)
+        is_same = sameness[owner]
         if is_same and is_ready(before, pod):
             ready.add(pod.key)
         for report in list_waiting_containers(pod):

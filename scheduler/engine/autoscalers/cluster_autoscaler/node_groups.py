@@ -19,7 +19,7 @@ from scheduler.engine.clock import parse_time
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.framework.fixes.node_models import is_control_plane, is_virtual
 from scheduler.engine.framework.node_labels import HOSTNAME
-from scheduler.engine.objects import Node, patch_object
+from scheduler.engine.objects import KubernetesObject, Node, patch_object
 from scheduler.engine.objects.karpenter import CATALOG_KIND, POOL_LABEL, SUPPLIED_TYPES, InstanceTypeCatalog
 from scheduler.engine.objects.pool_labels import (
     INSTANCE_TYPE,
@@ -124,14 +124,22 @@ def _list_evidence(state: SimulationState) -> Iterator[str]:
     for deployment, _ in list_own_containers(state, CLUSTER_AUTOSCALER):
         yield f"its Deployment {deployment.namespace}/{deployment.name}"
     for kind in ("Deployment", "StatefulSet"):  # a mirrored or rebuilt image may have any name
-        named = (workload for workload in state.objects(kind) if _WORKLOAD_NAME.search(workload.name))
+        named = state.cluster.select(kind, _has_own_name)
         yield from (f"the {kind} {workload.namespace}/{workload.name}" for workload in named)
     yield from (f"a {reason} Event" for _, reason, _ in list_events(state, *_EVENTS))
     yield from (f"a {HALTED[0]} Event" for event in list_events(state, HALTED[0]) if event[1:] == HALTED)
     yield from ("a description of its nodes" for _ in _list_described(state, ()))
-    for node in list_nodes(state):
+    for node in state.cluster.select("Node", _has_own_taint):
         yield from (f"the taint {taint.key} on {node.name}" for taint in node.taints if taint.key in _TAINTS)
     yield from (f"its pod {pod.key}" for pod in list_own_pods(state, CLUSTER_AUTOSCALER))
+
+
+def _has_own_name(workload: KubernetesObject) -> bool:
+    return bool(_WORKLOAD_NAME.search(workload.name))
+
+
+def _has_own_taint(node: Node) -> bool:
+    return any(taint.key in _TAINTS for taint in node.taints)
 
 
 def list_workers(state: SimulationState) -> list[Node]:

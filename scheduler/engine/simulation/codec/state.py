@@ -189,7 +189,7 @@ def _dump_work(work: Work) -> WorkData:
 
 def _restore_work(state: Simulation, data: WorkData) -> None:
     """Restore the controllers' pending work, and rebuild the owner index, which was built for an empty cluster."""
-    state.owners = Owners(state.cluster.objects) if state.settings.controllers else None
+    state.owners = Owners.from_cluster(state.cluster) if state.settings.controllers else None
     state.work.reconciles.load(data.reconciles)
     state.work.readying.load(data.readying)
     state.work.failures = dict(data.failures)

@@ -1,0 +1,107 @@
+"""Remembers the workloads whose reconcile did nothing, so that controllers that start can leave them alone."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from scheduler.engine.controllers.daemons import list_eligible_nodes
+from scheduler.engine.errors import Invalid
+from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
+from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of
+from scheduler.engine.objects.pods import get_readiness
+from scheduler.engine.state.autoscalers import KIND as POD_AUTOSCALER
+from scheduler.engine.state.autoscalers import find_correction
+from scheduler.engine.state.families import Family, find_starting_owners, get_families
+from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.workloads.in_place import is_updating_in_place
+
+_SELF_CONTAINED = frozenset({"Deployment", "ReplicaSet", "ReplicationController"})
+"""The kinds whose reconcile reads nothing outside the workload's family, until it decides to write."""
+_KINDS = _SELF_CONTAINED | {"StatefulSet", "AdvancedStatefulSet", "CloneSet", "DaemonSet"}
+
+
+class RestingWorkloads:
+    """Says during one instant which reconciles are known to do nothing.
+
+    That knowledge is kept with each workload's family, and only for families whose pods wait for nothing.
+    """
+
+    def __init__(self, state: SimulationState) -> None:
+        self._state, self._families = state, get_families(state)
+        self._awake = find_starting_owners(state)
+        self._has_autoscalers = bool(state.cluster.objects.get(POD_AUTOSCALER))
+
+    def is_resting(self, key: ObjectKey) -> bool:
+        rest = (records := self._find_records(key)) and records.get(key)
+        if not rest or self._state.now_us < rest[0] or rest[1] != self._read_inputs(key):
+            return False
+        return not (self._has_autoscalers and find_correction(self._state, key))
+
+    def follow_reconcile(self, key: ObjectKey, events: Iterable[Event]) -> None:
+        """Take note of the events that followed a workload's `Reconciled` event."""
+        is_idle = True
+        for event in events:
+            is_idle = False
+            match change := event.happening:
+                case ObjectAdded() | ObjectUpdated():
+                    self._wake_family(key_of(change.object_kind, change.manifest))
+                case ObjectPatched() | ObjectDeleted():
+                    self._wake_family((change.object_kind, change.namespace, change.name))
+        if is_idle and (records := self._find_records(key)) is not None:
+            records[key] = self._find_start_of_rest(key), self._read_inputs(key)
+
+    def _find_records(self, key: ObjectKey) -> dict[ObjectKey, tuple[float, object]] | None:
+        """Return since when, and with which other inputs, each workload of this one's family is at rest."""
+        family = self._families.find(key) if key[0] in _KINDS else None
+        return None if family is None or family.key in self._awake else family.recall(_start_records)
+
+    def _wake_family(self, key: ObjectKey) -> None:
+        versions = self._state.cluster.get(*key), self._families.get_object(key)
+        for workload in (key, *(controller_of(version) for version in versions if version)):
+            if workload and (family := self._families.find(workload)):
+                self._awake.add(family.key)
+
+    def _find_start_of_rest(self, key: ObjectKey) -> float:
+        """Only `minReadySeconds` can make a workload that is at rest busy at an earlier time."""
+        family = self._families.find(key)
+        members = family.members.values() if family else ()
+        waits = any(isinstance(member, Workload) and member.spec.min_ready_seconds for member in members)
+        return self._state.now_us if waits or key[0] == "AdvancedStatefulSet" else float("-inf")
+
+    def _read_inputs(self, key: ObjectKey) -> object:
+        """Return what the workload's reconcile reads outside its family."""
+        if key[0] in _SELF_CONTAINED:
+            return None
+        state = self._state
+        others = self._read_nodes(key) if key[0] == "DaemonSet" else state.cluster.get_version("PersistentVolumeClaim")
+        return state.settings.behavior, state.has_grace_periods, others
+
+    def _read_nodes(self, key: ObjectKey) -> object:
+        """Return a DaemonSet's eligible nodes, and the others that have one of its pods."""
+        state, family = self._state, self._families.find(key)
+        workload = state.cluster.get(*key)
+        assert family is not None
+        assert isinstance(workload, Workload)
+        try:
+            eligible = list_eligible_nodes(state, key, workload.spec.template or {})
+        except Invalid:
+            return None
+        others = family.recall(_list_node_names).difference(eligible)
+        return eligible, {name: state.cluster.get("Node", "", name) for name in others}
+
+
+def _start_records(family: Family) -> dict[ObjectKey, tuple[float, object]] | None:
+    return {} if all(map(_is_steady, family.pods)) else None
+
+
+def _is_steady(pod: Pod) -> bool:
+    """Return whether no queue or timer decides how the pod's controller sees it."""
+    readiness = get_readiness(pod)
+    if readiness is None:
+        return not is_updating_in_place(pod)
+    return readiness or (pod.is_finished and bool(pod.node_name) and not pod.is_terminating)
+
+
+def _list_node_names(family: Family) -> frozenset[str]:
+    return frozenset(pod.node_name for pod in family.pods)

@@ -1,0 +1,196 @@
+"""Groups workloads and pods by top-level owner. A family that nothing has touched is shared between states."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
+from itertools import chain
+from typing import Any, NamedTuple, TypeVar, cast
+
+from scheduler.engine.cluster.incremental import Difference, select_in_order
+from scheduler.engine.cluster.state import object_key
+from scheduler.engine.objects import (
+    CLUSTER_SCOPED,
+    KINDS,
+    KubernetesObject,
+    ObjectKey,
+    Pod,
+    api_kind,
+    kind_of,
+    select_kinds,
+)
+from scheduler.engine.objects.base import OwnerReference, get_controller, get_key
+from scheduler.engine.objects.pods import is_active, is_node_bound, is_static
+from scheduler.engine.state.owner_chains import find_top_owner, list_owners
+from scheduler.engine.state.owners import guess_deployment
+from scheduler.engine.state.state import SimulationState
+
+_T = TypeVar("_T")
+WORKLOAD_KINDS = select_kinds(lambda kind: kind.is_simulated or (kind.is_workload and not kind.owns_pods))
+"""The kinds whose pods Podium can create. A CronJob has no controller here, but its Job does."""
+
+
+class Family:
+    """The workloads (`members`) and all the `pods` of the top-level owner `key`, in the state's order.
+
+    It is replaced when any object changes that is in one of its chains of owners, or that one of those controls.
+    """
+
+    __slots__ = ("_answers", "is_node_bound", "key", "links", "members", "pods")
+
+    def __init__(self, key: ObjectKey) -> None:
+        self.key = key
+        self.members: dict[ObjectKey, KubernetesObject] = {}
+        self.pods: list[Pod] = []
+        self.links: tuple[ObjectKey, ...] = ()
+        self.is_node_bound = False  # whether it may have DaemonSet pods or static ones
+        self._answers: dict[Hashable, tuple[object, Any]] = {}
+
+    def recall(self, compute: Callable[[Family], _T], inputs: object = None, name: Hashable = None) -> _T:
+        """Return `compute(self)`, or its last result if `inputs`, which is all else that it reads, were equal then.
+
+        Results are kept under `name`, or else under the function itself.
+        """
+        answer = self._answers.get(name or compute)
+        if answer is None or answer[0] != inputs:
+            answer = self._answers[name or compute] = inputs, compute(self)
+        return cast("_T", answer[1])
+
+
+class _Families(NamedTuple):
+    """A state's families by top-level owner, and that owner for each workload, by kind and `namespace/name`.
+
+    They are in the order of their first workload, and the others follow in the order of their first active pod.
+    """
+
+    by_owner: Mapping[ObjectKey, Family] = {}
+    owners: Mapping[str, Mapping[str, ObjectKey]] = {}
+    objects: Mapping[str, Mapping[str, KubernetesObject]] = {}
+
+    def get_object(self, key: ObjectKey) -> KubernetesObject | None:
+        """Return an object as it was when the families were found."""
+        return self.objects.get(key[0], {}).get(object_key(*key))
+
+    def find(self, workload: ObjectKey) -> Family | None:
+        owner = self.owners.get(workload[0], {}).get(f"{workload[1]}/{workload[2]}")
+        return owner and self.by_owner[owner]
+
+
+def get_families(state: SimulationState) -> _Families:
+    """Return the state's families. Do not modify them."""
+    return state.cluster.derive(_Families, state.cluster.objects, _Families(), partial(_update_families, state))
+
+
+def find_pod_owners(state: SimulationState, pods: Iterable[Pod]) -> set[ObjectKey]:
+    """Return the top-level owners of these pods."""
+    samples = {_identify_chain(pod): pod for pod in pods}
+    return {find_top_owner(state, get_key("Pod", pod)) for pod in samples.values()}
+
+
+def find_starting_owners(state: SimulationState) -> set[ObjectKey]:
+    """Return the top-level owners with a pod whose start is not over, which its object may not show."""
+    return find_pod_owners(state, filter(None, map(state.pod, state.work.readying)))
+
+
+def _update_families(state: SimulationState, earlier: _Families, differences: Mapping[str, Difference]) -> _Families:
+    touched = set(_iterate_touched(differences)) if earlier.by_owner else set()
+    stale = {key: family for key, family in earlier.by_owner.items() if not touched.isdisjoint(family.links)}
+    renewed = _regroup(state, stale.values(), differences)
+    if joined := (renewed.keys() & earlier.by_owner.keys()) - stale.keys():
+        stale |= {key: earlier.by_owner[key] for key in joined}
+        renewed = _regroup(state, stale.values(), differences)
+    families, owners = dict(earlier.by_owner), {kind: dict(earlier.owners.get(kind, ())) for kind in WORKLOAD_KINDS}
+    for key, family in stale.items():
+        del families[key]
+        for member in family.members:
+            del owners[member[0]][object_key(*member)]
+    for key, family in renewed.items():
+        families[key] = family
+        for member in family.members:
+            owners[member[0]][object_key(*member)] = key
+    objects = {kind: difference.new for kind, difference in differences.items()}
+    return _Families(_sort_families(state, families, owners), owners, objects)
+
+
+def _iterate_touched(differences: Mapping[str, Difference]) -> Iterator[ObjectKey]:
+    """Yield a link for each changed object and for its controllers, before and after."""
+    for kind, difference in differences.items():
+        for changed in filter(None, chain.from_iterable(difference.iterate_pairs())):
+            key = get_key(kind, changed)
+            yield _build_link(key)
+            if owner := get_controller(changed):
+                yield _build_link((kind_of(owner.api_version, owner.kind), key[1], owner.name))
+
+
+def _build_link(key: ObjectKey) -> ObjectKey:
+    """Return the same key for all the ways to name an object. A custom resource may have a namespace or none."""
+    kind, namespace, name = key
+    if kind not in KINDS or kind in CLUSTER_SCOPED:
+        return kind, "", name
+    return key if namespace else (kind, "default", name)
+
+
+def _regroup(
+    state: SimulationState, stale: Iterable[Family], differences: Mapping[str, Difference]
+) -> dict[ObjectKey, Family]:
+    """Return the families of the changed objects and of those in the stale families, as if there were no others."""
+    loose = {
+        kind: dict.fromkeys(differences[kind].keys if kind in differences else ()) for kind in (*WORKLOAD_KINDS, "Pod")
+    }
+    for family in stale:
+        loose["Pod"].update(dict.fromkeys([pod.key for pod in family.pods]))
+        for member in family.members:
+            loose[member[0]][object_key(*member)] = None
+    families: dict[ObjectKey, Family] = {}
+    links: dict[ObjectKey, set[ObjectKey]] = {}
+
+    def find_family(chain: Sequence[ObjectKey]) -> Family:
+        if (top := chain[-1]) not in families:
+            families[top], links[top] = Family(top), set()
+        links[top].update(chain, filter(None, map(guess_deployment, chain)))
+        return families[top]
+
+    for kind in WORKLOAD_KINDS:
+        for workload in _list_loose(state, kind, loose[kind]):
+            key = get_key(kind, workload)
+            find_family(list_owners(state, key)).members[key] = workload
+    by_chain: dict[Hashable, Family] = {}
+    for pod in cast("list[Pod]", _list_loose(state, "Pod", loose["Pod"])):
+        if (family := by_chain.get(identity := _identify_chain(pod))) is None:
+            owners = list_owners(state, get_key("Pod", pod))
+            family = by_chain[identity] = find_family(owners if isinstance(identity, str) else owners[1:])
+        family.pods.append(pod)
+    for key, family in families.items():
+        family.links = tuple(set(map(_build_link, links[key])))
+        has_daemon_set = any(api_kind(link[0]) == "DaemonSet" for link in family.links)
+        family.is_node_bound = has_daemon_set or (key[0] == "Pod" and any(map(is_node_bound, family.pods)))
+    return families
+
+
+def _list_loose(state: SimulationState, kind: str, keys: Mapping[str, None]) -> list[KubernetesObject]:
+    objects = state.cluster.objects.get(kind, {})
+    return [objects[key] for key in filter(keys.__contains__, objects)] if keys else []
+
+
+def _identify_chain(pod: Pod) -> str | tuple[str | None, OwnerReference]:
+    """Return a value that is equal for pods with the same owners. It is the pod's key if it may own itself."""
+    owner = get_controller(pod)
+    if owner is None or owner.kind == "Pod" or is_static(pod):
+        return pod.key
+    return pod.metadata.namespace, owner
+
+
+def _sort_families(
+    state: SimulationState, families: dict[ObjectKey, Family], owners: Mapping[str, Mapping[str, ObjectKey]]
+) -> dict[ObjectKey, Family]:
+    objects = state.cluster.objects
+    order = dict.fromkeys(chain.from_iterable(map(owners[kind].__getitem__, objects.get(kind, ())) for kind in owners))
+    if len(order) < len(families):
+        others = (family for family in families.values() if not family.members)
+        first_pods = {family.recall(_find_first_pod): family.key for family in others}
+        order |= dict.fromkeys(map(first_pods.__getitem__, select_in_order(state.pods, first_pods)))
+    return dict(zip(order, map(families.__getitem__, order), strict=True))
+
+
+def _find_first_pod(family: Family) -> str:
+    return next(filter(is_active, family.pods), family.pods[0]).key
