@@ -30,11 +30,11 @@ def _read_position(request: HttpRequest, cluster: Cluster) -> Position:
 
 @cluster_view
 def get_step(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Describe the last step and the next one. See `summarize_step` for `?quick=1` and `?thrifty=1`."""
+    """Describe the last step and the next one. See `summarize_step` for `?quick=1`."""
     by_phase = request.GET.get("by") == "phase"
     position = _read_position(request, cluster)
-    savings = {"is_quick": "quick" in request.GET, "is_thrifty": "thrifty" in request.GET}
-    return json_response(summarize_step(cluster, position, by_phase=by_phase, with_progress=True, **savings))
+    is_quick = "quick" in request.GET
+    return json_response(summarize_step(cluster, position, by_phase=by_phase, with_progress=True, is_quick=is_quick))
 
 
 @cluster_view

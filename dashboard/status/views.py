@@ -33,7 +33,6 @@ def show_status(request: HttpRequest, cluster: Cluster, waits: bool = False) -> 
             past or Position(cluster.seq),
             by_phase=request.GET.get("by") == "phase",
             with_progress=True,
-            is_thrifty=not (has_ended or cluster.wanted_reason),
         )
     return _render_line(request, cluster, present_status(cluster, page, log, bar, past, steps), at)
 

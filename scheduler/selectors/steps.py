@@ -40,8 +40,6 @@ from scheduler.services.steps import has_ended, load_snapshot_facts, recall_fail
 from scheduler.store.cache import LRUCache
 
 _MAX_QUICK_ROWS = 200
-_MAX_TRIED_PODS = 1_000
-_UNTRIED = "No pod is in ActiveQ. Step to see whether a controller or a timer has work."
 _MIRROR = "This cluster follows a live one. Step continues in a branch."
 
 
@@ -98,16 +96,12 @@ def summarize_step(
     with_progress: bool = False,
     is_thrifty: bool = False,
 ) -> _StepSummary:
-    """With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds."""
+    """With `is_quick`, a large cluster gets no prediction and no progress, which can take seconds.
+
+    `is_thrifty` is deprecated, and has no effect.
+    """
     may_predict = not is_quick or not _is_large(cluster)
-    steps = describe_steps(
-        cluster,
-        position,
-        by_phase=by_phase,
-        may_predict=may_predict,
-        with_progress=with_progress,
-        is_thrifty=is_thrifty,
-    )
+    steps = describe_steps(cluster, position, by_phase=by_phase, may_predict=may_predict, with_progress=with_progress)
     text, end = steps.outlook.text, steps.outlook.end
     if end is None:
         return _StepSummary(steps.last, text, False, False, False, steps.progress)
@@ -121,9 +115,7 @@ def describe_steps(
     by_phase: bool = False,
     may_predict: bool = True,
     with_progress: bool = False,
-    is_thrifty: bool = False,
 ) -> Steps:
-    """With `is_thrifty`, a large cluster gets no prediction that would have to try all its controllers."""
     history = History(cluster, position, by_phase=by_phase)
     behind = history.find_last_step()
     ahead = next(history.iterate_next_steps(), None)
@@ -144,8 +136,6 @@ def describe_steps(
             outlook = Outlook("These steps were undone. Step goes to the latest state.")
         elif hasattr(cluster, "mirror") or not may_predict:
             outlook = unpredicted
-        elif is_thrifty and _needs_long_trial(state):
-            outlook = Outlook(_UNTRIED)
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
         number = state.open_cycle.number if state.open_cycle else _find_cycle(behind[1].events if behind else ())
@@ -167,10 +157,6 @@ def _find_stretch(cluster: Cluster, run: RecordedRun, pod: str, seq: int) -> Str
 
 def _is_large(cluster: Cluster) -> bool:
     return any(model.objects.filter(cluster=cluster)[_MAX_QUICK_ROWS:].exists() for model in (Pod, Node, KubeObject))
-
-
-def _needs_long_trial(state: Simulation) -> bool:
-    return not (state.can_schedule or state.settings.controllers) and len(state.pods) > _MAX_TRIED_PODS
 
 
 def describe_finished_run(cluster: Cluster) -> str:

@@ -5,7 +5,7 @@ import pytest
 from dashboard.edits import forecast_progress
 from scheduler import services
 from scheduler.engine.errors import Refused
-from scheduler.selectors import problems, steps
+from scheduler.selectors import problems
 from scheduler.selectors.past import as_of
 from tests.agreement.change_cases import build_workload
 from tests.dashboard.edits.forecasting import finish_run, get_last_edit
@@ -18,24 +18,20 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefix
 
 @pytest.fixture
 def cluster(tmp_path, monkeypatch):
-    monkeypatch.setattr(steps, "_MAX_TRIED_PODS", 1)
     monkeypatch.setattr(problems, "_MAX_QUICK_PODS", 1)
     monkeypatch.setattr(forecast_progress, "_CHECK_SECONDS", 0)
     pods = [build.pod(name, nodeName="a1") for name in ("first", "second")]
     return import_objects(tmp_path, [build.node("a1", "a"), *pods])
 
 
-def test_the_end_is_claimed_only_once_a_step_has_found_it_or_a_caller_waits(cluster, admin_client, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.delattr(steps, "preview_change")
-        step = admin_client.get("/c/test/step.json?thrifty=1").json()
-        assert (step["is_done"], step["next"]) == (False, steps._UNTRIED)
-        assert services.take_step(cluster.pk) is None
-        assert admin_client.get("/c/test/step.json").json()["is_done"]
-        assert admin_client.get("/c/test/step.json?thrifty=1").json() == step
-        services.nodes_cordon(cluster.pk, ["a1"])
-        assert not admin_client.get("/c/test/step.json?thrifty=1").json()["is_done"]
-    assert admin_client.get("/c/test/step.json").json()["is_done"]
+@pytest.mark.slow
+def test_the_status_line_knows_what_comes_next_among_many_pods(tmp_path, admin_client):
+    pods = [build.pod(f"pod-{number}", nodeName="a1") for number in range(1_001)]
+    cluster = import_objects(tmp_path, [build.node("a1", "a"), *pods])
+    assert admin_client.get("/c/test/step.json?thrifty=1").json()["is_done"]
+    services.objects_apply(cluster.pk, [build_workload("Deployment", "app", 2, "1")])
+    assert services.take_step(cluster.pk)
+    assert "Step to see" not in admin_client.get("/c/test/status/").text
 
 
 @pytest.mark.parametrize(
