@@ -183,7 +183,7 @@ def run_command(argv: list[str]) -> None:
     if name in ("up", "web"):
         _export_address(argv[2:])
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
-    gc.set_threshold(WHAT_IF_GC_THRESHOLD if name == "what-if" else GC_THRESHOLD)
+    gc.set_threshold(WHAT_IF_GC_THRESHOLD if name in ("what-if", "simulate") else GC_THRESHOLD)
     if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding.lower() != "utf-8":
         sys.stdout.reconfigure(errors="backslashreplace")  # a locale may lack the characters of a name or a table
     if name not in THREADED_COMMANDS:

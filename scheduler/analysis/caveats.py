@@ -10,6 +10,8 @@ from msgspec.structs import replace
 from scheduler.engine.formatting import capitalize, format_name
 from scheduler.engine.objects import ObjectKey
 
+MAX_DOUBT_CHECKS = 20
+"""For how many kinds of pods an answer looks for doubts about a new node."""
 _IRREGULAR_FLAGS = {"node_groups": "--node-group"}
 
 

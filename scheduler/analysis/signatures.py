@@ -3,6 +3,7 @@
 import re
 from dataclasses import dataclass, replace
 
+from scheduler.engine.deferred import defer_pattern
 from scheduler.engine.framework.taint_sources import NETWORK_AGENTS
 
 
@@ -413,7 +414,7 @@ SIGNATURES = (
         "Raise the ephemeral-storage limit or the emptyDir's sizeLimit, or write to a PersistentVolume.",
     ),
 )
-_PATTERNS = [(signature, re.compile(signature.pattern, re.IGNORECASE | re.DOTALL)) for signature in SIGNATURES]
+_PATTERNS = [(signature, defer_pattern(signature.pattern, re.IGNORECASE | re.DOTALL)) for signature in SIGNATURES]
 _MAX_MATCHED = 2048
 
 

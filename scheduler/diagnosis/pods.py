@@ -1,5 +1,7 @@
 """Diagnoses a pod: simulates an attempt, compares it with the cluster's report, and adds root causes."""
 
+from __future__ import annotations
+
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
@@ -10,7 +12,6 @@ from typing import Any
 import msgspec
 
 from scheduler.analysis import blockers as root_causes
-from scheduler.analysis.autoscaling.outlook import Outlook
 from scheduler.analysis.blockers import qualify_missing
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause
@@ -26,20 +27,7 @@ from scheduler.analysis.subsets import split_by_subset
 from scheduler.analysis.withdrawn_pods import list_withdrawn_pods, restore_withdrawn_pod, would_fit
 from scheduler.analysis.workloads import Obstacle, WorkloadSummary, find_obstacle
 from scheduler.diagnosis.absent_nodes import trace_absent_nodes, trace_empty_cluster
-from scheduler.diagnosis.containers import trace_assigned
 from scheduler.diagnosis.creation import trace_missing, trace_scaled_down, trace_unexplained
-from scheduler.diagnosis.deletions import trace_deletion
-from scheduler.diagnosis.disputes import (
-    confirms_simulation,
-    contradicts_simulation,
-    has_foreign_reason,
-    list_reasons,
-    trace_dispute,
-)
-from scheduler.diagnosis.disruptions import trace_displacement
-from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
-from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
-from scheduler.diagnosis.objects import trace_object
 from scheduler.diagnosis.pending import (
     choose_cause,
     rank_causes,
@@ -53,16 +41,13 @@ from scheduler.diagnosis.pending import (
 )
 from scheduler.diagnosis.priorities import trace_unset_priority
 from scheduler.diagnosis.provider_nodes import mention_made_node, qualify_outlook
-from scheduler.diagnosis.rollouts import add_restart_advice, add_rollback, trace_stale_pod
 from scheduler.diagnosis.subsets import trace_reservation, trace_retry, trace_withdrawal
-from scheduler.diagnosis.volumes import trace_claims
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cluster.pod_groups import get_group, has_group
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import PluginError
-from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
-from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_described
 from scheduler.engine.formatting import count, join_sentences, join_words, list_names, strip_markup
 from scheduler.engine.framework.reasons import Reason, ReasonCode, decode_fit_error
@@ -76,6 +61,26 @@ from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
+
+with defer_imports(globals()):
+    from scheduler.analysis.autoscaling.outlook import Outlook
+    from scheduler.diagnosis.containers import trace_assigned
+    from scheduler.diagnosis.deletions import trace_deletion
+    from scheduler.diagnosis.disputes import (
+        confirms_simulation,
+        contradicts_simulation,
+        has_foreign_reason,
+        list_reasons,
+        trace_dispute,
+    )
+    from scheduler.diagnosis.disruptions import trace_displacement
+    from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
+    from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
+    from scheduler.diagnosis.objects import trace_object
+    from scheduler.diagnosis.rollouts import add_restart_advice, add_rollback, trace_stale_pod
+    from scheduler.diagnosis.volumes import trace_claims
+    from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
+    from scheduler.engine.explain.pending.text import describe_pending
 
 
 class Outcome(StrEnum):
@@ -366,7 +371,7 @@ class Diagnoser:
         if shape not in self._by_shape:
             self._by_shape[shape] = self._diagnose_shape(pod, cycle)
         reported = self.reports.list_for_pod(pod, has_node=self.reports.is_bound_by_cluster(pod))
-        found = replace(self._by_shape[shape], reported=tuple(reported))
+        found = replace(self._by_shape[shape], reported=tuple(reported)) if reported else self._by_shape[shape]
         fits = found.outcome is Outcome.SCHEDULABLE or (cycle is not None and len(cycle.feasible))
         if fits and (has_described([pod]) or self._is_cluster_described):
             found = replace(DESCRIBED, reported=found.reported, warnings=found.warnings)
@@ -408,6 +413,8 @@ class Diagnoser:
     def _add_cause(self, pod: Pod, found: Diagnosis, failure: Report | None) -> Diagnosis:
         """Add what only this pod's own Events and age show to the diagnosis of its shape, and choose the main cause."""
         evidence, outcome, causes = self.evidence, found.outcome, list(found.root_causes)
+        if pod.node_name and not (failure or causes or is_from_cluster(pod)):  # the simulation has placed it
+            return found
         if outcome is Outcome.GATED:
             return replace(found, cause=(cause := trace_gates(evidence, pod)), root_causes=(cause, *causes))
         if not pod.node_name and outcome is not Outcome.SCHEDULABLE:
@@ -447,8 +454,8 @@ class Diagnoser:
                 f"The input has no {join_words(kinds, 'or')} objects. If the cluster has any, this result may be wrong."
             )
         if pod.node_name:
-            found = Diagnosis(Outcome.SCHEDULABLE, "Schedulable", f"Scheduled to `{pod.node_name}`.")
-            return replace(found, warnings=tuple(warnings))
+            text = f"Scheduled to `{pod.node_name}`."
+            return Diagnosis(Outcome.SCHEDULABLE, "Schedulable", text, warnings=tuple(warnings))
         try:
             found = self._simulate(pod, cycle)
         except PluginError as error:

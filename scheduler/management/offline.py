@@ -15,15 +15,15 @@ from scheduler.analysis.message_reading import PodMessage
 from scheduler.analysis.provenance import Provenance
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.admission.new_pods import is_unapplied
-from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.config.policy import check_priorities_apply
+from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import Invalid
 from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.hooks import list_hooks
+from scheduler.engine.objects.hooks import HELM_HOOK, list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE
 from scheduler.engine.plugins import get_enabled_plugins
@@ -51,7 +51,6 @@ from scheduler.manifests.kinds import CLUSTER_RECIPE, DUMP, is_never_stored
 from scheduler.manifests.lazy import LazyManifests
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
-from scheduler.manifests.live.lists import read_live
 from scheduler.manifests.locate import find_field_lines
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import Progress, Reader
@@ -59,6 +58,10 @@ from scheduler.manifests.sources import Budget, Source, opened, sources_of
 from scheduler.manifests.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.text import as_utf8
 from scheduler.manifests.warnings import NO_NODES, notices
+
+with defer_imports(globals()):
+    from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
+    from scheduler.manifests.live.lists import read_live
 
 _SKIPPED = re.compile(r"skipped: [\d,]+ (\w+): ")
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
@@ -349,9 +352,8 @@ def _check_version(path: Path, configuration: dict[str, Any], behavior: Behavior
 def _leave_out_idle_hooks(reader: Reader) -> None:
     """Skip the unapplied Jobs and pods that Helm creates only for a test, a rollback or a deletion."""
     for key, entry in list(reader.entries.items()):
-        if (key[0] == "Job" or (key[0] == "Pod" and entry.needs_initializing)) and is_unapplied(
-            manifest := entry.manifest
-        ):
+        may_be_hook = key[0] == "Job" or (key[0] == "Pod" and entry.needs_initializing)
+        if may_be_hook and entry.mentions(HELM_HOOK) and is_unapplied(manifest := entry.manifest):
             hooks = list_hooks(manifest)
             if hooks and not any(hook.endswith(("install", "upgrade")) for hook in hooks):
                 reader.leave_out(key, "a Helm hook that an install or upgrade does not run")

@@ -66,7 +66,7 @@ def configuration_document(name: str, text: str, limits: Limits = DEFAULT) -> An
 
 def find_configurations(value: Any) -> list[Any]:
     """Return the object if it is a configuration, or those that it contains or stands for. Raises FileError."""
-    if not isinstance(value, dict):
+    if not isinstance(value, dict) or value.get("kind") in ("Pod", "Node"):
         return []
     if _is_configuration(value):
         return [value]
@@ -130,9 +130,9 @@ def _read_talos(value: Manifest) -> Manifest:
 
 def _is_talos_machine(value: Manifest) -> bool:
     """Return whether this is the one document of a Talos machine configuration, or of a patch, that has no kind."""
-    cluster, machine = _get_mapping(value, "cluster"), _get_mapping(value, "machine")
     if "kind" in value:
         return False
+    cluster, machine = _get_mapping(value, "cluster"), _get_mapping(value, "machine")
     if _get_mapping(cluster, "scheduler", "config"):
         return True
     if value.get("version") == "v1alpha1":

@@ -43,6 +43,8 @@ def _created(manifest: Manifest) -> int:
 def newest_us(manifests: Iterable[Manifest]) -> int | None:
     """Return the latest creation, start or condition time in the manifests, in µs since the epoch, or None."""
     seen = {text for manifest in manifests for text in _texts(manifest) if isinstance(text, str)}
+    if not seen:
+        return None
     alike = [text for text in seen if len(text) == _LENGTH and text[-1] == "Z"]
     if len(alike) == len(seen) > 1 and (newest := parse_time(max(alike))) is not None:
         return min(newest, LATEST_US)  # texts of one form sort as their moments do

@@ -1,5 +1,7 @@
 """Renders diagnoses for a terminal, as Markdown and as HTML."""
 
+from __future__ import annotations
+
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -11,16 +13,19 @@ from scheduler.analysis.node_tiles import NodeTile
 from scheduler.diagnosis.findings import Audit, Finding, Status, audit_problems
 from scheduler.diagnosis.pods import Diagnosis, Outcome
 from scheduler.diagnosis.problems import Problem
-from scheduler.diagnosis.suggestions import merge_remedies
+from scheduler.engine.deferred import defer_imports
 from scheduler.engine.formatting import count, join_sentences, list_some, strip_controls, strip_markup
-from scheduler.fixes.report import build_remedy, encode_best_fix
-from scheduler.fixes.search import Tried
 from scheduler.reports.advice import FEW_PROBLEMS, WITHHELD, Advice, list_advice, name_workaround
 from scheduler.reports.markdown import escape_markdown
-from scheduler.reports.node_map import arrange_maps
 from scheduler.reports.problems import list_counters
 from scheduler.reports.stylesheets import read_stylesheets
 from scheduler.reports.text import Heading, chain_commands, draw_bar, format_plain, indent_lines, section
+
+with defer_imports(globals()):
+    from scheduler.diagnosis.suggestions import merge_remedies
+    from scheduler.fixes.report import build_remedy, encode_best_fix
+    from scheduler.fixes.search import Tried
+    from scheduler.reports.node_map import arrange_maps
 
 HEAD = ("#", "Status", "Root cause", "Pods", "Age")
 WORST = 6

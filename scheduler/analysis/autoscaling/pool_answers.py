@@ -14,6 +14,7 @@ from scheduler.analysis.autoscaling.refusals import (
 )
 from scheduler.analysis.autoscaling.review import PASS_TYPES, judge_packing
 from scheduler.analysis.autoscaling.unseen_types import build_unseen_type
+from scheduler.analysis.caveats import MAX_DOUBT_CHECKS as MAX_DOUBT_CHECKS
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.autoscalers.karpenter.instance_types import find_catalog, find_instance_types
 from scheduler.engine.autoscalers.karpenter.lifecycle import advance_claim, create_claim
@@ -34,7 +35,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import KARPENTER
 from scheduler.engine.values.requests import pod_requests
 
-MAX_ROUNDS, MAX_WORK, MAX_DOUBT_CHECKS = 30, 10_000, 20
+MAX_ROUNDS, MAX_WORK = 30, 10_000
 """The bounds of a forecast. A unit of work is what one pod costs in one round."""
 POOLS_MISSING = "Karpenter's NodePools are not in the input, and one of them might add a node for it."
 _MACHINES_PER_UNIT = 50  # a launch looks at every machine

@@ -144,7 +144,7 @@ class Trace:
         nominated node.
         """
         seen = [self.cycle.feasible, np.array(list(self.first_failures), np.int64)]
-        return np.setdiff1d(self.cycle.snapshot.columns.all_rows, np.concatenate(seen))
+        return np.delete(self.cycle.snapshot.columns.all_rows, np.concatenate(seen))
 
     @property
     def all_filter_results(self) -> Filtered:

@@ -103,9 +103,12 @@ def _check_args_class(args: Any) -> Iterator[str]:
 
 
 def _check_signature(hook: str, method: Any) -> Iterator[str]:
-    expected = list(inspect.signature(getattr(Plugin, hook)).parameters)
+    code = getattr(Plugin, hook).__code__
+    expected = code.co_varnames[: code.co_argcount]
     if not isinstance(method, FunctionType):
         yield f"{hook} must be a method"
+        return
+    if method.__code__.co_argcount == len(expected) and not method.__code__.co_kwonlyargcount:
         return
     try:
         inspect.signature(method).bind(*expected)

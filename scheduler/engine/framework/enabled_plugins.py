@@ -171,4 +171,4 @@ def _list_plugins_at(profile: Profile, plugins: dict[str, Plugin], point: str, m
 
 
 def _without(plugins: tuple[Plugin, ...], names: tuple[str, ...]) -> tuple[Plugin, ...]:
-    return tuple(one for one in plugins if one.name not in names)
+    return tuple([one for one in plugins if one.name not in names]) if names else plugins

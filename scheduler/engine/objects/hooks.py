@@ -2,7 +2,7 @@
 
 from scheduler.engine.objects.base import Manifest, read_field
 
-_HOOK = "helm.sh/hook"
+HELM_HOOK = "helm.sh/hook"
 _SYNC_HOOK, _SYNC_POLICY, _SYNC_WAVE, _SYNC_OPTIONS = SYNC_ANNOTATIONS = tuple(
     f"argocd.argoproj.io/{name}" for name in ("hook", "hook-delete-policy", "sync-wave", "sync-options")
 )
@@ -15,7 +15,7 @@ def _read_words(manifest: Manifest, annotation: str) -> set[str]:
 
 def list_hooks(manifest: Manifest) -> set[str]:
     """Return when Helm applies a hook, such as "pre-install". The set is empty for a regular object."""
-    return _read_words(manifest, _HOOK)
+    return _read_words(manifest, HELM_HOOK)
 
 
 def list_sync_hooks(manifest: Manifest) -> set[str]:
@@ -41,16 +41,16 @@ def is_replaced_by_force(manifest: Manifest) -> bool:
 
 def is_deleted_before_sync(manifest: Manifest) -> bool:
     """Argo CD also honours Helm's policies."""
-    policies = _read_words(manifest, _SYNC_POLICY) | _read_words(manifest, f"{_HOOK}-delete-policy")
+    policies = _read_words(manifest, _SYNC_POLICY) | _read_words(manifest, f"{HELM_HOOK}-delete-policy")
     return not policies or not policies.isdisjoint(("BeforeHookCreation", "before-hook-creation"))
 
 
 def is_deleted_after_success(manifest: Manifest) -> bool:
-    return "hook-succeeded" in _read_words(manifest, f"{_HOOK}-delete-policy")
+    return "hook-succeeded" in _read_words(manifest, f"{HELM_HOOK}-delete-policy")
 
 
 def is_deleted_before_creation(manifest: Manifest) -> bool:
-    policies = _read_words(manifest, f"{_HOOK}-delete-policy")
+    policies = _read_words(manifest, f"{HELM_HOOK}-delete-policy")
     return not policies or "before-hook-creation" in policies
 
 
@@ -62,6 +62,6 @@ def is_kept(manifest: Manifest) -> bool:
 def get_hook_weight(manifest: Manifest, *, reads_wave: bool = False) -> int:
     waves = _read_words(manifest, _SYNC_WAVE) if reads_wave else None
     try:
-        return int(min(waves or _read_words(manifest, f"{_HOOK}-weight")))
+        return int(min(waves or _read_words(manifest, f"{HELM_HOOK}-weight")))
     except ValueError:
         return 0

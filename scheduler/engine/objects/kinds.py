@@ -287,8 +287,7 @@ class _Identified(msgspec.Struct):
     metadata: _Named
 
 
-_decoders = {kind: msgspec.json.Decoder(type_) for kind, type_ in KINDS.items()}
-_opaque, _identified = msgspec.json.Decoder(Opaque), msgspec.json.Decoder(_Identified)
+_identified = msgspec.json.Decoder(_Identified)
 
 
 def decode(kind: str, manifest: dict[str, Any]) -> KubernetesObject:
@@ -300,7 +299,7 @@ def decode(kind: str, manifest: dict[str, Any]) -> KubernetesObject:
     schema, field = KINDS.get(kind, Opaque), "message" if kind == "Event" else "status"
     is_raw = isinstance(manifest, msgspec.Raw)
     value: KubernetesObject = (
-        _decoders.get(kind, _opaque).decode(cast(bytes, manifest)) if is_raw else msgspec.convert(manifest, schema)
+        msgspec.json.decode(cast(bytes, manifest), type=schema) if is_raw else msgspec.convert(manifest, schema)
     )
     if (reported := getattr(value, field, None)) is None or not has_urls(reported):
         return value

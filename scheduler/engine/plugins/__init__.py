@@ -8,19 +8,23 @@ from __future__ import annotations
 
 import importlib
 import pkgutil
+import sys
 from collections.abc import Iterable
 from functools import cache
-from importlib.metadata import entry_points
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
 import msgspec
 
+from scheduler.engine.deferred import defer_imports
 from scheduler.engine.framework import IN_TREE, Plugin, check_plugin_class
 from scheduler.engine.framework.enabled_plugins import EnabledPlugins
 from scheduler.engine.plugins.classic import list_classic_plugins
 from scheduler.engine.versions import Behavior
+
+with defer_imports(globals()):
+    from importlib.metadata import entry_points
 
 if TYPE_CHECKING:
     from scheduler.engine.framework.profile import Profile
@@ -56,7 +60,7 @@ def register(modules: Iterable[ModuleType]) -> tuple[dict[str, type[Plugin]], Lo
 def _discover_plugins() -> tuple[dict[str, type[Plugin]], LoadErrors]:
     modules, unreadable = list[ModuleType](), LoadErrors()
     built_in = [f"{__name__}.{info.name}" for info in pkgutil.iter_modules(__path__) if info.name != "classic"]
-    installed = sorted({point.module for point in entry_points(group=ENTRY_POINT_GROUP)})
+    installed = _list_installed_modules()
     for name in built_in + installed:
         try:
             modules.append(importlib.import_module(name))
@@ -64,6 +68,21 @@ def _discover_plugins() -> tuple[dict[str, type[Plugin]], LoadErrors]:
             unreadable[name] = [f"{type(problem).__name__}: {problem}"]
     known, errors = register(modules)
     return known, unreadable | errors
+
+
+def _list_installed_modules() -> list[str]:
+    if not any(map(_may_have_entry_point, map(Path, sys.path))):
+        return []
+    return sorted({point.module for point in entry_points(group=ENTRY_POINT_GROUP)})
+
+
+def _may_have_entry_point(location: Path) -> bool:
+    """Search a folder's metadata for the group's name, which is several times faster than `importlib.metadata`."""
+    try:
+        files = location.glob("*-[iI][nN][fF][oO]/entry_points.txt")
+        return location.is_file() or any(ENTRY_POINT_GROUP.encode() in file.read_bytes() for file in files)
+    except OSError:
+        return True
 
 
 def registry() -> dict[str, type[Plugin]]:

@@ -60,6 +60,7 @@ from scheduler.engine.framework.taint_sources import (
 )
 from scheduler.engine.objects import Node, Pod, Taint, Toleration
 from scheduler.engine.runtime.filtering import find_equipped_nodes, find_model_nodes
+from scheduler.engine.values.arrays import list_distinct
 from scheduler.engine.values.taints import (
     COMPARISONS,
     HARD_EFFECTS,
@@ -94,7 +95,7 @@ class TaintToleration(Plugin):
     def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         sets = nodes.take(nodes.columns[("taints",)])
         statuses, table = [SUCCESS], np.zeros(len(nodes.columns.taint_sets), np.int16)
-        for number in np.unique(sets).tolist():
+        for number in list_distinct(sets):
             untolerated = first_untolerated(nodes.columns.taint_sets.values[number], _tolerations(cycle.pod))
             if untolerated is not None:
                 table[number] = len(statuses)
@@ -123,7 +124,7 @@ class TaintToleration(Plugin):
         """Return a constraint for each key of an untolerated taint. Its subject has the taint by taint set."""
         columns, tolerations, idle = cycle.snapshot.columns, _tolerations(cycle.pod), _list_idle_tolerations(cycle)
         sets, by_key = columns[("taints",)], dict[str, dict[int, Taint]]()
-        for number in np.unique(sets).tolist():
+        for number in list_distinct(sets):
             for taint in columns.taint_sets.values[number]:
                 if taint.effect in HARD_EFFECTS and not is_tolerated(taint, tolerations):
                     by_key.setdefault(taint.key, {}).setdefault(number, taint)
@@ -157,7 +158,7 @@ class TaintToleration(Plugin):
 
     def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
         taints = find_untolerated_taints(cycle)
-        found = (taints[number] for number in np.unique(cycle.snapshot.columns[("taints",)][failure.rows]).tolist())
+        found = (taints[number] for number in list_distinct(cycle.snapshot.columns[("taints",)][failure.rows]))
         names = list_names(f"{one.key}{f'={one.value}' if one.value else ''}:{one.effect}" for one in found if one)
         return f"{failure.inflect('has', 'have')} an untolerated taint ({names or f'`{UNSCHEDULABLE_TAINT.key}`'})"
 
@@ -184,7 +185,7 @@ class TaintToleration(Plugin):
     def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
         sets = nodes.take(nodes.columns[("taints",)])
         table = np.zeros(len(nodes.columns.taint_sets), np.int64)
-        for number in np.unique(sets).tolist():
+        for number in list_distinct(sets):
             taints = nodes.columns.taint_sets.values[number]
             table[number] = count_untolerated_soft_taints(taints, _tolerations(cycle.pod))
         scores: Int64Array = table[sets]
@@ -239,15 +240,13 @@ def _tolerations(pod: PodInfo) -> list[Toleration]:
 def _list_idle_tolerations(cycle: CycleContext) -> list[Toleration]:
     """Return the pod's tolerations that match no taint of any node, and so may be mistakes."""
     columns = cycle.snapshot.columns
-    taints = {
-        taint for number in np.unique(columns[("taints",)]).tolist() for taint in columns.taint_sets.values[number]
-    }
+    taints = {taint for number in list_distinct(columns[("taints",)]) for taint in columns.taint_sets.values[number]}
     return [item for item in _tolerations(cycle.pod) if not any(tolerates(item, taint) for taint in taints)]
 
 
 def _explain(cycle: CycleContext, query: CauseQuery) -> Statement:
     """State the taint, and the toleration that nearly matches it or the pod that should remove it."""
-    taints, sets = query.constraint.subject, np.unique(cycle.snapshot.columns[("taints",)][query.rows]).tolist()
+    taints, sets = query.constraint.subject, list_distinct(cycle.snapshot.columns[("taints",)][query.rows])
     found = {format_taint(taints[number]) for number in sets}
     written = found.pop() if len(found) == 1 else taints[sets[0]].key
     agent = next((party.text for party in query.constraint.parties if party.key[0] != "Node"), "")

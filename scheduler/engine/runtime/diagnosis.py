@@ -128,7 +128,7 @@ def _list_excluded_rows(cycle: CycleContext, groups: list[tuple[Status, Int64Arr
     """Return the rows of the nodes that were not candidates for Filter and have no status in `groups`."""
     evaluated = [rows for _, rows in groups] + ([cycle.filtered.rows] if cycle.filtered is not None else [])
     all_rows = cycle.snapshot.columns.all_rows
-    return np.setdiff1d(all_rows, np.concatenate(evaluated)) if evaluated else all_rows
+    return np.delete(all_rows, np.concatenate(evaluated)) if evaluated else all_rows
 
 
 def fit_error(node_count: int, reasons: Mapping[str, int], pre_filter_message: str = "", post_filter: str = "") -> str:

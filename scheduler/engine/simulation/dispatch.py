@@ -6,9 +6,6 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from scheduler.engine.admission.rejections import Denied
-from scheduler.engine.autoscalers.cluster_autoscaler.controller import run_scale_up
-from scheduler.engine.autoscalers.karpenter.lifecycle import advance_claim
-from scheduler.engine.autoscalers.karpenter.provisioner import provision_nodes
 from scheduler.engine.autoscalers.node_starts import finish_start
 from scheduler.engine.clock import LATEST_US
 from scheduler.engine.controllers.creation import ReconcileFailed, record_event
@@ -24,8 +21,8 @@ from scheduler.engine.controllers.sets import (
     reconcile_replica_set,
     reconcile_stateful_set,
 )
-from scheduler.engine.controllers.united_deployments import reconcile_united_deployment
 from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Pod
@@ -45,6 +42,12 @@ from scheduler.engine.state.work import (
     KARPENTER_DISRUPTION,
     SCALE_DOWN,
 )
+
+with defer_imports(globals()):
+    from scheduler.engine.autoscalers.cluster_autoscaler.controller import run_scale_up
+    from scheduler.engine.autoscalers.karpenter.lifecycle import advance_claim
+    from scheduler.engine.autoscalers.karpenter.provisioner import provision_nodes
+    from scheduler.engine.controllers.united_deployments import reconcile_united_deployment
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
 """The retry backoff of controllers: 5 ms, doubled after each failure, up to 1,000 s."""

@@ -34,7 +34,8 @@ def validate_labels(path: str, given: dict[str, str] | None) -> Iterator[Invalid
     for key, value in (given or {}).items():
         if messages := syntax.check_qualified_name(key):
             yield invalid_value(path, key, "; ".join(messages))
-        yield from check_syntax(path, value, syntax.check_label_value)
+        if syntax.check_label_value(value):
+            yield from check_syntax(path, value, syntax.check_label_value)
 
 
 def _annotations(path: str, given: dict[str, str]) -> Iterator[Invalid]:

@@ -25,3 +25,9 @@ def find_max(values: NDArray[np.integer[Any]]) -> int:
 
 def find_min(values: NDArray[np.integer[Any]]) -> int:
     return values.item(values.argmin())
+
+
+def list_distinct(numbers: NDArray[np.integer[Any]]) -> list[int]:
+    """Return the distinct elements, which must be small and not negative, in order. `np.unique` imports `np.ma`."""
+    distinct: list[int] = np.flatnonzero(np.bincount(numbers)).tolist()
+    return distinct

@@ -67,14 +67,15 @@ def read(q: Quantity | None) -> Amount:
     base, exponent, format_ = _parse_suffix(suffix)
     if abs(exponent) > 1000:
         raise UnsupportedQuantity("exponent is out of range")
-    exact = Fraction(int(digits + decimals), 10 ** len(decimals)) * Fraction(base) ** exponent
+    numerator = int(digits + decimals) * base ** max(exponent, 0)
+    denominator = 10 ** len(decimals) * base ** max(-exponent, 0)
     scale = _int64_scale(len(digits), len(decimals), exponent, format_)
     if scale is None and not _DIGIT.match(text):
         raise Invalid(BAD_NUMBER)
     spelling = text if scale is not None and _is_echoed(digits + decimals, scale, format_) else ""
-    value = Fraction(-(-exact * NANO // 1), NANO)
+    value = Fraction(-(-numerator * NANO // denominator), NANO)
     if format_ == BINARY_SI:
-        value = min(value, Fraction(MAX_INT64))
+        value = value if value <= MAX_INT64 else Fraction(MAX_INT64)
         if scale is None and 0 < value < 1:
             format_ = DECIMAL_SI
     return Amount(-value if sign == "-" else value, format_, scale, spelling)
@@ -127,9 +128,10 @@ def milli_value(q: Quantity | None) -> int:
 
 
 def _scale_to_integer(amount: Amount, factor: int) -> int:
+    numerator, denominator = amount.value.as_integer_ratio()
+    if numerator >= 0:
+        return min(-(-numerator * factor // denominator), MAX_INT64)
     exact = amount.value * factor
-    if exact >= 0:
-        return min(-(-exact // 1), MAX_INT64)
     if amount.scale is None and exact.denominator != 1:
         return max(-(-exact // 1) + 1, -MAX_INT64)  # upstream truncates a big decimal, then adds one
     return max(exact // 1, -MAX_INT64)
@@ -204,9 +206,9 @@ def round_up_to_milli(q: Quantity) -> Quantity:
     Return `q` itself if it already is one.
     """
     amount = read(q)
-    milli = amount.value * 1000
-    if milli.denominator == 1:
+    if 1000 % amount.value.denominator == 0:
         return q
+    milli = amount.value * 1000
     return canonical_form(Fraction(milli // 1 if milli < 0 else -(-milli // 1), 1000), amount.format)
 
 

@@ -191,9 +191,9 @@ class _Resizing:
 
 @lru_cache(maxsize=16384)
 def _compute_requests(shape: _Shape, nonzero: bool) -> Mapping[str, int]:
-    requests = scheduler_units(_sum_requests(shape, {}))
     if not nonzero:
-        return requests
+        return scheduler_units(_sum_requests(shape, {}))
+    requests = _compute_requests(shape, False)
     states_pod_level = any(is_pod_level_resource(name) for name, _ in shape.pod_level)
     missing = {
         name: amount for name, amount in NONZERO_DEFAULTS.items() if not states_pod_level or name not in requests

@@ -16,7 +16,7 @@ from scheduler.engine.framework.failures import Cause, Constraint, FilterFailure
 from scheduler.engine.framework.reasons import Reason, ReasonCode, decode_reason
 from scheduler.engine.plugins.taint_toleration import find_untolerated_taints
 from scheduler.engine.runtime.filtering import list_nominated_infos
-from scheduler.engine.values.arrays import BoolArray
+from scheduler.engine.values.arrays import BoolArray, list_distinct
 
 NOMINATED = "nominated"
 """A placeholder plugin name for nodes that fail only because of the pods nominated to them."""
@@ -40,7 +40,7 @@ def find_failures(cycle: Cycle) -> list[FilterFailure]:
 
 def _group_by_reason(plugin: str, verdict: Verdict) -> Iterator[FilterFailure]:
     groups: dict[tuple[ReasonCode, str], list[tuple[int, Reason]]] = {}
-    for number in np.unique(verdict.index[verdict.index != 0]).tolist():
+    for number in list_distinct(verdict.index[verdict.index != 0]):
         for message in verdict.statuses[number].reasons or ("",):
             reason = decode_reason(message, plugin)
             groups.setdefault((reason.code, reason.resource), []).append((number, reason))

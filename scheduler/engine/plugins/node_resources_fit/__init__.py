@@ -46,7 +46,7 @@ from scheduler.engine.plugins.node_resources_fit.strategies import (
     ratio_mean,
     weighted_mean,
 )
-from scheduler.engine.values.arrays import find_min
+from scheduler.engine.values.arrays import find_min, list_distinct
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, PODS, is_extended_resource
 
 if TYPE_CHECKING:
@@ -54,6 +54,7 @@ if TYPE_CHECKING:
 
 
 _BASIC = (CPU, MEMORY, EPHEMERAL_STORAGE)
+_FEW_REASONS = 8
 _MAX_INT64_REQUESTS = 61  # each takes a bit, beside the sign and two flags
 
 
@@ -266,7 +267,7 @@ def _verdict(bits: Int64Array, reasons: list[str]) -> Verdict:
     """
     if not (refused := int(np.count_nonzero(bits))):
         return Verdict(np.zeros(len(bits), np.int16), (SUCCESS,), 0)
-    kinds = sorted({0, *bits.tolist()})
+    kinds = sorted({0, *(list_distinct(bits.astype(np.int64)) if len(reasons) <= _FEW_REASONS else bits.tolist())})
     index = np.array(kinds, bits.dtype).searchsorted(bits).astype(np.int16)
     return Verdict(index, _list_statuses(tuple(kinds), tuple(reasons)), refused)
 

@@ -1,0 +1,60 @@
+"""Postpones imports and the compiling of patterns until their first use, so that commands start quickly."""
+
+import builtins
+import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from importlib import import_module
+from threading import Lock
+from types import SimpleNamespace
+from typing import Any, cast
+
+_lock = Lock()
+
+
+@contextmanager
+def defer_imports(namespace: dict[str, Any]) -> Iterator[None]:
+    """Let the block's `from MODULE import NAME` statements give stand-ins. `namespace` is the caller's `globals()`.
+
+    A stand-in can only be called, so a class is good for no more than its constructor and postponed annotations.
+    """
+
+    def import_or_defer(*arguments: Any, **options: Any) -> object:
+        if len(arguments) < 4 or arguments[1] is not namespace:  # another thread's import
+            return original(*arguments, **options)
+        module, _, _, names = arguments[:4]
+        return SimpleNamespace(**{name: _build_stand_in(module, name) for name in names})
+
+    with _lock:
+        original: Callable[..., object] = builtins.__import__
+        vars(builtins)["__import__"] = import_or_defer
+        try:
+            yield
+        finally:
+            vars(builtins)["__import__"] = original
+
+
+def _build_stand_in(module: str, name: str) -> Callable[..., Any]:
+    imported = None
+
+    def call(*arguments: Any, **options: Any) -> Any:
+        nonlocal imported
+        imported = imported or import_module(module)
+        return getattr(imported, name)(*arguments, **options)
+
+    return call
+
+
+def defer_pattern(pattern: str, flags: int = 0) -> re.Pattern[str]:
+    """Return a stand-in with the attributes of `re.compile(pattern, flags)`. The functions of `re` do not take it."""
+    return cast("re.Pattern[str]", _DeferredPattern(pattern, flags))
+
+
+class _DeferredPattern:
+    def __init__(self, pattern: str, flags: int) -> None:
+        self.pattern, self._flags = pattern, flags
+
+    def __getattr__(self, name: str) -> Any:
+        attribute = getattr(re.compile(self.pattern, self._flags), name)
+        setattr(self, name, attribute)
+        return attribute
