@@ -23,6 +23,7 @@ sys.path.insert(0, str(ROOT))
 
 PARTS = ("start", "small", "explain", "diagnose", "busy", "growth", "shapes", "fixes")
 PENDING = 2_000
+_EXAMPLE = ROOT / "docs/examples/cluster.yaml"
 T = TypeVar("T")
 
 
@@ -135,11 +136,13 @@ def measure_start(baseline: Path, directory: Path, runs: int) -> None:
     """Compare commands that spend nearly all their time on starting, through the entry point of `podium`."""
     file = ("-f", str(write_dump(directory, 5, 10, 1)))
     run = partial(run_command, program=("-m", "config.cli"))
-    for words in (["--help"], ["diagnose"], ["explain"], ["what-if", "drain", "--node", "node-00000"]):
-        arguments = words if words == ["--help"] else [*words, *file]
+    commands = {"--help": ["--help"]} | {name: [name, *file] for name in ("diagnose", "explain")}
+    commands["what-if drain"] = ["what-if", "drain", "--node", "node-00000", *file]
+    commands |= {f"{name} of the example": [name, "-f", str(_EXAMPLE)] for name in ("simulate", "explain")}
+    for title, arguments in commands.items():
         ours, theirs = (partial(run, checkout, *arguments) for checkout in (ROOT, baseline))
         ours(), theirs()  # compiles the command's own modules
-        compare_commands(" ".join(words), ours, theirs, runs)
+        compare_commands(title, ours, theirs, runs)
 
 
 def measure_fixes(baseline: Path, dump: Path, runs: int) -> None:

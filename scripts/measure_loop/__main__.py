@@ -18,6 +18,11 @@ from scripts.temporary import ROOT
 
 _Action = Callable[..., None]
 _NODES, _CYCLES = (100, 1_000), (300, 3_000)
+_FORECASTS = {
+    "Forecast: cordon": Board.cordon_node,
+    "Forecast: scale": Board.scale_up,
+    "Forecast: new pod": Board.add_pod,
+}
 # The most that an action may cost at the larger size, as a multiple of its cost at the smaller one.
 _LEVEL = dict.fromkeys(("Board", "Step", "Back", "Restart", "Edit a node", "Nodes", "Pods", "Queue", "Running pod"), 3)
 _MAX_GROWTH = {
@@ -29,7 +34,9 @@ _MAX_GROWTH = {
         "Weight, ActiveQ empty": 4,
         "Deployment": 3,
         "UnitedDeployment": 3,
-    },
+        "Findings, after their page": 3,
+    }
+    | dict.fromkeys(_FORECASTS, 2.5),
     "history": _LEVEL,
 }
 # The most that an action may cost at the larger size, as a multiple of a Step there.
@@ -92,6 +99,15 @@ def _play_to_end(measure: _Action) -> None:
     measure("Back after Run", Board.move, "back", times=7)
     measure("", Board.edit_node, "")
     measure("Forecast, first", Board.open, *(f"edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json")))
+    _measure_forecasts(measure, ", after Run")
+    measure("", Board.return_to_snapshot)
+    _measure_forecasts(measure)
+
+
+def _measure_forecasts(measure: _Action, suffix: str = "") -> None:
+    for label, edit in [*_FORECASTS.items()] * 5:
+        measure("", edit)
+        measure(label + suffix, Board.open, "edits/forecast/wait/")
 
 
 def _load_cluster(server: Server, nodes: int) -> Board:

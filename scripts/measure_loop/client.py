@@ -12,6 +12,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from functools import cached_property
 from html.parser import HTMLParser
 from pathlib import Path
 from typing import Any
@@ -21,6 +22,7 @@ import requests
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
+from scripts.measure_loop.clusters import make_pod
 from scripts.team import find_free_port
 
 FRAME = ("status/", "run.json")
@@ -105,7 +107,7 @@ class Server:
         if not self.request("POST", path, data=values | changes).history:
             raise RuntimeError(f"The form at {path} was refused.")
 
-    def run_command(self, *arguments: str, file: object = None) -> None:
+    def run_command(self, *arguments: str, file: object = None) -> str:
         if file is not None:
             (self.home / "input.json").write_text(json.dumps(file))
             arguments += ("-f", str(self.home / "input.json"))
@@ -114,6 +116,11 @@ class Server:
         )
         if done.returncode:
             raise RuntimeError(done.stderr)
+        return done.stdout
+
+    @cached_property
+    def api_token(self) -> str:
+        return self.run_command("token", "create", "admin", "--name", "benchmark").strip()
 
     def read_cpu(self) -> float:
         """Return the CPU seconds so far, less idle use. The clock's ID is that of clock_getcpuclockid(3)."""
@@ -136,7 +143,7 @@ class Board:
     def __init__(self, server: Server, name: str) -> None:
         self.server, self.name, self.base = server, name, f"/c/{name}/"
         self.at: int | None = None
-        self.weight, self.node_form = 1, ""
+        self.weight, self.node_form, self.edits = 1, "", 0
         self.seen: dict[str, Any] = {"seq": 0}
         self.samples: dict[str, list[tuple[float, int]]] = defaultdict(list)
 
@@ -173,10 +180,12 @@ class Board:
         for path in paths:
             self.get(path)
 
-    def send(self, command: str, **fields: object) -> Any:
+    def post(self, path: str, **options: object) -> requests.Response:
         token = next(value for name, value in self.server.http.cookies.items() if "csrf" in name)
-        options = {"json": {"command": command, **fields}, "headers": {"X-CSRFToken": token}}
-        return self.server.request("POST", f"{self.base}commands/", **options).json()
+        return self.server.request("POST", path, headers={"X-CSRFToken": token}, **options)
+
+    def send(self, command: str, **fields: object) -> Any:
+        return self.post(f"{self.base}commands/", json={"command": command, **fields}).json()
 
     def change(self, command: str, **fields: object) -> None:
         answer = self.send(command, **fields)
@@ -211,6 +220,22 @@ class Board:
 
     def edit_node(self, cordon: str) -> None:
         self.server.submit(self.node_form, unschedulable=cordon)
+
+    def return_to_snapshot(self) -> None:
+        self.send("reset", seq=self.get("position.json", to="start").json()["at"])
+        self.edits = 0
+
+    def cordon_node(self) -> None:
+        self.edits += 1
+        self.send("cordon", node=f"node-{10 + self.edits:04}")
+
+    def scale_up(self) -> None:
+        """Give a Deployment ten more replicas. It is called once for each `cordon_node`."""
+        self.post(f"{self.base}workloads/Deployment/shop/front/scale/", data={"replicas": 200 + 10 * self.edits})
+
+    def add_pod(self) -> None:
+        pod, headers = make_pod(f"extra-{self.edits}"), {"Authorization": f"Bearer {self.server.api_token}"}
+        self.server.request("POST", f"/api/v1/clusters/{self.name}/objects", json=pod, headers=headers)
 
 
 @contextmanager

@@ -115,6 +115,11 @@ def make_cluster(nodes: int) -> Iterator[_Manifest]:
         left, number = left - len(chosen), number + 1
 
 
+def make_pod(name: str) -> _Manifest:
+    metadata, spec = {"name": name, "namespace": "shop"}, _make_template(name, 100)["template"]["spec"]
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+
+
 def make_history(cycles: int) -> list[_Manifest]:
     """Return a scenario of short-lived pods, which lengthens the log and leaves the cluster's size alone."""
     meta = {"name": "task", "namespace": "default", "annotations": {"podium.dev/duration": "1s"}}
