@@ -5,6 +5,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.pending.blame import list_spared_pods
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.constraints import NodeGroup
 from scheduler.engine.explain.pending.cover import find_smallest_cover
@@ -100,3 +101,7 @@ def find_closest_nodes(cycle: Cycle) -> list[str]:
 
 def format_cause(why: Cause) -> str:
     return " ".join(filter(None, (f"{why.clause}.", why.more)))
+
+
+def forgoes_preemption(cycle: Cycle, rows: Int64Array) -> bool:
+    return bool(list_spared_pods(cycle, rows))

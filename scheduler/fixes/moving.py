@@ -89,8 +89,14 @@ def _by_room(near: NearMisses, budgets: Budgets) -> Iterator[_Removal]:
         return
     cycle = near.cycle
     for row, need in list_shortages(cycle, near.alone(FIT).tolist()):
-        if pods := _fewest(_unprotected(cycle, row, budgets), need):
-            yield _Removal(row, pods, all(_fits_elsewhere(cycle, pod, row) for pod in pods))
+        unprotected = _unprotected(cycle, row, budgets)
+        if not (pods := _fewest(unprotected, need)):
+            continue
+        has_place = _fit_elsewhere(cycle, pods, row)
+        yield _Removal(row, pods, has_place)
+        small = [] if has_place else [pod for pod in unprotected if _fit_elsewhere(cycle, [pod], row)]
+        if (pods := _fewest(small, need)) and _fit_elsewhere(cycle, pods, row):
+            yield _Removal(row, pods, True)
 
 
 def list_shortages(cycle: Cycle, nodes: Sequence[int]) -> list[tuple[int, dict[str, int]]]:
@@ -178,14 +184,18 @@ def _pruned(chosen: list[PodInfo], left: Mapping[str, int]) -> tuple[PodInfo, ..
     return tuple(chosen)
 
 
-def _fits_elsewhere(cycle: Cycle, pod: PodInfo, row: int) -> bool:
-    """Return whether a node other than `row` has enough free resources for the pod. Other filters are not checked."""
-    columns = cycle.snapshot.columns
-    fits = columns[("allocatable", PODS)] > columns[("requested", PODS)]
-    fits[row] = False
-    for name, amount in pod.requested:
-        fits &= columns[("allocatable", name)] - columns[("requested", name)] >= amount
-    return bool(fits.any())
+def _fit_elsewhere(cycle: Cycle, pods: Sequence[PodInfo], row: int) -> bool:
+    """Return whether the nodes other than `row` have free resources for all the pods. Other filters are not checked."""
+    columns, free = cycle.snapshot.columns, dict[str, Int64Array]()
+    for needs in map(_get_freed_resources, pods):
+        fits = np.arange(len(cycle.snapshot)) != row
+        for name, amount in needs.items():
+            fits &= free.setdefault(name, columns[("allocatable", name)] - columns[("requested", name)]) >= amount
+        if not fits.any():
+            return False
+        for name, amount in needs.items():
+            free[name][fits.argmax()] -= amount
+    return True
 
 
 # --- where something else is in the way -------------------------------------------------------------------------------
@@ -208,7 +218,7 @@ def _by_trial(near: NearMisses, budgets: Budgets) -> Iterator[_Removal]:
         potential = _unprotected(cycle, row, budgets)
         found = select_victims(cycle, {row: potential}, budgets).get(row) if potential else None
         if isinstance(found, Victims) and found.pods and not found.violations and len(found.pods) <= MAX_MOVED:
-            yield _Removal(row, found.pods, all(_fits_elsewhere(cycle, pod, row) for pod in found.pods))
+            yield _Removal(row, found.pods, _fit_elsewhere(cycle, found.pods, row))
 
 
 # --- in words ---------------------------------------------------------------------------------------------------------

@@ -161,6 +161,10 @@ class _Replicas:
             return Counter()
         neighbours = (pod for pod in _list_active(state, pod_key(self._original)[1]) if pod.key not in own)
         others = [pod for pod in neighbours if selector.matches(pod.labels) and self._selects(self._changed, pod)]
+        for changed in self._changed.spec.topology_spread_constraints or ():
+            if _get_strictness(changed) == _get_strictness(rule) and not changed.match_label_keys:
+                narrowed = label_selector(changed.label_selector)  # it may leave out pods that were never meant
+                others = [pod for pod in others if narrowed.matches(pod.labels)]
         return count_by_domain(state, [*replicas, *others], rule.topology_key)
 
     def _selects(self, model: Pod, placed: Pod) -> bool:

@@ -49,7 +49,7 @@ from scheduler.fixes.trial import Result, prepare_trials, simulate_fix, simulate
 _DRAWS, _MAX_REDRAWN = 4, 20
 _ENFORCED = ("spread", "require-affinity", "add-selector", "no-toleration")
 """The kinds of fix whose goal a filter enforces, whichever way ties fall."""
-_NEW_INTENTIONS = ("add-selector", "no-toleration", "pack")
+_NEW_INTENTIONS = ("add-selector", "no-toleration", "pack", "own-profile")
 """The kinds of fix for a goal that the workload does not state, which a restart cannot stand in for."""
 
 

@@ -76,6 +76,7 @@ def propose_changes(pattern: Pattern) -> Iterator[Proposal]:
     proposals = (
         *_propose_packing(pattern),
         *_propose_spreading(pattern),
+        *_propose_other_scores(pattern),
         *_require_node_preference(pattern),
         *_require_pod_preference(pattern),
         *_remove_tolerations(pattern),
@@ -292,13 +293,37 @@ def _prefer_full_nodes(pattern: Pattern) -> Iterator[Fix]:
     deciders = {turn.plugin for turn in pattern.replay.turns}
     if deciders.isdisjoint(_PREFER_EMPTY) or not deciders.isdisjoint((*SPREAD_PLUGINS, *POD_AFFINITY_PLUGINS)):
         return
+    yield _change_strategy(pattern, "MostAllocated", "If they should share nodes")
+
+
+def _propose_other_scores(pattern: Pattern) -> Iterator[Proposal]:
+    """Yield the end of a packing that has decided, and a switch to a profile that is unused and would differ."""
+
+    def count_unmoved(nodes: Sequence[str]) -> int:
+        return int(list(nodes) == pattern.nodes)
+
+    def count_sharing(nodes: Sequence[str]) -> int:
+        return len(nodes) - len(set(nodes))
+
+    is_single = len(pattern.pods) == 1
+    if pattern.packing_plugin and any(turn.plugin == pattern.packing_plugin for turn in pattern.replay.turns):
+        fix = _change_strategy(pattern, "LeastAllocated", "If pods should go to the emptiest node")
+        yield Proposal([fix], count_unmoved if is_single else count_sharing, is_gradual=True)
+    for name, node in pattern.unused_profiles.items():
+        if node and (is_single or name != pattern.unused_packing_profile):
+            title = f"If it should use the profile `{name}`, set schedulerName to that"
+            put = Put(("spec", "schedulerName"), name)
+            yield Proposal([_change_pod(pattern, "own-profile", title, put, is_conditional=True)], count_unmoved)
+
+
+def _change_strategy(pattern: Pattern, strategy: str, condition: str) -> Fix:
     state, name = pattern.state, pattern.cycle.profile.scheduler_name
     before = profile_of(state.configuration, name)
-    after = profile_of(set_strategy(state.configuration, "MostAllocated", state.settings.behavior), name)
+    after = profile_of(set_strategy(state.configuration, strategy, state.settings.behavior), name)
     puts = tuple(Put((field,), value) for field, value in after.items() if value != before.get(field))
-    strategy = "MostRequestedPriority" if state.settings.behavior.is_classic else "MostAllocated"
-    title = f"If they should share nodes, use {strategy} in the profile `{name}`"
-    yield Fix("profile", title, (Patch((CONFIGURATION, "", name), puts),), Effort.NODE, is_conditional=True)
+    label = strategy.replace("Allocated", "RequestedPriority") if state.settings.behavior.is_classic else strategy
+    title = f"{condition}, use {label} in the profile `{name}`"
+    return Fix("profile", title, (Patch((CONFIGURATION, "", name), puts),), Effort.NODE, is_conditional=True)
 
 
 def _build_skew_measures(pattern: Pattern) -> dict[str, _Measure]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from scheduler.engine.framework.fixes.change import Aim, Candidate, Create, Edit, Effort, Fix, Put, pod_patch
 from scheduler.engine.objects import PriorityClass
-from scheduler.engine.objects.pods import is_daemon
+from scheduler.engine.objects.pods import holds_spare_room, is_daemon
 from scheduler.fixes.near_misses import NearMisses
 
 WAYS = 3
@@ -19,9 +19,10 @@ def higher_priority(near: NearMisses) -> list[Candidate]:
         return []
     if pod.pod.spec.preemption_policy == "Never":
         return [(_may_preempt(near),)] if _is_below(near) else []
-    higher = [one for one in _classes(near) if pod.priority < one.value <= HIGHEST]
+    placed = sorted({one.priority for info in cycle.snapshot.infos for one in info.pods})
+    lowest = max([pod.priority, *placed[:1]])  # a class that outranks no running pod preempts none
+    higher = [one for one in _classes(near) if lowest < one.value <= HIGHEST]
     known = [_of_class(near, one) for one in higher[:WAYS]]
-    placed = sorted({one.priority for info in cycle.snapshot.infos for one in info.pods} if not known else ())
     levels = [one + 1 for one in placed if pod.priority <= one < HIGHEST][:WAYS]
     return [tuple(known or [_of_new_class(near, one) for one in levels])] if known or levels else []
 
@@ -64,7 +65,10 @@ def _raised(near: NearMisses, name: str, value: int, title: str, first: tuple[Ed
     )
     pod = near.cycle.pod.pod
     aim = Aim.CAUSE if is_daemon(pod) else Aim.REMEDY  # a DaemonSet needs a priority to get onto full nodes
-    return Fix("priority", title, (*first, *pod_patch(pod, *puts)), Effort.EVICT, 1, aim=aim)
+    running = (info.pod for node in near.cycle.snapshot.infos for info in node.pods)
+    outranked = [other for other in running if pod.priority <= other.priority < value]
+    kind = "preempt" if outranked and all(map(holds_spare_room, outranked)) else "priority"
+    return Fix(kind, title, (*first, *pod_patch(pod, *puts)), Effort.EVICT, 1, aim=aim)
 
 
 def _may_preempt(near: NearMisses) -> Fix:

@@ -16,6 +16,7 @@ from scheduler.engine.formatting import count, join_words, list_names
 from scheduler.engine.framework.fixes.change import Delete, Effort, Fix, Patch
 from scheduler.engine.objects import ObjectKey, PersistentVolume, Pod
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import holds_spare_room
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import KIND as BUDGET
@@ -60,6 +61,8 @@ _BY_KIND = {
     "uncordon": Risk(Level.LOW, "If the node was cordoned for maintenance, its new pods will be evicted."),
     "no-claim": DataLeftBehind(Level.DESTRUCTIVE, "The pod's data is no longer persistent."),
     "restore-volume": DataLeftBehind(Level.HIGH, "Anything written after the backup or snapshot is lost."),
+    "reserve-ordinal": DataLeftBehind(Level.MEDIUM, "The new replica lacks the data, which the old claims keep."),
+    "own-pods": Risk(Level.MEDIUM, "The pods that it no longer counts can share a domain with it."),
     "volume-free": Risk(Level.HIGH, "The pod can read and overwrite the data on the volume."),
     "former-volume": Risk(Level.MEDIUM, "The pod starts with the old data, which may have been given up on purpose."),
     "rollout": Risk(Level.MEDIUM, "Old pods stop before their replacements are ready, in later rollouts too."),
@@ -243,7 +246,8 @@ def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) ->
         return [one for key in keys if (one := state.pod(key)) and one.node_name and not one.is_terminating]
 
     deleted = ["/".join(edit.key[1:]) for edit in fix.edits if isinstance(edit, Delete) and edit.key[0] == "Pod"]
-    displaced = (*result.moved, *result.preempted)
+    placeholders = {victim.key for victim in find([move.pod for move in result.preempted]) if holds_spare_room(victim)}
+    displaced = [move for move in (*result.moved, *result.preempted) if move.pod not in placeholders]
     evicted = find([*deleted, *(one.pod for one in displaced)])
     lost = find([*deleted, *(one.pod for one in displaced if not one.after)])
     if result.fits and (own := find_workload(state, pod)):  # its new revision replaces them
@@ -264,6 +268,8 @@ def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) ->
     protected = [
         pod for pod in evicted if forbids_disruption(pod, state.now_us) or pod.annotations.get(SAFE_TO_EVICT) == "false"
     ]
+    if placeholders:
+        yield Risk(Level.LOW, f"Preempts {count(len(placeholders), 'placeholder')}, which leaves less spare room.")
     if erased := list_names(pod.key for pod in evicted if pod in scratch):
         yield DataLoss(Level.DESTRUCTIVE, f"Deletes the emptyDir or ephemeral data of {erased}.")
     if separated := list_names(pod.key for pod in local):

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import compress
+from itertools import compress, filterfalse
 
 from msgspec import structs
 
@@ -15,7 +15,18 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.explain.pending.narrowing import narrow_nodes
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
-from scheduler.engine.framework.fixes.change import Aim, Candidate, Clone, Edit, Effort, Fix, Patch, pod_key
+from scheduler.engine.framework.fixes.change import (
+    Aim,
+    Candidate,
+    Clone,
+    Delete,
+    Edit,
+    Effort,
+    Fix,
+    Patch,
+    Restart,
+    pod_key,
+)
 from scheduler.engine.framework.fixes.combining import combine_fixes
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod
@@ -27,6 +38,7 @@ from scheduler.fixes.execution import get_daemon_node
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.near_misses import NearMisses
 from scheduler.fixes.new_nodes import suggest_growing_nodes
+from scheduler.fixes.ordinals import suggest_reserved_ordinal
 from scheduler.fixes.other_pods import repeat_for_others
 from scheduler.fixes.partners import suggest_more_partners
 from scheduler.fixes.ranking import Tier, cost, get_tier, rank_fix, rank_pool_fixes, ranked, weigh_harm
@@ -94,6 +106,7 @@ class Search:
         self.others = [other for other in found if other and not other.node_name and is_active(other)]
         self._tried: dict[int, Tried] = {}
         self._autoscalers = autoscalers
+        self.foreseen: Collection[str] = ()  # pods that only a dry run has created, so that no command can name them
 
     @cached_property
     def cycle(self) -> Cycle:
@@ -110,12 +123,19 @@ class Search:
             found += suggest_right_sizing(self._prepared, NearMisses.of(self.cycle), self.others)
             found += suggest_subset_fixes(self._prepared, self.pod)
             found += suggest_more_partners(self._prepared, self.cycle)
+            found += suggest_reserved_ordinal(self._prepared, self.cycle)
         scaling = {fix.id: fix for fix in self._scaling_fixes}
         if scaling:  # nobody adds an autoscaler's nodes by hand
             found = [candidate for candidate in found if not any(map(_adds_node, candidate[0].edits))]
         found = [candidate for candidate in found if candidate[0].id not in scaling]
         found = [tuple(map(self._repeat, candidate)) for candidate in (*((fix,) for fix in scaling.values()), *found)]
+        if self.foreseen:
+            found = [real for candidate in found if (real := tuple(filterfalse(self._names_foreseen_pod, candidate)))]
         return found if len(self.cycle.feasible) else [*suggest_rollout_fixes(self._prepared, self.pod), *found]
+
+    def _names_foreseen_pod(self, fix: Fix) -> bool:
+        removals = (edit.key for edit in fix.edits if isinstance(edit, Restart | Delete) and edit.key[0] == "Pod")
+        return any(f"{namespace}/{name}" in self.foreseen for _, namespace, name in removals)
 
     @cached_property
     def _scaling_fixes(self) -> list[Fix]:

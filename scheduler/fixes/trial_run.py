@@ -10,7 +10,7 @@ from scheduler.engine.controllers.kubelet import mark_ready
 from scheduler.engine.events import CycleFinished, Event, ObjectDeleted
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import get_ready_condition
+from scheduler.engine.objects.pods import get_ready_condition, holds_spare_room
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption, objects
 from scheduler.engine.state.attachments import ClaimUsers, SharedClaim
@@ -77,7 +77,8 @@ class TrialRun(DryRun):
                     self._release_held_pods()
                     if pod := self.before.pod(f"{payload.namespace}/{payload.name}"):
                         self._learn_injections([pod])
-                        stopped += [pod] if disruption.is_ready(self.before, pod) else []
+                        is_serving = disruption.is_ready(self.before, pod) and not holds_spare_room(pod)
+                        stopped += [pod] if is_serving else []
         if stopped:
             self._note_stopped(stopped)
 

@@ -3,6 +3,7 @@
 Objects are applied in order, and the cluster settles after each pod or workload. A real API server accepts them all.
 """
 
+from scheduler.engine.objects import merge_patch
 from tests.engine.scenario import with_metadata
 from tests.engine.storage_builders import a_claim, a_class, a_volume, using, zone_term
 
@@ -62,6 +63,10 @@ def add_metrics(manifests, usage):
 def in_tier(manifest):
     manifest["spec"]["template"]["metadata"]["labels"]["tier"] = "web"
     return manifest
+
+
+def with_role(manifest, role):
+    return merge_patch(manifest, {"spec": {"template": {"metadata": {"labels": {"role": role}}}}})
 
 
 def priority_class(name, value, **fields):
@@ -125,6 +130,10 @@ DEVICE_CLAIM = {
 }
 USES_DEVICE = [{"name": "gpu", "resourceClaimName": "gpu"}]
 
+ON_A = {"nodeSelector": {HOST: "a"}}
+TWO_ROLES = {"matchExpressions": [{"key": "role", "operator": "In", "values": ["data", "setup"]}]}
+BY_ROLE = spread(labelSelector=TWO_ROLES, topologyKey=HOST)
+
 USAGE = {"measured neighbor": "400m"}
 CASES = {
     "large pod": ([node(), pod(cpu="5", affinity=KEYED)], "request"),
@@ -158,6 +167,46 @@ CASES = {
             workload(replicas=3, affinity=IN_TWO_ZONES, **spread(nodeAffinityPolicy="Ignore")),
         ],
         "affinity-policy",
+    ),
+    "spread that counts Jobs": (
+        [
+            node(),
+            node("b", cpu="100m"),
+            with_role(workload("Job", "w", "500m", 2, **ON_A, **BY_ROLE), "setup"),
+            with_role(workload(name="far", cpu="100m", nodeSelector={HOST: "b"}, **BY_ROLE), "data"),
+            with_role(workload(**BY_ROLE), "data"),
+        ],
+        "own-pods",
+    ),
+    "spread that counts a stranger": (
+        [
+            node(),
+            node("b", cpu="100m"),
+            with_role(workload(name="w", replicas=2, **ON_A), "data"),
+            with_role(workload(name="far", cpu="100m", nodeSelector={HOST: "b"}), "data"),
+            with_role(workload(**spread(labelSelector={"matchLabels": {"role": "data"}})), "data"),
+        ],
+        "own-pods",
+    ),
+    "small pods beside a large one": (
+        [
+            node(),
+            workload(name="large", cpu="2"),
+            workload(name="small", cpu="500m", replicas=4),
+            node("b", cpu="1"),
+            workload(**ON_A),
+        ],
+        "move",
+    ),
+    "placeholders": (
+        [
+            node(),
+            POLITE,
+            priority_class("spare", -1),
+            workload(name="spare", cpu="2", replicas=2, image="registry.k8s.io/pause:3.10", priorityClassName="spare"),
+            workload(priorityClassName="polite"),
+        ],
+        "preempt",
     ),
     "spread typo": ([node(), node("b"), workload(replicas=2, **spread(topologyKey="zone"))], "topology-slip"),
     "pod affinity typo": ([node(), pod("redis"), workload(affinity=near("reddis"))], "affinity-slip"),

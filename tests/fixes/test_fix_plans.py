@@ -155,6 +155,7 @@ def test_risks_are_stated_and_losses_come_last():
         ("add-node", "medium"),
         ("request", "high"),
         ("delete", "destructive"),
+        ("priority", "destructive"),
     ]
     assert (
         fixes["request"]["risks"][0] == "Cuts the cpu request by 75%, from 4 to 1. The input has no usage data for it."

@@ -160,3 +160,42 @@ def test_the_note_about_a_kept_node_changes_the_field_of_its_pool(capsys, tmp_pa
     assert next(iter(disruption)) in remedy["commands"][0]
     assert remedy["works"] is not False, remedy
     assert remedy["result"]
+
+
+def explain_with_profiles(capsys, folder, profiles, manifests):
+    config = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
+    (folder / "config.json").write_text(json.dumps(config | {"profiles": profiles}))
+    options = ["--fixes", "--config", str(folder / "config.json"), *written(folder, manifests)]
+    return run(capsys, "explain", "x", *options).out
+
+
+def build_profile(name, strategy):
+    arguments = {"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": strategy}}}
+    return {"schedulerName": name, "pluginConfig": [arguments]}
+
+
+def build_pair(own_node, **spec):
+    """The node `a` is half full, and `b` is empty."""
+    manifests = [node(), node("b"), pod("w", "2", nodeName="a"), pod(cpu="100m", nodeName=own_node, **spec)]
+    return [{"apiVersion": "v1"} | manifest for manifest in manifests]
+
+
+@pytest.mark.parametrize(("strategy", "own_node"), [("MostAllocated", "a"), ("LeastAllocated", "b")])
+def test_a_single_pod_that_packing_placed_is_offered_the_opposite(capsys, tmp_path, strategy, own_node):
+    text = explain_with_profiles(capsys, tmp_path, [build_profile("default-scheduler", strategy)], build_pair(own_node))
+    assert ("use LeastAllocated in the profile default-scheduler" in text) is (strategy == "MostAllocated")
+
+
+@pytest.mark.parametrize(
+    ("strategy", "manifests", "sentence"),
+    [
+        ("MostAllocated", build_pair("b"), "No pod uses the profile other, which would choose a."),
+        ("LeastAllocated", build_pair("b"), "No pod uses the profile other.\n"),
+        ("MostAllocated", build_pair("a", schedulerName="other"), ""),
+    ],
+)
+def test_an_unused_profile_is_named_with_its_choice(capsys, tmp_path, strategy, manifests, sentence):
+    profiles = [{"schedulerName": "default-scheduler"}, build_profile("other", strategy)]
+    text = explain_with_profiles(capsys, tmp_path, profiles, manifests)
+    assert sentence in text if sentence else "No pod uses" not in text
+    assert ("set schedulerName to that" in text) is ("would choose" in sentence)

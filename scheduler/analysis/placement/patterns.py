@@ -6,11 +6,14 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 
+from msgspec.structs import replace
+
 from scheduler.analysis.placement.pods import describe_origin
 from scheduler.analysis.placement.replay import Replay, replay_replicas
 from scheduler.analysis.placement.replicas import group_replicas
 from scheduler.analysis.placement.turns import Turn
 from scheduler.analysis.preview import remove_pods, unbind_pod
+from scheduler.engine.config.defaults import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.explain.unknown import uses_described
@@ -78,6 +81,19 @@ class Pattern:
         """The name of a profile that packs, if theirs does not."""
         packing = (profile.scheduler_name for profile in self.state.profiles if _find_packing_plugin(profile))
         return "" if self.packing_plugin else next(packing, "")
+
+    @cached_property
+    def unused_profiles(self) -> dict[str, str]:
+        """The profiles that no pod names, each with the node that it would prefer for the newest pod, or ""."""
+        names = [name for name in self.state.profiles.by_name if name != DEFAULT_SCHEDULER_NAME]
+        used = {pod.spec.scheduler_name for pod in self.state.pods.values()} if names else set()
+        return {name: self._find_other_choice(name) for name in names if name not in used}
+
+    def _find_other_choice(self, profile: str) -> str:
+        pod = replace(self.newest, spec=replace(self.newest.spec, scheduler_name=profile))
+        cycle = _run_first_cycle(self.state, [self.newest], pod)
+        best = [cycle.trace.feasible[int(place)] for place in cycle.scores.tied] if cycle.scores else []
+        return "" if self.newest.node_name in best else min(best, default="")
 
     @cached_property
     def is_uneven(self) -> bool:

@@ -360,6 +360,11 @@ def _describe_profile(pattern: Pattern) -> Iterator[str]:
     if pattern.unused_packing_profile and len(set(pattern.nodes)) > 1:
         own, other = cycle.profile.scheduler_name, pattern.unused_packing_profile
         yield f"They use the profile `{own}`. It is `{other}` that prefers full nodes."
+    elif unused := pattern.unused_profiles:
+        name = max(unused, key=lambda name: bool(unused[name]))
+        pod = "" if len(pattern.pods) == 1 else " for the newest pod"
+        choice = f", which would choose `{unused[name]}`{pod}" if unused[name] else ""
+        yield f"No pod uses the profile `{name}`{choice}."
     is_covered = cycle.pod.pod.spec.topology_spread_constraints or (owner and owner[0] in _SPREAD_OWNERS)
     if (
         pattern.is_uneven

@@ -211,6 +211,14 @@ def is_unassigned(pod: Pod) -> bool:
     return not pod.spec.node_name
 
 
+def holds_spare_room(pod: Pod) -> bool:
+    """Return whether the pod is a placeholder: it runs only the pause image, below priority 0, to be preempted."""
+    if pod.priority >= 0 or not pod.spec.containers:
+        return False
+    images = (str(container.image).partition("@")[0].rpartition("/")[2] for container in pod.spec.containers)
+    return all(image.partition(":")[0] in ("pause", "pause-amd64", "pause-arm64") for image in images)
+
+
 def is_stopping(pod: Pod) -> bool:
     """Return whether the simulation has made the pod Terminating. Nothing removes one that a real cluster has."""
     return pod.metadata.deletion_timestamp is not None and DELETION_CAUSE in pod.annotations

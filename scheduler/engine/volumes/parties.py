@@ -24,6 +24,15 @@ from scheduler.engine.volumes.affinity import VolumeAccess, get_node_selector, l
 CLAIM, VOLUME, CLASS = "PersistentVolumeClaim", "PersistentVolume", "StorageClass"
 
 
+def name_immediate_class(snapshot: Snapshot, claim: PersistentVolumeClaim) -> str:
+    """Return the claim's StorageClass if that provisioned its volume without waiting for a pod, or else ""."""
+    volume = claims.persistent_volume(snapshot, claim.spec.volume_name or "")
+    if volume is None or "pv.kubernetes.io/provisioned-by" not in volume.annotations:
+        return ""
+    storage_class = claims.storage_class(snapshot, claim)
+    return storage_class.name if storage_class and storage_class.volume_binding_mode == "Immediate" else ""
+
+
 def locate_volume(
     cycle: CycleContext, claim: PersistentVolumeClaim, selector: labels.NodeSelector, query: PartyQuery
 ) -> Iterator[Party]:
@@ -42,14 +51,8 @@ def locate_volume(
         text += f": {obstacles}" if obstacles else f": {name_nodes(snapshot, allowed)}"
     else:
         text += ", and there is none"
-    found = claims.storage_class(snapshot, claim)
-    if (
-        volume
-        and found
-        and found.volume_binding_mode == "Immediate"
-        and "pv.kubernetes.io/provisioned-by" in volume.annotations
-    ):
-        text += f". StorageClass `{found.name}` binds immediately, so the volume was placed without regard to the pod"
+    if immediate := name_immediate_class(snapshot, claim):
+        text += f". StorageClass `{immediate}` binds immediately, so the volume was placed without regard to the pod"
     yield Party((VOLUME, "", name), "location", f"{text}.")
     for requirement in requirements if not allowed.any() else ():
         driver = (volume.spec.csi or {}).get("driver") if volume else None

@@ -25,11 +25,13 @@ def fits_without(cycle: Cycle, pods: Iterable[Pod]) -> bool:
     return bool(len(trial.run_filters().feasible)) and not trial.error
 
 
-def forgoes_preemption(cycle: Cycle, rows: Int64Array) -> bool:
-    """Return whether only its preemptionPolicy keeps the pod from preempting pods on one of these nodes."""
-    if cycle.pod.pod.spec.preemption_policy != "Never":
-        return False
-    return _has_preemption(cycle) and bool(find_candidates(cycle, rows[:MAX_NODES].tolist(), 1).candidates)
+def list_spared_pods(cycle: Cycle, rows: Int64Array) -> list[Pod]:
+    """Return the pods on one of these nodes that the pod could preempt, but for its preemptionPolicy."""
+    if cycle.pod.pod.spec.preemption_policy != "Never" or not _has_preemption(cycle):
+        return []
+    search = find_candidates(cycle, rows[:MAX_NODES].tolist(), 1)
+    victims = next(iter((search.clean | search.violating).values()), None)
+    return [info.pod for info in victims.pods] if victims else []
 
 
 def lacks_priority(cycle: Cycle, rows: Int64Array) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Collection, Hashable, Sequence
 from dataclasses import dataclass, replace
 from itertools import compress
 from typing import Any, NamedTuple
@@ -122,10 +122,11 @@ def find_blocker(cycle: Cycle) -> Blocker | None:
     return Blocker(narrowing.deciding[0].constraint, summarize_cause(cycle, narrowing)) if narrowing else None
 
 
-def find_conflict(cycle: Cycle) -> Conflict | None:
+def find_conflict(cycle: Cycle, lost: Collection[str] = ()) -> Conflict | None:
     """Explain why an attempt found no node. Call it after Filter.
 
     Return None if a node fits, there are no nodes, the attempt failed, or the pod uses a feature that is not simulated.
+    The text does not add that the pod would fit on `lost` nodes, whose loss the reader has asked about.
     """
     if not _has_result(cycle):
         return None
@@ -137,7 +138,7 @@ def find_conflict(cycle: Cycle) -> Conflict | None:
     chosen = list(dict.fromkeys(group.constraint for group in narrowing.list_groups()))
     further = [item for item in narrowing.constraints if item.distances[nearest] and item not in chosen]
     explained = _check_blame(cycle, [_add_parties(cycle, narrowing, item) for item in (*chosen, *further)])
-    statement = state_cause(cycle, narrowing, explained[: len(narrowing.deciding)])
+    statement = state_cause(cycle, narrowing, explained[: len(narrowing.deciding)], lost)
     near = _select_nearest(narrowing, first.rows)[:MAX_NEAREST].tolist()
     return Conflict(
         tuple(explained[: len(chosen)]),

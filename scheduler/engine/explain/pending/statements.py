@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import compress
 
 import numpy as np
 
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.explain.pending.blame import forgoes_preemption, lacks_priority
+from scheduler.engine.explain.pending.blame import lacks_priority, list_spared_pods
 from scheduler.engine.explain.pending.constraints import (
     MAX_NAMED,
     NodeGroup,
@@ -20,10 +20,11 @@ from scheduler.engine.explain.pending.constraints import (
 from scheduler.engine.explain.pending.failures import call_hook, diagnose_pre_filter
 from scheduler.engine.explain.pending.narrowing import Narrowing, describe_remaining_nodes
 from scheduler.engine.formatting import capitalize, join_sentences, join_words
+from scheduler.engine.framework import BoolArray
 from scheduler.engine.framework.failures import Cause, CauseQuery, Constraint, Distance, FilterFailure, Party, Statement
 from scheduler.engine.framework.parties import find_workload, name_object
 from scheduler.engine.framework.reasons import ReasonCode
-from scheduler.engine.objects.pods import is_daemon
+from scheduler.engine.objects.pods import holds_spare_room, is_daemon
 
 _SELF_EXPLANATORY = frozenset(
     {
@@ -47,8 +48,10 @@ def state_pre_filter(cycle: Cycle, parties: Sequence[Party]) -> Statement:
     return replace(statement, text=join_sentences(statement.text, party.text if party and is_new else ""))
 
 
-def state_cause(cycle: Cycle, narrowing: Narrowing, deciding: Sequence[Constraint]) -> Statement:
-    """Word the deciding groups. `deciding` has their constraints, with the parties."""
+def state_cause(
+    cycle: Cycle, narrowing: Narrowing, deciding: Sequence[Constraint], lost: Collection[str] = ()
+) -> Statement:
+    """Word the deciding groups. `deciding` has their constraints, with the parties. See `find_conflict` for `lost`."""
     nodes = describe_remaining_nodes(cycle, narrowing)
     queries = [CauseQuery(item, group.rows, nodes) for item, group in zip(deciding, narrowing.deciding, strict=True)]
     found = _state_one(cycle, queries[0]) if len(queries) == 1 else _state_several(cycle, narrowing, queries)
@@ -57,16 +60,20 @@ def state_cause(cycle: Cycle, narrowing: Narrowing, deciding: Sequence[Constrain
     if narrowing.level is Distance.IN_USE:
         found = _name_collisions(cycle, found, deciding)
     rows = narrowing.order[narrowing.rows[narrowing.order]]
-    if narrowing.level is Distance.IN_USE and forgoes_preemption(cycle, rows):
+    if narrowing.level is Distance.IN_USE and (spared := list_spared_pods(cycle, rows)):
         name = cycle.pod.pod.spec.priority_class_name
         source = f"PriorityClass `{name}` has" if name else "it has"
-        text = f"{found.text} It could preempt other pods, but {source} preemptionPolicy: Never."
+        victims = "other pods"
+        if all(map(holds_spare_room, spared)):
+            victims = f"the placeholders of {name_object(find_workload(cycle.snapshot, spared[0]))}"
+        text = f"{found.text} It could preempt {victims}, but {source} preemptionPolicy: Never."
         found = replace(found, text=text, setting="preemptionPolicy")
     elif narrowing.level is Distance.IN_USE and is_daemon(cycle.pod.pod) and lacks_priority(cycle, rows):
         text = f"{found.text} It can run only there, and its priority ({cycle.pod.priority:,}) is too low to preempt."
         found = replace(found, text=text, setting="priorityClassName")
     # A node that is only unavailable belongs to the cause. One that is reserved for others is an aside.
-    for group in _find_spare_nodes(narrowing)[:1]:
+    is_lost = np.array([name in lost for name in cycle.snapshot.names]) if lost else False
+    for group in _find_spare_nodes(narrowing, is_lost)[:1]:
         spare = f"It would fit, but {describe_groups(cycle, [group])}."
         if group.level is Distance.UNAVAILABLE and not found.setting:
             return replace(found, text=f"{found.text} {spare}")
@@ -82,10 +89,9 @@ def _name_collisions(cycle: Cycle, statement: Statement, deciding: Sequence[Cons
     names = [name_object(key) for key in keys if key != own]
     if not names or (is_spread and statement.setting) or any(name in statement.text for name in names):
         return statement
-    if is_spread and len(deciding) == 1:
-        return replace(statement, text=f"{statement.text} It also counts {names[0]}.")
     listed = join_words(names if len(names) <= 2 else [names[0], "others"])
-    return replace(statement, text=f"{statement.text} It collides with {listed}.")
+    verb = "also counts" if is_spread and len(deciding) == 1 else "collides with"
+    return replace(statement, text=f"{statement.text} It {verb} {listed}.")
 
 
 def _add_lasting_obstacle(cycle: Cycle, narrowing: Narrowing, found: Statement, nodes: str) -> Statement:
@@ -135,13 +141,13 @@ def _state_several(cycle: Cycle, narrowing: Narrowing, queries: list[CauseQuery]
     return Statement(f"It is rejected by {queries[0].nodes}: {groups}.", tuple(figures))
 
 
-def _find_spare_nodes(narrowing: Narrowing) -> list[NodeGroup]:
+def _find_spare_nodes(narrowing: Narrowing, omitted: BoolArray | bool = False) -> list[NodeGroup]:
     """Group the nodes outside the remaining ones that only a cordon or a taint rejects."""
     states = [item for item in narrowing.constraints if item.reason.code in _NODE_STATES]
     others = [item.rows for item in narrowing.constraints if item.reason.code not in _NODE_STATES]
     if narrowing.deciding[0].constraint in states:
         return []
-    return group_nodes(states, ~np.logical_or.reduce([narrowing.rows, *others]))
+    return group_nodes(states, ~np.logical_or.reduce([narrowing.rows | omitted, *others]))
 
 
 def list_named_nodes(cycle: Cycle, narrowing: Narrowing, blocker: Constraint) -> tuple[str, ...]:

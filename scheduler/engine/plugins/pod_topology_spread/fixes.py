@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import numpy as np
+from msgspec import to_builtins
 
 from scheduler.engine.framework import CycleContext, Int64Array
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Path, Put, pod_patch
@@ -17,9 +18,11 @@ from scheduler.engine.framework.fixes.selectors import (
 from scheduler.engine.framework.parties import find_workload
 from scheduler.engine.objects import Pod, TopologySpreadConstraint
 from scheduler.engine.plugins.pod_topology_spread.filtering import HardConstraint
+from scheduler.engine.plugins.pod_topology_spread.parties import list_counted_pods
 from scheduler.engine.runtime.filtering import filter_all_nodes
 
 TEMPLATE_HASH = "pod-template-hash"
+_UNSTABLE_LABELS = ("-hash", "controller-uid", "job-name", "pod-name", "-index", "-generation")
 NO_LABEL, TOO_SKEWED = 1, 2  # the codes in `HardConstraint.verdicts`
 
 
@@ -53,6 +56,7 @@ def _suggest_skew_fixes(
     pod, key = cycle.pod.pod, f"`{stated.topology_key}`"
     needed = int(one.counts[one.domains.numbers[rows]].min()) + one.matches_itself - one.least
     yield from _suggest_counting_fixes(cycle, path, stated, one)
+    yield from _narrow_selector(cycle, path, stated, one, rows)
     title = f"Raise maxSkew for {key} from {stated.max_skew} to **{needed}**"
     put = Put((*path, "maxSkew"), needed)
     yield Fix("max-skew", title, pod_patch(pod, put), Effort.SETTING, needed - stated.max_skew)
@@ -108,6 +112,36 @@ def _suggest_counting_fixes(
         yield Fix("taints-policy", title, edits, Effort.SETTING, 0.25, note=note, aim=Aim.CAUSE, short_title=short)
     if TEMPLATE_HASH not in (stated.match_label_keys or ()) and _has_other_revision(cycle):
         yield _suggest_match_label_keys(pod, path, stated)
+
+
+def _narrow_selector(
+    cycle: CycleContext, path: Path, stated: TopologySpreadConstraint, spread: HardConstraint, rows: Int64Array
+) -> Iterator[Fix]:
+    """Yield a selector that leaves out the strangers in these nodes' domains, and keeps the pod's peers everywhere."""
+    pod, snapshot = cycle.pod.pod, cycle.snapshot
+    own = find_workload(snapshot, pod)
+
+    def is_peer(other: Pod) -> bool:
+        """A workload that has such a constraint too is counted on purpose, unless it is only a Job beside a service."""
+        owner, rules = find_workload(snapshot, other), other.spec.topology_spread_constraints or ()
+        is_mutual = any(rule.topology_key == stated.topology_key for rule in rules)
+        return owner == own or (is_mutual and (owner[0] == own[0] or owner[0] not in ("Job", "CronJob")))
+
+    strangers = [other for other in list_counted_pods(cycle, spread, rows) if not is_peer(other)]
+    if not strangers or stated.label_selector is None or stated.match_label_keys:
+        return
+    peers = list(filter(is_peer, list_counted_pods(cycle, spread, snapshot.columns.all_rows)))
+    expressions = stated.label_selector.match_expressions or []
+    named = {expression.key for expression in expressions}
+    for key, value in sorted(pod.labels.items(), key=lambda label: (label[0] not in named, label)):
+        is_telling = all(other.labels.get(key) != value for other in strangers) and not key.endswith(_UNSTABLE_LABELS)
+        if is_telling and all(other.labels.get(key) == value for other in peers):
+            kept = [to_builtins(expression) for expression in expressions if expression.key != key]
+            puts = [Put((*path, "labelSelector", "matchLabels", key), value)]
+            puts += [Put((*path, "labelSelector", "matchExpressions"), kept or None)] if key in named else []
+            title = f"Count only pods with `{key}={value}` in the spread over `{stated.topology_key}`"
+            yield Fix("own-pods", title, pod_patch(pod, *puts), Effort.SETTING, 0.75, aim=Aim.CAUSE)
+            return
 
 
 def _has_other_revision(cycle: CycleContext) -> bool:

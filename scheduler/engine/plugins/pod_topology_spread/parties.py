@@ -8,10 +8,11 @@ import numpy as np
 
 from scheduler.engine.cluster.selection import find_tolerated_nodes
 from scheduler.engine.formatting import count, list_names, list_some
-from scheduler.engine.framework import Constraint, CycleContext, Distance, Party, PartyQuery, ReasonCode
+from scheduler.engine.framework import Constraint, CycleContext, Distance, Int64Array, Party, PartyQuery, ReasonCode
 from scheduler.engine.framework.failures import CauseQuery, Statement
 from scheduler.engine.framework.node_labels import find_similar_key
 from scheduler.engine.framework.parties import MAX_PARTIES, describe_kinship, group_pods, iter_pods, name_nodes
+from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.plugins.pod_topology_spread.constraints import counter_of
 from scheduler.engine.plugins.pod_topology_spread.filtering import HARD_STATE, HardConstraint, build_hard_state
@@ -77,7 +78,7 @@ def find_parties(cycle: CycleContext, query: PartyQuery) -> Iterator[Party]:
     snapshot, key = cycle.snapshot, spread.rule.key
     if query.constraint.reason.code is ReasonCode.TOPOLOGY_SPREAD:
         yield _describe_minimum(cycle, spread, query)
-        yield from _find_counted_pods(cycle, spread)
+        yield from _find_counted_pods(cycle, spread, query.rows)
         return
     if query.constraint.rows.all():
         yield from find_similar_key(snapshot, key)
@@ -113,11 +114,17 @@ def _describe_minimum(cycle: CycleContext, spread: HardConstraint, query: PartyQ
     return Party(("Node", "", snapshot.names[int(lowest.argmax())]), "location", f"{text}.")
 
 
-def _find_counted_pods(cycle: CycleContext, spread: HardConstraint) -> Iterator[Party]:
-    snapshot, rule = cycle.snapshot, spread.rule
+def list_counted_pods(cycle: CycleContext, spread: HardConstraint, nodes: Int64Array) -> list[Pod]:
+    """Return the pods that the constraint counts in the domains of these nodes."""
+    snapshot, rule, numbers = cycle.snapshot, spread.rule, spread.domains.numbers
     has_pods = snapshot.columns.vectors[counter_of(cycle, rule)][: len(snapshot)] > 0
+    has_pods &= np.isin(numbers, numbers[nodes])
     rows = np.flatnonzero(has_pods if spread.counted.rows is None else has_pods & spread.counted.rows)
-    counted = ((info.pod, rule.counts(cycle.pod.namespace, info)) for info in iter_pods(snapshot, rows))
-    for group in group_pods(snapshot, counted)[:MAX_PARTIES]:
+    return [info.pod for info in iter_pods(snapshot, rows) if rule.counts(cycle.pod.namespace, info)]
+
+
+def _find_counted_pods(cycle: CycleContext, spread: HardConstraint, nodes: Int64Array) -> Iterator[Party]:
+    snapshot, selector = cycle.snapshot, spread.rule.selector
+    for group in group_pods(snapshot, ((pod, 1) for pod in list_counted_pods(cycle, spread, nodes)))[:MAX_PARTIES]:
         kinship = describe_kinship(snapshot, group, cycle.pod.pod)
-        yield Party(group.key, "match", f"{group.subject} counts toward `{rule.selector}` on {group.nodes}{kinship}.")
+        yield Party(group.key, "match", f"{group.subject} counts toward `{selector}` on {group.nodes}{kinship}.")
