@@ -7,6 +7,7 @@ from typing import Literal, NamedTuple
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.engine.formatting import count, format_name, join_words
+from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.objects import ObjectKey
 from scheduler.reports.tables import Name
 from scheduler.reports.what_if import format_fewest, format_room, get_down_seconds, name_briefly
@@ -174,11 +175,14 @@ def _group_workloads(result: Result) -> Iterator[Group]:
     rows = [row for row in sort_workloads(result.workloads) if row.status != "unaffected"]
     groups, names = defaultdict[tuple[str, str, str], list[WorkloadResult]](list), name_briefly(rows)
     for row in rows:
-        cause = row.explanation or row.cause if row.status in (*FAILING, "unknown") else ""
-        groups[_classify_workload(row, bool(result.moves or result.domains)), row.noun, cause].append(row)
-    for (fate, noun, cause), alike in sorted(
+        shared = row.reason if _lacks_room(row) else _get_cause(row)
+        groups[_classify_workload(row, bool(result.moves or result.domains)), row.noun, shared].append(row)
+    for (fate, noun, _), alike in sorted(
         groups.items(), key=lambda item: (item[0][1] != NOUNS[0], _FATES.index(item[0][0]), -len(item[1]))
     ):
+        cause = _get_cause(alike[0])
+        if any(_get_cause(row) != cause for row in alike):
+            cause = f"For example, {format_name(alike[0].key)}: {cause}"
         needs_noun = noun != NOUNS[0] or fate in ("scheduled", "rescheduled")  # these would read as numbers of pods
         number = count(len(alike), noun) if needs_noun else f"{len(alike):,}"
         words, tone = _describe_fate(fate, alike, result.verdict)
@@ -191,6 +195,17 @@ def _group_workloads(result: Result) -> Iterator[Group]:
         if fate == "rescheduled" and all(row.evicted_pods for row in alike):
             label = _describe_shortage(alike, noun, is_one_loss=not result.domains)
         yield Group(label, tone, cause, members, words if noun == NOUNS[0] else f"{words} ({noun}s)")
+
+
+def _get_cause(row: WorkloadResult) -> str:
+    return row.explanation or row.cause if row.status in (*FAILING, "unknown") else ""
+
+
+def _lacks_room(row: WorkloadResult) -> bool:
+    """Return whether the nodes are full. That is one cause, however much each workload asks for."""
+    codes = (ReasonCode.INSUFFICIENT_RESOURCE, ReasonCode.TOO_MANY_PODS)
+    reason = row.reason.partition(" on ")[0]  # the only node may follow
+    return row.status in FAILING and "(" not in reason and decode_reason(reason).code in codes
 
 
 def _describe_shortage(rows: list[WorkloadResult], noun: str, *, is_one_loss: bool) -> str:

@@ -404,7 +404,7 @@ class Assessment:
             pod, caveat, after = bare, None, copy(after)
             after.pods = [bare if other.key == bare.key else other for other in after.pods]
         no_node = judge_no_node(state, pod) if is_checked else NoNode()
-        explain_shortfall(state, key, after, no_node).copy_to(result)
+        explain_shortfall(state, key, after, no_node, self.lost).copy_to(result)
         if (
             key in self.required
             and result.key not in self.server_judged
@@ -550,7 +550,11 @@ def describe_shortfall(state: Simulation, key: ObjectKey, replicas: WorkloadSumm
 
 
 def explain_shortfall(
-    state: Simulation, key: ObjectKey, replicas: WorkloadSummary, no_node: NoNode | None = None
+    state: Simulation,
+    key: ObjectKey,
+    replicas: WorkloadSummary,
+    no_node: NoNode | None = None,
+    lost: Collection[str] = (),
 ) -> Shortfall:
     """Explain a shortfall, with the autoscalers' answer for a Pending pod. A limit that stops them comes first."""
     if not replicas.pending:
@@ -566,7 +570,7 @@ def explain_shortfall(
     reason = text = ""
     if not has_matching_profile(state, pod):
         message = f"waiting for scheduler {pod.spec.scheduler_name}."
-    elif message and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters())):
+    elif message and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters(), lost)):
         conflict = qualify_missing(state, conflict)
         reason, text = strip_markup(conflict.summary), strip_markup(conflict.text)
         message = f"{reason}. {text}" if conflict.groups else text

@@ -30,10 +30,18 @@ from scheduler.what_if import unknowns
 from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.assessment import TaskResult, explain_shortfall
 from scheduler.what_if.baseline import Baseline
-from scheduler.what_if.headings import summarize_failure
+from scheduler.what_if.headings import name_workloads, summarize_failure
 from scheduler.what_if.pictures import complete_map, list_later_tiles
 from scheduler.what_if.question import DEFAULT_RESTARTS, Question
-from scheduler.what_if.result import Difference, Result, Side, WorkloadResult, decide_verdict, sort_workloads
+from scheduler.what_if.result import (
+    Difference,
+    Result,
+    Side,
+    WorkloadResult,
+    decide_verdict,
+    merge_by_owner,
+    sort_workloads,
+)
 from scheduler.what_if.run import Run, build_step_caveat
 from scheduler.what_if.solver import Solver
 from scheduler.what_if.unused_profiles import adopt_unused_profile
@@ -264,7 +272,9 @@ def _summarize(result: Result, pods: int, change: str) -> str:
     if proposed.nodes_used != current.nodes_used:
         placement += f", using {count(proposed.nodes_used, 'node')} instead of {current.nodes_used:,}"
     if result.verdict == "ok":
-        return f"With {change}, {placement}."
+        gaining = [row for row in merge_by_owner(result.workloads) if row.status == "recovers"]
+        gain = f", and {name_workloads(gaining)} would have fewer pods Pending" if gaining else ""
+        return f"With {change}, {placement}{gain}."
     return f"{summarize_failure(result, f'Using {change}')} In all, {placement}."
 
 

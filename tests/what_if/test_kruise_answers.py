@@ -43,7 +43,7 @@ def apply(objects, united):
 def test_pods_that_are_updated_in_place_are_counted(rewrite):
     result = release({"image": "app:2"}, rewrite)
     assert result.verdict == "ok"
-    assert result.summary.endswith("6 pods are updated in place.")
+    assert result.summary == "The release fits, and updates 6 pods in place for shop13/web."
     row = result.workloads[0]
     assert (row.updated_in_place, row.fewest_ready, row.down_seconds) == (6, 4, None)
 

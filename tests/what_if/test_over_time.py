@@ -119,7 +119,7 @@ def test_the_victims_of_a_surge_are_counted():
 def test_a_profile_that_places_more_pods_on_the_same_nodes_is_recommended():
     rows = "a,0,,1,1Gi,0,\nb,0,,1,1Gi,0,\nwhole,1,,4,1Gi,0,\nhuge,1000,,9,1Gi,0,\n"
     result = play([node("a"), node("b")], HEADER + rows)
-    assert result.summary.startswith("Use Bin packing: it makes no clear difference in nodes in use, but places more")
+    assert result.summary.startswith("Use Bin packing, which unlike the current profile places Pod default/whole: it")
     assert "at least 1 pod without a node" in read_caveats(result, "never-placed")
 
 

@@ -1,6 +1,6 @@
 """Which profile should we run? Each profile and seed is a task, and the answer has every seed's metrics."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import permutations
 from statistics import fmean
@@ -11,9 +11,12 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.ignored_fields import describe_ignored_fields
+from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import count, join_sentences, join_words, list_some
 from scheduler.engine.objects import Node, decode
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.providers import AUTO_MODE, FARGATE, identify_provider
 from scheduler.engine.simulation.driver import Decide
 from scheduler.engine.simulation.simulation import Simulation
@@ -29,6 +32,7 @@ from scheduler.what_if.over_time.contenders import (
     list_changes,
     list_contenders,
 )
+from scheduler.what_if.over_time.exclusive import mention_exclusive_pods
 from scheduler.what_if.over_time.meter import PLOTTED, Reading
 from scheduler.what_if.over_time.player import find_period_us, play_scenario
 from scheduler.what_if.over_time.recommendation import is_clearly_lower, recommend_profile
@@ -38,7 +42,7 @@ from scheduler.what_if.over_time.trial import ARRIVALS_PEAK, HELD_NODES, PODS_RE
 from scheduler.what_if.profile import measure_side
 from scheduler.what_if.question import Question
 from scheduler.what_if.removal.scale_down import simulate_scale_down
-from scheduler.what_if.result import OverTime, Result, Series, Side, decide_verdict
+from scheduler.what_if.result import ObjectProblem, OverTime, Result, Series, Side, decide_verdict
 from scheduler.what_if.run import Run
 from scheduler.what_if.solver import Part, Solver, Task
 
@@ -77,6 +81,7 @@ def run_trial(baseline: Baseline, question: Question, task: Task, decide: Decide
     else:
         result.sides = [_measure_trial(contender, trial)]
         result.over_time = OverTime("", question.restarts, 0, trial.run_seconds)
+        result.warnings = _list_waiting(trial.state)
     ignored = (Caveat.assumption("ignored-fields", str(notice)) for notice in describe_ignored_fields(trial.state))
     extenders = (Caveat.unknown("extender", text) for text in trial.state.profiles.not_modelled)
     doubts = select_level(baseline.caveats, Level.UNKNOWN)
@@ -84,6 +89,19 @@ def run_trial(baseline: Baseline, question: Question, task: Task, decide: Decide
         [*doubts, *contender.caveats, *_list_assumptions(baseline, question), *trial.caveats, *extenders, *ignored]
     )
     return TaskResult(result, [] if task.seed else run.steps, repeat=not trial.is_exhausted)
+
+
+def _list_waiting(state: Simulation) -> list[ObjectProblem]:
+    pending = (pod for pod in state.pods.values() if not pod.node_name and is_active(pod))
+    owners = {find_top_owner(state, get_key("Pod", pod)) for pod in pending}
+    return [ObjectProblem(*owner, "It ends with a Pending pod.") for owner in sorted(owners)]
+
+
+def _count_waiting(parts: Sequence[Part]) -> dict[str, Counter[str]]:
+    waiting = defaultdict[str, Counter[str]](Counter)
+    for task, result in parts:
+        waiting[task.target[0]].update(workload.title for workload in result.warnings)
+    return waiting
 
 
 def _configure(run: Run, contender: Contender, **timing: int | msgspec.UnsetType) -> None:
@@ -155,7 +173,8 @@ def _combine_trials(state: Simulation, question: Question, parts: Sequence[Part]
         recommended, result.summary = "", "There is nothing to compare."
     else:
         result.add_caveats(*_judge_unplaced(sides))
-        chosen, result.summary = _choose_side(contenders, sides, is_eks=bool(providers & _EKS))
+        chosen, summary = _choose_side(contenders, sides, is_eks=bool(providers & _EKS))
+        result.summary = mention_exclusive_pods(summary, chosen, sides, _count_waiting(parts))
         recommended = chosen.name
         if result.unknowns:
             result.summary = f"The comparison is uncertain. As far as it is simulated: {result.summary}"

@@ -99,12 +99,17 @@ def _measure_saved_share(side: Side, current: Side, metric: str) -> float:
     return 1 - fmean(side.get_values(metric)) / before if before else 0
 
 
-def _list_drawbacks(side: Side, current: Side, cores: str) -> list[str]:
-    risks = [metric for metric in _VETOES if is_worse(side, current, metric)]
+def list_risks(side: Side, other: Side) -> list[str]:
+    """Return predicates for what rules a side out, such as "may preempt more pods"."""
+    risks = [metric for metric in _VETOES if is_worse(side, other, metric)]
     if "never_placed" in risks and "pods_waiting" in risks:
         risks.remove("pods_waiting")
-    drawbacks = [_describe_risk(side, current, metric) for metric in risks]
-    if not risks and _waits_longer(side, current):
+    return [_describe_risk(side, other, metric) for metric in risks]
+
+
+def _list_drawbacks(side: Side, current: Side, cores: str) -> list[str]:
+    drawbacks = list_risks(side, current)
+    if not drawbacks and _waits_longer(side, current):
         drawbacks.append("would make pods wait longer")
     if cores and fmean(side.get_values(cores)) > max(current.get_values(cores)):
         drawbacks.append("uses more cores")

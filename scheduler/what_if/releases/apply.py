@@ -1,5 +1,6 @@
 """The `apply` question: applies manifests, simulates their rollouts, and counts how many more replicas would fit."""
 
+from collections import Counter
 from collections.abc import Collection
 from contextlib import suppress
 
@@ -7,17 +8,17 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.more_replicas import count_more_replicas, list_pod_makers
 from scheduler.analysis.subsets import list_parts
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count, join_sentences, join_words
+from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.objects import api_kind, select_kinds
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.headings import count_failing, describe_downtime, name_workloads, summarize_failure
-from scheduler.what_if.in_place import describe_in_place
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.dips import DIP_CODES, Dips
 from scheduler.what_if.releases.guesses import combine_guesses, plan_guesses
 from scheduler.what_if.releases.installation import Installation
+from scheduler.what_if.releases.pod_changes import count_pod_changes, describe_pod_changes
 from scheduler.what_if.releases.rollouts import explain_self_blocking
 from scheduler.what_if.result import Result, WorkloadResult, merge_by_owner
 from scheduler.what_if.solver import Solver
@@ -60,7 +61,7 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
     if baseline.is_autoscaled and scalable:
         text = "The room for more replicas is that on the nodes at the end, without further ones."
         result.add_caveats(Caveat.assumption("room-on-present-nodes", text))
-    result.summary = _summarize(result)
+    result.summary = _summarize(assessment, result)
     outcome.assessment = assessment if result.verdict == "fails" else None
     return outcome
 
@@ -75,7 +76,7 @@ def _count_more_replicas(state: Simulation, result: WorkloadResult) -> None:
             result.more_replicas_ignore_volumes = more.ignores_volumes
 
 
-def _summarize(result: Result) -> str:
+def _summarize(assessment: Assessment, result: Result) -> str:
     dips = {caveat.subject.key: caveat.text for caveat in result.caveats if caveat.code in DIP_CODES and caveat.subject}
     dipping = [row for row in result.workloads if row.key in dips and row.fewest_ready is not None]
     if dipping and len(dipping) == len(result.blockers):
@@ -86,20 +87,13 @@ def _summarize(result: Result) -> str:
         return join_sentences(heading, more, count_failing(result.workloads))
     if result.verdict != "ok":
         return summarize_failure(result, "The release")
-    rows = merge_by_owner(result.workloads)
-    effects = [
-        f"{verb} {name_workloads(changed)}"
-        for status, verb in (("created", "creates"), ("updated", "updates"), ("removed", "removes"))
-        if (changed := [row for row in rows if row.status == status])
-    ]
-    effects += [f"preempts {count(len(result.preempted), 'pod')}"] if result.preempted else []
+    changes = count_pod_changes(assessment)
+    effect = describe_pod_changes(sum(changes.values(), Counter()))
+    preemption = f", preempting {count(len(result.preempted), 'pod')}" if result.preempted else ""
     if downtime := describe_downtime(result):
-        return join_sentences(
-            f"The release fits, but {downtime}.",
-            f"It {join_words(effects)}." if effects else "",
-            describe_in_place(rows),
-        )
-    return join_sentences(f"The release fits, and {join_words(effects) or 'changes no pods'}.", describe_in_place(rows))
+        return f"The release fits{effect and f' and {effect}'}{preemption}, but {downtime}."
+    changed = name_workloads([row for row in merge_by_owner(result.workloads) if row.key in changes])
+    return f"The release fits, and {f'{effect} for {changed}' if effect else 'changes no pods'}{preemption}."
 
 
 SOLVER = Solver(
