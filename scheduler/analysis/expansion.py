@@ -3,6 +3,8 @@
 from collections.abc import Callable, Iterable
 from typing import Any
 
+from msgspec.structs import replace
+
 from scheduler.analysis.dry_run import DryRun, SettlingRun
 from scheduler.analysis.operators import plan_unapplied
 from scheduler.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, summarize_workloads
@@ -121,15 +123,32 @@ def start_controllers(simulation: Simulation, workloads: list[WorkloadSummary]) 
 
 
 def settle_workloads(
-    simulation: Simulation, workloads: list[WorkloadSummary], steps: int, stop: Callable[[DryRun], bool] | None = None
+    simulation: Simulation,
+    workloads: list[WorkloadSummary],
+    steps: int,
+    stop: Callable[[DryRun], bool] | None = None,
+    resume: Callable[[Simulation], None] | None = None,
 ) -> DryRun:
     """On a fork, create the pods of these workloads and schedule all pending pods, in at most `steps`.
 
     The run's `before` has the first pods, not yet scheduled. The cluster's scenario is not played.
+    `resume` sets the timers of what is under way. Pods then take their grace periods, and do not stop at once.
     """
     created = fork(simulation)
     created.agenda = Agenda()
     expand_workloads(created, workloads)
+    if resume:
+        resume(created)
     run = SettlingRun(created, max_steps=steps, stop=stop)
-    run.settle()
+    if resume:
+        _settle_in_real_time(run)
+    else:
+        run.settle()
     return run
+
+
+def _settle_in_real_time(run: SettlingRun) -> None:
+    state, given = run.after, run.after.settings.grace_periods
+    state.settings, state.stops_at_once = state.settings.default_grace_periods(True), False
+    run.settle()
+    state.settings, state.stops_at_once = replace(state.settings, grace_periods=given), True

@@ -6,6 +6,7 @@ from typing import cast
 
 import msgspec
 
+from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause
 from scheduler.analysis.evidence import Evidence
 from scheduler.analysis.workloads import WorkloadSummary, list_owners
@@ -24,7 +25,7 @@ from scheduler.diagnosis.findings import Audit, Symptom, convert_problem, group_
 from scheduler.diagnosis.notes import list_notes
 from scheduler.diagnosis.objects import may_fall_short, trace_object
 from scheduler.diagnosis.problems import Problem, ProblemFinder
-from scheduler.diagnosis.rollouts import list_held_rollouts, trace_revision
+from scheduler.diagnosis.rollouts import describe_rollout_wait, list_held_rollouts, trace_revision
 from scheduler.diagnosis.scope import count_checked, list_lacking
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, Workload
@@ -89,8 +90,9 @@ def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:
     summary = evidence.workloads.get(problem.workload)
     reports = (*list_owner_reports(evidence, pod), *(list_held_rollouts(summary) if summary else ()))
     reports += tuple(list_disruption_reports(evidence, problem.workload))
+    consequence = "" if symptom.cause.has(Trait.OLD_TEMPLATE) else describe_rollout_wait(evidence, pod)
     is_minor = not pod.node_name and (symptom.subject[0] == "Pod" or (pod.spec.priority or 0) < 0)
-    return replace(symptom, group=group, reports=reports, is_minor=is_minor)
+    return replace(symptom, group=group, reports=reports, is_minor=is_minor, consequence=consequence)
 
 
 def _identify_spec(pod: Pod) -> Hashable:

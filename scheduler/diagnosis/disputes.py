@@ -63,7 +63,7 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
     is_foreign = has_foreign_reason(error)
     cause = trace_report(evidence, pod, None, join_sentences(message, difference), "")
     cause = replace(cause, source="reported", title=f"{owner} is Pending for a reason that the simulation lacks")
-    if extenders := _name_extenders(evidence, pod):
+    if extenders := name_extenders(evidence, pod):
         hosts = join_words([f"`{host}`" for host in extenders], "or")
         advice = f"Read the extender's log. A change inside it is no cluster event. {retry}"
         if not is_foreign:
@@ -95,10 +95,10 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
             progress=Progress.STUCK,
         )
     step = "If the report stays, read the scheduler's log." if evidence.state.configuration else _ASK_FOR_CONFIGURATION
-    return replace(cause, advice=join_sentences(reading.meaning, retry, step))
+    return replace(cause, advice=join_sentences(retry, step))
 
 
-def _name_extenders(evidence: Evidence, pod: Pod) -> dict[str, list[str]]:
+def name_extenders(evidence: Evidence, pod: Pod) -> dict[str, list[str]]:
     """Map the host of each extender that filters this pod to the pod's resources that it manages."""
     requests, extenders = pod_requests(pod), {}
     for extender in evidence.state.profiles.list_extenders(requests):

@@ -123,8 +123,7 @@ def describe_wait(evidence: Evidence, pod: Pod) -> str:
     if not evidence.reports.is_bound_by_cluster(pod):
         return ""
     created_us, bound_us = get_created_us(pod), find_binding_us(pod)
-    disruptions = (disruption for group in _group_disruptions(evidence).values() for disruption in group)
-    preemptions = (disruption for disruption in disruptions if disruption.preemptor == pod.key)
+    preemptions = (disruption for disruption in list_preemptions(evidence) if disruption.preemptor == pod.key)
     # An earlier preemption was for another pod of the same name.
     victims = sorted(item.pod for item in preemptions if (item.report.at_us or 0) >= (created_us or 0))
     has_failed_attempt = any(event.reason == "FailedScheduling" for event in evidence.reports.list_events("Pod", pod))
@@ -258,6 +257,12 @@ def list_disruption_notes(evidence: Evidence) -> Iterator[RootCause]:
 def list_disruption_reports(evidence: Evidence, owner: ObjectKey) -> list[Report]:
     """Return the Event of the workload's latest preemption or eviction, if it has had one."""
     return [one.report for one in _list_recent(evidence, owner)[:1]]
+
+
+def list_preemptions(evidence: Evidence) -> list[_Disruption]:
+    """Return the preemptions by a scheduler that Events report."""
+    groups = _group_disruptions(evidence).values()
+    return evidence.remember("preemptions", lambda: [item for group in groups for item in group if item.node])
 
 
 def _list_recent(evidence: Evidence, owner: ObjectKey) -> list[_Disruption]:

@@ -69,7 +69,7 @@ class Symptom:
     For a workload, `ready` and `desired` count replicas, and `affected` the pods in `state`, such as "Pending". `pods`
     names those that exist. `problem` is the workload's row, if it has one. Symptoms with the same `group`, or without
     one the same cause, are one finding. `reports` are those of the custom resources that own it. A minor symptom is
-    a Pending pod that has no controller or a negative priority.
+    a Pending pod that has no controller or a negative priority. `consequence` is a sentence on what else waits for it.
     """
 
     subject: ObjectKey
@@ -83,28 +83,40 @@ class Symptom:
     group: tuple[Hashable, ...] | None = None
     reports: tuple[Report, ...] = ()
     is_minor: bool = False
+    consequence: str = ""
+
+    @property
+    def is_unapplied(self) -> bool:
+        """Whether the workload is only a manifest so far, and so has no replicas to lose."""
+        return self.problem is not None and self.problem.is_unapplied
 
     @property
     def status(self) -> Status:
         if self.cause.progress is not Progress.STUCK:
             return Status(self.cause.progress.value)
+        if self.is_unapplied:
+            return Status.STUCK
         return Status.STUCK if self.ready >= self.desired else Status.DEGRADED if self.ready else Status.DOWN
 
     @property
     def title(self) -> str:
         """The object's kind and name, with its ready replicas if it has any to count."""
-        has_replicas = self.desired and is_workload(self.subject)
+        has_replicas = self.desired and is_workload(self.subject) and not self.is_unapplied
+        if self.problem and self.problem.fitting is not None:
+            fitting = f"{self.problem.fitting:,} of {count(self.desired, 'replica')}"
+            return f"{format_key(self.subject)} ({fitting} would fit)"
         return format_key(self.subject) + (f" {self.ready}/{self.desired}" if has_replicas else "")
 
     @property
     def lost_share(self) -> float:
         """The share of its replicas that a problem costs the workload."""
-        return 1 - min(self.ready / self.desired, 1) if self.desired and self.status.is_problem else 0
+        running = (self.problem and self.problem.fitting) or self.ready
+        return 1 - min(running / self.desired, 1) if self.desired and self.status.is_problem else 0
 
     @property
     def is_outage(self) -> bool:
         """Whether it has lost every replica. A bare pod that is Pending never had one to lose."""
-        return self.lost_share == 1 and not (self.is_minor and self.subject[0] == "Pod")
+        return self.lost_share == 1 and not self.is_unapplied and not (self.is_minor and self.subject[0] == "Pod")
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,6 +197,9 @@ class Finding:
 
     def describe_briefly(self) -> str:
         """Return the cause, and what it affects beyond the objects that `heading` names."""
+        return join_sentences(self._describe_cause(), self.symptoms[0].consequence)
+
+    def _describe_cause(self) -> str:
         cause = self.cause
         affected = [
             symptom
@@ -429,7 +444,7 @@ class Extent(NamedTuple):
         short = {
             symptom.subject: symptom.ready
             for symptom in symptoms
-            if symptom.ready < symptom.desired and is_workload(symptom.subject)
+            if symptom.ready < symptom.desired and is_workload(symptom.subject) and not symptom.is_unapplied
         }
         down = sum(not ready for ready in short.values())
         pending = sum(symptom.affected for symptom in symptoms if symptom.state == "Pending")

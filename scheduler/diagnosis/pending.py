@@ -46,7 +46,7 @@ with defer_imports(globals()):
     from scheduler.diagnosis.components import find_running_pod
     from scheduler.diagnosis.nodes import trace_unavailable
     from scheduler.diagnosis.rollouts import count_outdated, trace_stale_pod
-    from scheduler.diagnosis.volumes import advise_on_absent_class
+    from scheduler.diagnosis.volumes import advise_on_absent_class, explain_separated_volumes
     from scheduler.engine.explain.pending.conflict import Conflict
     from scheduler.engine.explain.pending.diagnosis import find_failures, list_capacities, union_rows
     from scheduler.fixes.kubectl import format_kubectl
@@ -221,7 +221,8 @@ def choose_cause(evidence: Evidence, pod: Pod, conflict: Conflict | None, causes
     if conflict is None:
         return next(iter(causes), None)
     if (cause := find_lead(conflict, causes)) is None:
-        return advise_on_absent_class(evidence.state, _trace_conflict(evidence, pod, conflict))
+        cause = explain_separated_volumes(evidence.state, pod, _trace_conflict(evidence, pod, conflict))
+        return advise_on_absent_class(evidence.state, cause)
     if cause.has(Trait.UNTRIED):
         return cause
     ties = (party for party in conflict.parties if party.role == "location" and party.key[0] == "PersistentVolume")

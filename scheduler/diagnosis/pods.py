@@ -71,12 +71,14 @@ with defer_imports(globals()):
         contradicts_simulation,
         has_foreign_reason,
         list_reasons,
+        name_extenders,
         trace_dispute,
     )
     from scheduler.diagnosis.disruptions import trace_displacement
     from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
     from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
     from scheduler.diagnosis.objects import trace_object
+    from scheduler.diagnosis.retries import is_report_outdated, trace_outdated_report, trace_queue, trace_starvation
     from scheduler.diagnosis.rollouts import add_restart_advice, add_rollback, trace_stale_pod
     from scheduler.diagnosis.volumes import trace_claims
     from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
@@ -128,7 +130,7 @@ class Diagnosis:
     `is_described`: the pod seems to fit, but `kubectl describe` text omits too much to tell.
     `lacks_nodes`: the input has none of the nodes that the scheduler's message counts.
     `withdrawn`: for missing replicas, the key of the stand-in pod that was diagnosed. See `withdrawn_pods`.
-    `needs_preemption`: the pod fits in simulation only by preempting others.
+    `needs_preemption`: the pod fits in simulation only by preempting others. `nodes`: where it fits.
     `is_contradicted`: the scheduler's message rules out the simulated result, so no advice may rest on that.
     """
 
@@ -150,6 +152,7 @@ class Diagnosis:
     withdrawn: str = ""
     is_contradicted: bool = False
     needs_preemption: bool = False
+    nodes: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
 
     @property
     def is_pending(self) -> bool:
@@ -168,7 +171,7 @@ class Diagnosis:
 
     @property
     def awaits_node(self) -> bool:
-        """Whether an autoscaler is adding a node for the pod, or is about to, so that it needs no fix."""
+        """Whether an autoscaler is about to add a node for the pod, or others to make room, so that it needs no fix."""
         return self.cause is not None and self.cause.has(Trait.NODE_COMING)
 
     @property
@@ -274,9 +277,18 @@ class Diagnoser:
     """Diagnoses the pods of a state, which must not change meanwhile. Equivalent pods share one scheduling attempt.
 
     `observed_us` is when the cluster was last seen, if that is later than the times in the state.
+    If the state `is_later` than the scheduler's reports, they cannot contradict it.
     """
 
-    def __init__(self, state: SimulationState, observed_us: int = 0, provenance: Provenance | None = None) -> None:
+    def __init__(
+        self,
+        state: SimulationState,
+        observed_us: int = 0,
+        provenance: Provenance | None = None,
+        *,
+        is_later: bool = False,
+    ) -> None:
+        self._is_later = is_later
         self.state, self.evidence = state, Evidence(state, self._trace_object, observed_us, provenance)
         self.reports = self.evidence.reports
         self._by_shape: dict[Hashable, Diagnosis] = {}
@@ -367,7 +379,7 @@ class Diagnoser:
             return self._diagnose_ended(pod)
         if pod.node_name and (is_pending(pod) or _is_unready(pod) or list_waiting_containers(pod)):
             return self._diagnose_assigned(pod)
-        shape = _identify_shape(pod)
+        shape = identify_shape(pod)
         if shape not in self._by_shape:
             self._by_shape[shape] = self._diagnose_shape(pod, cycle)
         reported = self.reports.list_for_pod(pod, has_node=self.reports.is_bound_by_cluster(pod))
@@ -381,7 +393,9 @@ class Diagnoser:
             reason = "Reported Unschedulable: the input has no nodes"
             unknown = Diagnosis(Outcome.UNKNOWN, reason, reported=found.reported, lacks_nodes=True)
             return replace(unknown, root_causes=causes, cause=causes[0])
-        return self._add_cause(pod, self._compare(pod, found, failure) if failure else found, failure)
+        if failure and not self._is_later:
+            found = self._compare(pod, found, failure)
+        return self._add_cause(pod, found, failure)
 
     def _diagnose_ended(self, pod: Pod) -> Diagnosis:
         if pod.is_terminating:
@@ -434,13 +448,16 @@ class Diagnoser:
         is_held = any(cause.has(Trait.HOLDS_POD) for cause in causes)
         untried = None if failure or find_condition(pod, "PodScheduled") else trace_untried(evidence, pod)
         if untried and untried.progress.is_problem and not is_held:  # a pod that waits for a claim gets no report
+            untried = trace_starvation(evidence, pod, untried) or untried
             causes.insert(len(causes) if outcome is Outcome.UNSCHEDULABLE else 0, untried)
             if outcome is Outcome.SCHEDULABLE:
                 found = replace(found, outcome=Outcome.NOT_TRIED, reason="No scheduler has tried it")
         lead = mention_made_node(choose_cause(evidence, pod, found.conflict, causes), found.outlook)
         if outcome is Outcome.SCHEDULABLE:
             is_binding = is_from_cluster(pod) and not pod.node_name
-            lead = (lead if is_binding or untried else None) or (untried if is_binding else None)
+            lead = (lead if is_binding or untried or failure else None) or (untried if is_binding else None)
+            if lead is None and (lead := trace_queue(evidence, pod)):
+                causes.append(lead)
         elif lead is None:
             is_new = untried is not None and outcome is Outcome.UNKNOWN and not has_matching_profile(self.state, pod)
             lead = untried if is_new else _describe_unknown(evidence, pod, found)
@@ -495,12 +512,12 @@ class Diagnoser:
             return Diagnosis(Outcome.UNSCHEDULABLE, "The attempt fails with an error", cycle.error, message=cycle.error)
         if decision.node:
             waits, text = tuple(trace_device_binding(cycle)), f"Fits on {list_names(cycle.trace.feasible)}."
-            return Diagnosis(
-                Outcome.SCHEDULABLE, "Waiting for a device" if waits else "Schedulable", text, root_causes=waits
-            )
+            reason, nodes = "Waiting for a device" if waits else "Schedulable", frozenset(cycle.trace.feasible)
+            return Diagnosis(Outcome.SCHEDULABLE, reason, text, root_causes=waits, nodes=nodes)
         if decision.victims:
             text = f"Fits on `{decision.nominated_node}` after preempting {list_names(decision.victims)}."
-            return Diagnosis(Outcome.SCHEDULABLE, "Schedulable after preemption", text, needs_preemption=True)
+            reason, nodes = "Schedulable after preemption", frozenset([decision.nominated_node or ""])
+            return Diagnosis(Outcome.SCHEDULABLE, reason, text, needs_preemption=True, nodes=nodes)
         conflict = find_conflict(cycle)
         conflict = conflict and qualify_missing(self.state, conflict)
         text = describe_pending(cycle, conflict)
@@ -528,6 +545,8 @@ class Diagnoser:
                 return found
         if self.evidence.provenance and pod.key in self.evidence.provenance.explained:
             return replace(found, reported=())  # an edit has outdated them
+        if outcome is Outcome.SCHEDULABLE and (wait := self._trace_wait(pod, found, failure)):
+            return replace(found, root_causes=(*found.root_causes, wait))
         summary = ", ".join(dict.fromkeys(one.summary for one in list_reasons(reported)))
         reason = f"Reported {failure.reason}" + (f": {summary}" if summary else "")
         if outcome is Outcome.UNKNOWN:
@@ -540,8 +559,20 @@ class Diagnoser:
             return differing
         if not has_foreign_reason(reported) and find_outlook(self.evidence, pod):
             return differing  # both find no node, and an autoscaler does not read the message
+        if is_report_outdated(self.evidence, pod, failure, found.conflict):
+            return differing
         claims = tuple(trace_claims(self.evidence, pod))
         return replace(differing, is_contradicted=True, conflict=None, root_causes=claims)
+
+    def _trace_wait(self, pod: Pod, fitting: Diagnosis, failure: Report) -> RootCause | None:
+        """Return what a pod that fits waits for, unless a gap in the input can explain the scheduler's report too."""
+        if root_causes.find_absent_kinds(self.state, pod) or name_extenders(self.evidence, pod):
+            return None
+        if (decode_fit_error(failure.message).node_count or 0) > len(self._snapshot):
+            return None
+        return trace_outdated_report(
+            self.evidence, pod, failure, fitting.nodes, needs_preemption=fitting.needs_preemption
+        )
 
     def _explain_difference(self, pod: Pod, failure: Report, diagnosis: Diagnosis) -> str:
         reported, nodes = decode_fit_error(failure.message), len(self.state.cluster.peek_snapshot())
@@ -580,7 +611,7 @@ def _describe_unknown(evidence: Evidence, pod: Pod, found: Diagnosis) -> RootCau
     return replace(cause, text=f"Not simulated: {cause.text}", subject=group.key, title=title, variant=group.name)
 
 
-def _identify_shape(pod: Pod) -> Hashable:
+def identify_shape(pod: Pod) -> Hashable:
     """Return a cache key that is equal for pods with the same diagnosis.
 
     A pod with claims or a nominated node gets its own key. Other volumes, such as tokens, have random names and are

@@ -1,5 +1,7 @@
 """Lists what keeps workloads from running: one problem per workload and cause, worst first."""
 
+from __future__ import annotations
+
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -9,6 +11,7 @@ from typing import Any
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress
 from scheduler.analysis.dry_run import DryRun
+from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.expansion import (
     is_expandable,
     settle_workloads,
@@ -34,12 +37,15 @@ from scheduler.engine.deferred import defer_imports
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.pods import is_active, is_unassigned
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import find_pod_owners
 
 with defer_imports(globals()):
     from scheduler.diagnosis.failures import list_rejected
+    from scheduler.diagnosis.motion import Motion, find_motion
+    from scheduler.diagnosis.races import adopt_later_cause, foresee_node, has_waited_in_vain, mention_rivals
 
 _UNFINISHED = Diagnosis(
     Outcome.UNKNOWN,
@@ -54,6 +60,7 @@ class Problem:
     """One cause that keeps pods of a workload from running.
 
     `diagnosis` is that of the first of `pods`. `affected` also counts pods that were never created.
+    `fitting`: for a workload that `is_unapplied`, how many replicas get a node, if that is known.
     """
 
     workload: ObjectKey
@@ -62,6 +69,8 @@ class Problem:
     diagnosis: Diagnosis
     affected: int
     pods: tuple[str, ...] = ()
+    is_unapplied: bool = False
+    fitting: int | None = None
 
     @property
     def title(self) -> str:
@@ -111,23 +120,30 @@ class ProblemFinder:
 
     @cached_property
     def run(self) -> DryRun:
-        """The dry run that schedules all pending pods. It does nothing if no pod fits by itself and none is to be
-        created.
+        """The dry run that schedules all pending pods, and finishes what is under way.
+
+        It does nothing if no pod fits by itself, none is to be created, and nothing is under way.
         """
-        pods = self.simulation.pods
+        pods, motion = self.simulation.pods, self._motion
         pending = (pods[key] for key in chain(self._focus, pods) if key in pods and not pods[key].node_name)
         fitting = (
             pod for pod in pending if (found := self._diagnose_alone(pod)) and found.outcome is Outcome.SCHEDULABLE
         )
-        can_change = bool(self.expandable) or any(fitting)
-        return settle_workloads(self.simulation, self.expandable, self._steps if can_change else 0, self._build_stop())
+        steps = self._steps if self.expandable or motion or any(fitting) else 0
+        resume = motion.resume if motion else None
+        return settle_workloads(self.simulation, self.expandable, steps, self._build_stop(), resume)
+
+    @cached_property
+    def _motion(self) -> Motion | None:
+        pending = list(filter(is_active, self.simulation.cluster.select("Pod", is_unassigned)))
+        return find_motion(self.evidence, self.simulation, pending) if pending else None
 
     def _build_stop(self) -> Callable[[DryRun], bool] | None:
         """Return a condition that ends the dry run once the focus pods and all higher-priority pods are bound.
 
         Return None if there are no pending focus pods, or if a controller could still change the result.
         """
-        if not self._focus or self.expandable or self.simulation.settings.controllers:
+        if not self._focus or self.expandable or self._motion or self.simulation.settings.controllers:
             return None
         pending = {key: pod.priority for key, pod in self.simulation.pods.items() if not pod.node_name}
         if not (awaited := [key for key in self._focus if key in pending]):
@@ -144,7 +160,7 @@ class ProblemFinder:
 
     @cached_property
     def _after(self) -> Diagnoser:
-        return Diagnoser(self.run.after, self.evidence.now_us, self.evidence.provenance)
+        return Diagnoser(self.run.after, self.evidence.now_us, self.evidence.provenance, is_later=True)
 
     @cached_property
     def _preempted(self) -> dict[str, str]:
@@ -166,10 +182,13 @@ class ProblemFinder:
         if self.simulation.queued(pod.key) is None or not needs_diagnosis(pod):
             return alone
         self._alone[pod.key] = alone
-        is_final = alone.outcome is not Outcome.SCHEDULABLE and (
-            alone.reported or alone.outcome is not Outcome.UNSCHEDULABLE
-        )
-        return alone if is_final else None
+        return alone if self._is_final(alone) else None
+
+    def _is_final(self, alone: Diagnosis) -> bool:
+        """Return whether no dry run can change a diagnosis. One that the cluster confirms needs something under way."""
+        if alone.outcome is Outcome.UNSCHEDULABLE:
+            return bool(alone.reported) and (alone.is_contradicted or not self._motion)
+        return alone.outcome is not Outcome.SCHEDULABLE
 
     def diagnose_created(self, pod: Pod) -> Diagnosis:
         """Diagnose a pod that the dry run has created."""
@@ -180,7 +199,8 @@ class ProblemFinder:
         if (restored := restore_withdrawn_pod(self.simulation, key)) is not self.simulation:
             return restored
         found = self._diagnose_alone(pod) if (pod := self.simulation.pod(key)) else None
-        return self.simulation if found and found.outcome.is_pending else self.run.after
+        is_own = found and found.outcome.is_pending and not self._find_later_diagnosis(key, found)
+        return self.simulation if is_own else self.run.after
 
     def find(self, forbidden: Mapping[ObjectKey, str] | None = None) -> list[Problem]:
         """Return all problems, worst first. `forbidden` holds the error of each object that the API server would
@@ -193,7 +213,7 @@ class ProblemFinder:
             problem
             for key, summary in self.evidence.workloads.items()
             if key in suspects or summary.missing or not summary.pods
-            for problem in self._diagnose_workload(summary, expanded.get(key))
+            for problem in self._list_rows(summary, expanded.get(key))
         ]
         for key, error in (forbidden or {}).items():
             cause = trace_rejection(self.evidence, key, decode_rejection(error))
@@ -216,6 +236,13 @@ class ProblemFinder:
             failing = state.cluster.select(kind, reports_failure)
             owners.update(find_top_owner(state, get_key(kind, workload)) for workload in failing)
         return owners
+
+    def _list_rows(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> list[Problem]:
+        rows = list(self._diagnose_workload(summary, expanded))
+        if expanded is None or any(getattr(member, "status", None) for member in summary.members.values()):
+            return rows
+        is_known = all(row.diagnosis.outcome is not Outcome.UNKNOWN for row in rows)
+        return [replace(row, is_unapplied=True, fitting=expanded.scheduled if is_known else None) for row in rows]
 
     def _diagnose_workload(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> Iterator[Problem]:
         ready, summary = summary.ready, expanded or summary
@@ -242,14 +269,28 @@ class ProblemFinder:
         return list_busy_workloads(self.run.after)
 
     def _diagnose_pod(self, pod: Pod) -> Diagnosis | None:
+        diagnosis = self._diagnose_by_run(pod)
+        if diagnosis is None or pod.node_name or not is_from_cluster(pod) or not self.run.bound:
+            return diagnosis
+        return mention_rivals(self.evidence, self.run, pod, diagnosis)
+
+    def _diagnose_by_run(self, pod: Pod) -> Diagnosis | None:
         before, settled = self._diagnose_alone(pod), self.run.after.pod(pod.key)
         if preemptor := self._preempted.get(pod.key):
             text = f"It would be evicted to make room for `{preemptor}`."
             return Diagnosis(Outcome.PREEMPTED, "Would be preempted", text, depends_on_others=True)
-        if settled is None or (pod.node_name and pod.key in self.simulation.pods):
+        if pod.node_name and pod.key in self.simulation.pods:
             return before
-        is_observed = before and (before.reported or before.outcome is Outcome.NOT_TRIED)
-        if before and before.outcome.is_pending and (is_observed or not settled.node_name):
+        if before and before.outcome.is_pending:
+            is_observed = before.reported or before.outcome is Outcome.NOT_TRIED
+            if is_observed and self._is_final(before):
+                return before
+            if pod.key not in self.run.bound:
+                later = self._find_later_diagnosis(pod.key, before)
+                return adopt_later_cause(before, later) if later else before
+            if before.outcome is Outcome.UNSCHEDULABLE and (is_observed or self._has_freed_room):
+                return foresee_node(self.evidence, self.run, pod, before, self._motion.behind if self._motion else ())
+        if settled is None:
             return before
         after = self._after.diagnose(settled)
         if before and before.outcome is Outcome.SCHEDULABLE and after.outcome is Outcome.NOT_TRIED:
@@ -266,8 +307,21 @@ class ProblemFinder:
             )
         return after
 
+    @cached_property
+    def _has_freed_room(self) -> bool:
+        """Whether pods have left in the dry run, because of what was under way."""
+        return bool(self._motion and (self.run.deleted or len(self.run.before.node_timers.stops)))
+
+    def _find_later_diagnosis(self, key: str, alone: Diagnosis) -> Diagnosis | None:
+        """Return the diagnosis at the end of the dry run, if the pod seemed to wait for something that is over then."""
+        if alone.outcome is not Outcome.UNSCHEDULABLE or alone.cause is None or alone.cause.progress.is_problem:
+            return None
+        settled = self.run.after.pod(key) if self._motion and not self.run.is_exhausted else None
+        later = self._after.diagnose(settled) if settled and not settled.node_name else None
+        return later if later and has_waited_in_vain(self.run, alone, later) else None
+
     def _awaits_victims(self, key: str) -> bool:
-        """Whether the pod has won a node, and waits only for terminating pods, which no dry run removes."""
+        """Whether the pod has won a node, and waits only for terminating pods, which do not leave in the dry run."""
         decision = self.run.get_last_decision(key)
         return not self.run.is_exhausted and decision is not None and bool(decision.victims)
 

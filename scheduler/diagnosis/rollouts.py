@@ -13,13 +13,14 @@ from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
 from scheduler.diagnosis.components import advise_on_component
 from scheduler.engine.controllers.deployments import REVISION
 from scheduler.engine.controllers.pod_views import REVISION_HASH
-from scheduler.engine.controllers.writing import read_status_count
+from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.framework.fixes.change import Path, Put
 from scheduler.engine.objects import Deployment, ObjectKey, Pod, UnitedDeployment, Workload
-from scheduler.engine.objects.base import get_key, read_field
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.workloads.amounts import resolve_int_or_percent
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
 from scheduler.engine.workloads.in_place import flatten_update_strategy
 from scheduler.fixes.kubectl import build_merge_arguments, describe_ownership, format_kubectl
@@ -61,7 +62,8 @@ def trace_held_volume(evidence: Evidence, pod: Pod, holder: Pod) -> RootCause | 
 
 def _get_partition(workload: Workload) -> int:
     settings = flatten_update_strategy(workload.spec.update_strategy)
-    return read_field(settings.get("partition"), int, 0)
+    replicas = 1 if workload.spec.replicas is None else workload.spec.replicas
+    return resolve_int_or_percent(settings.get("partition") or 0, replicas, up=True)
 
 
 def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
@@ -221,6 +223,8 @@ def trace_revision(
         title = f"Rollout of {format_key(summary.key)} is on hold"
         advice = "Lower its `spec.updateStrategy.manualUpdate.partitions` to update the rest."
         return replace(held, subject=summary.key, title=title, text=f"It has {partitions}.", advice=advice)
+    if overrun := _trace_overrun(held, workload, outdated):
+        return overrun
     if partition := _get_partition(workload):
         return replace(held, text=f"Its partition is {partition}.", advice="Lower the partition to update the rest.")
     leaving = (get_key("Pod", pod) for pod in evidence.inactive.get(summary.key, ()) if pod.is_terminating)
@@ -247,6 +251,37 @@ def trace_revision(
         path=(link,),
         progress=progress,
     )
+
+
+def _trace_overrun(held: RootCause, workload: Workload, outdated: int) -> RootCause | None:
+    """Return the note for a rollout that has updated more pods than its partition allows, as after raising that."""
+    replicas, partition = read_status_count(status_of(workload), "replicas"), _get_partition(workload)
+    updated, allowed = replicas - outdated, max(replicas - partition, 0)
+    if updated <= allowed:
+        return None
+    text = (
+        f"{count(updated, 'pod is', 'pods are')} already updated, and its partition of {partition} allows {allowed}. "
+        "Raising a partition rolls nothing back."
+    )
+    strategy = flatten_update_strategy(workload.spec.update_strategy)
+    is_counted = held.subject[0] == "CloneSet" or "unorderedUpdate" in strategy
+    pods = count(updated - allowed, "updated pod") if is_counted else "the updated pods below the partition"
+    advice = f"To roll back, delete {pods}: replacements get the old revision."
+    return replace(held, title=f"Rollout of {format_key(held.subject)} is past its partition", text=text, advice=advice)
+
+
+def describe_rollout_wait(evidence: Evidence, pod: Pod) -> str:
+    """Say that a StatefulSet's rolling update waits for this pod, if it has no node, or return ""."""
+    key = controller_of(pod)
+    workload = evidence.state.cluster.get(*key) if key and key[0].endswith("StatefulSet") else None
+    if key is None or pod.node_name or not isinstance(workload, Workload):
+        return ""
+    strategy = flatten_update_strategy(workload.spec.update_strategy)
+    if strategy.get("type") == "OnDelete" or strategy.get("paused") or strategy.get("maxUnavailable") not in (None, 1):
+        return ""
+    is_outdated = pod.labels.get(REVISION_HASH) != status_of(workload).get("updateRevision")
+    has_more = count_outdated(key, workload) - is_outdated > _get_partition(workload)
+    return f"The rollout of `{key[2]}` waits for `{pod.name}`." if has_more else ""
 
 
 def suggest_no_surge(evidence: Evidence, summary: WorkloadSummary) -> tuple[Remedy, ...]:

@@ -102,9 +102,12 @@ def _get_search(
 
     def create_search() -> Search | None:
         try:
-            return JointSearch(finder.get_state(key), key, pods, _get_joint_trials(finder), earlier)
+            search = JointSearch(finder.get_state(key), key, pods, _get_joint_trials(finder), earlier)
         except Refused:
             return None
+        if search.simulation is not finder.simulation and not finder.expandable:
+            search.foreseen = set(finder.run.created).difference(finder.simulation.pods)
+        return search
 
     return finder.evidence.remember(("search", key, pods, earlier), create_search)
 

@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any, cast
 
+import numpy as np
+
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import REACTION_US, STARTUP_US, Evidence, get_created_us, quote
 from scheduler.analysis.reasons import Meaning, classify_event
@@ -31,7 +33,9 @@ from scheduler.engine.state.listing import is_known, is_missing
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
-from scheduler.engine.volumes.parties import find_binding_parties
+from scheduler.engine.volumes.affinity import VolumeAccess
+from scheduler.engine.volumes.claims import claims_of, is_bound, persistent_volume
+from scheduler.engine.volumes.parties import find_binding_parties, name_immediate_class
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.fixes.kubectl import format_kubectl
 from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion
@@ -138,6 +142,22 @@ def advise_on_absent_class(state: SimulationState, cause: RootCause) -> RootCaus
         return cause
     advice = f"The cluster has no StorageClass at all. Install a storage provisioner with a class `{cause.subject[2]}`."
     return replace(cause, advice=advice, recheck=_recheck_storage)
+
+
+def explain_separated_volumes(state: SimulationState, pod: Pod, cause: RootCause) -> RootCause:
+    """Add the binding mode to a conflict, if it has put the pod's volumes where no node can access them all."""
+    snapshot = state.cluster.peek_snapshot()
+    bound = [use.found for use in claims_of(pod, snapshot) if use.found and is_bound(use.found)]
+    if len(bound) < 2 or not (classes := sorted({name_immediate_class(snapshot, claim) for claim in bound} - {""})):
+        return cause
+    access = VolumeAccess(snapshot.columns.all_nodes)
+    volumes = (persistent_volume(snapshot, claim.spec.volume_name or "") for claim in bound)
+    reach = [access.of(volume) for volume in volumes if volume]
+    if not all(nodes.any() for nodes in reach) or np.logical_and.reduce(reach).any():
+        return cause
+    text = f"{cause.text} Its volumes are apart because StorageClass `{classes[0]}` binds immediately."
+    advice = "Use a class with volumeBindingMode: WaitForFirstConsumer, and copy one volume's data to a new claim."
+    return replace(cause, text=text, advice=advice)
 
 
 def _recheck_storage(state: SimulationState) -> str:

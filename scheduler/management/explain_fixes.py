@@ -42,7 +42,7 @@ class Fixes:
         Raises `Refused` or `PluginError`.
         """
         if self.awaits_node:
-            raise Refused("No fix is needed: the pod waits for a new node.")
+            raise Refused("No fix is needed: room for the pod is on its way.")
         if self._doubt:
             raise Refused(f"No fix was simulated: {self._doubt}.")
         search = self._searches.get(key) or Search(self.simulation, key)

@@ -46,6 +46,7 @@ from tests.diagnosis.test_findings import (
     autoscaler,
 )
 from tests.diagnosis.test_subsets import SUBSET_CASES
+from tests.diagnosis.test_waiting import WAITING
 from tests.fixes.fix_cases import add_metrics
 from tests.scheduler.builders import a_storage_class
 from tests.scheduler.commands import run, written
@@ -155,6 +156,7 @@ CLUSTERS = {
     **{name: [node("n1", condition(name, "True")), assigned()] for name in NODE_CONDITIONS},
     **{code: [N1, waiting("CreateContainerError", message)] for code, message in MESSAGES.items()},
     "node-overcommitted": [N1, assigned(cpu="5")],
+    **WAITING,
     "unschedulable": [unschedulable()],
     "no-resource": [N1, unschedulable(containers=GPU)],
     "gang": [N1, GANG, unschedulable(schedulingGroup={"podGroupName": "train"})],

@@ -1,0 +1,201 @@
+"""What a Pending pod waits for: a retry, its turn in the queue, or room that other pods are about to free."""
+
+import json
+
+import pytest
+
+from scheduler.diagnosis.pods import Diagnoser
+from scheduler.engine.commands import ActivatePods, DeleteObject, Schedule
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.batch import load_simulation
+from tests.diagnosis.objects import HOUR, assigned, condition, deleted, event, merge, node, pod, workload
+from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.commands import run, written
+
+FULL, REFUSED = "0/1 nodes are available: 1 Insufficient cpu.", "0/1 nodes are available: 1 no licence."
+N1 = node()
+
+
+def rejected(name="web", message=FULL, age=60, reason="Unschedulable", **options):
+    return pod(
+        name, age=age, status={"conditions": [condition("PodScheduled", "False", reason, message, age)]}, **options
+    )
+
+
+def preempted(age, by="big"):
+    return event(pod("victim"), "Preempted", f"Preempted by pod {by} on node n1", age, "Normal")
+
+
+def uncordoned(age):
+    return event(N1, "NodeSchedulable", "Node n1 status is now: NodeSchedulable", age, "Normal")
+
+
+def leaving(name="old", cpu="4", due_in=20):
+    return deleted(assigned(name, cpu=cpu), age=-due_in)
+
+
+def list_ahead(number, message=FULL, age=600, **options):
+    return [rejected(f"ahead-{index}", message, age, cpu="9", priority=9, **options) for index in range(number)]
+
+
+SCALED_DOWN = event(workload("ReplicaSet", "api"), "SuccessfulDelete", "Deleted pod: api-1", 20, "Normal")
+CORDON = "0/1 nodes are available: 1 node(s) were unschedulable."
+CORDONED = rejected(message=CORDON, age=HOUR)
+LOST_NOMINATION = [N1, rejected(age=150), rejected("big", cpu="9", age=151, priority=5), preempted(151)]
+WAITING = {
+    "awaits-retry": [N1, CORDONED, uncordoned(3)],
+    "awaits-room": [N1, leaving(), rejected(cpu="3"), rejected("late", cpu="3", age=30)],
+    "starved": [N1, pod(age=500), *list_ahead(3, REFUSED)],
+}
+
+
+@pytest.fixture
+def diagnose(capsys, tmp_path):
+    """Return each pod's finding, with its cause and advice as `text`."""
+
+    def call(objects, *flags):
+        ran = run(capsys, "diagnose", *written(tmp_path, objects), "-o", "json", *flags)
+        assert ran.out, ran.err
+        return {
+            key.removeprefix("default/"): finding | {"text": f"{finding['chain'][-1]['text']} {finding['next']}"}
+            for finding in json.loads(ran.out)["findings"]
+            for symptom in finding["symptoms"]
+            for key in symptom["pods"]
+        }
+
+    return call
+
+
+@pytest.mark.parametrize(
+    ("objects", "sign"),
+    [
+        (WAITING["awaits-retry"], "n1 was uncordoned"),
+        ([node(age=4), node("tiny", cpu="10m"), rejected(age=HOUR)], "n1 is new"),
+        ([N1, rejected(), SCALED_DOWN], "pods were deleted"),
+        ([N1, rejected(age=HOUR), preempted(40)], "a pod was preempted on n1"),
+    ],
+)
+def test_a_pod_that_fits_after_a_change_waits_for_its_backoff(diagnose, objects, sign):
+    finding = diagnose(objects, "--fixes")["web"]
+    assert (finding["status"], finding["code"], finding["remedies"]) == ("waiting", "awaits-retry", [])
+    assert f"It fits now: {sign}. It probably waits for its backoff, at most 10s." in finding["text"]
+
+
+@pytest.mark.parametrize(
+    "objects",
+    [
+        [N1, rejected()],
+        [N1, CORDONED, uncordoned(90)],
+        [node(age=5), rejected(age=4), assigned("other", age=3)],
+        [N1, rejected(age=HOUR), SCALED_DOWN],
+        [N1, rejected(age=5, message=CORDON), uncordoned(20)],
+        [N1, rejected(message="0/5 nodes are available: 5 Insufficient cpu."), SCALED_DOWN],
+    ],
+    ids=["no change", "old change", "changes that free nothing", "old pod", "later attempt", "missing nodes"],
+)
+def test_a_report_that_no_change_explains_stays_unexplained_and_gives_no_advice(diagnose, objects):
+    finding = diagnose(objects)["web"]
+    assert (finding["status"], finding["code"]) == ("unexplained", "unknown")
+    assert "Request less" not in finding["text"]
+
+
+def test_only_old_versions_leave_a_pod_to_the_flush_when_a_nomination_ends(diagnose):
+    text = diagnose(LOST_NOMINATION, "--kube-version", "1.31")["web"]["text"]
+    assert "probably rejected while default/big was nominated for n1" in text
+    assert "periodic flush, about 3m" in text
+    assert diagnose(LOST_NOMINATION, "--kube-version", "1.34")["web"]["code"] == "unknown"
+
+
+def test_a_preemptor_that_went_elsewhere_has_lost_its_nomination_too(diagnose):
+    objects = [N1, node("n2"), assigned("big", cpu="4", priority=5, nodeName="n2"), rejected(age=200), preempted(201)]
+    assert "while default/big was nominated" in diagnose(objects, "--kube-version", "1.30")["web"]["text"]
+
+
+@pytest.mark.parametrize(
+    "objects",
+    [
+        [node(unschedulable=True), rejected(age=HOUR)],
+        [N1, leaving(), rejected(message="0/1 nodes are available: 1 node(s) didn't match pod anti-affinity rules.")],
+    ],
+)
+def test_a_message_that_a_change_has_outdated_does_not_override_the_simulation(diagnose, objects):
+    assert diagnose(objects)["web"]["code"] in ("node-cordoned", "terminating")
+
+
+@pytest.mark.parametrize(
+    ("others", "code"),
+    [
+        (list_ahead(3, REFUSED), "starved"),
+        (list_ahead(4, "binding failed", reason="SchedulerError"), "starved"),
+        (list_ahead(2, age=100), "starved"),
+        (list_ahead(5), "no-scheduler"),
+        (list_ahead(1, REFUSED), "no-scheduler"),
+        (list_ahead(3, REFUSED, schedulerName="other"), "no-scheduler"),
+        ([*list_ahead(3, REFUSED), rejected("later", cpu="9", age=100)], "no-scheduler"),
+    ],
+)
+def test_an_untried_pod_is_starved_only_behind_retries_of_its_own_scheduler(diagnose, others, code):
+    assert diagnose([N1, pod(age=500), *others])["web"]["code"] == code
+
+
+def test_the_room_of_a_terminating_pod_goes_to_one_of_two(diagnose):
+    findings = diagnose(WAITING["awaits-room"], "--fixes")
+    assert "probably gets n1 once default/old has left" in findings["web"]["text"]
+    assert (findings["web"]["status"], findings["late"]["code"]) == ("waiting", "conflict")
+    assert "The room that it needs probably goes to Pod default/web." in findings["late"]["text"]
+    assert findings["late"]["fix"]["title"].startswith("Add one node")
+
+
+def test_a_pod_that_is_stuck_terminating_frees_no_room(diagnose):
+    stuck = deleted(assigned("old", cpu="4"), finalizers=["example.com/hold"])
+    assert diagnose([N1, stuck, rejected(cpu="3"), rejected("late", cpu="3")])["web"]["code"] == "finalizer"
+
+
+@pytest.mark.parametrize(("age", "code"), [(20, "awaits-room"), (HOUR, "conflict")])
+def test_a_rollout_that_is_under_way_frees_room(diagnose, age, code):
+    """The new pod is small. Once it is ready, the large old one goes."""
+    small, large = (pod(cpu=cpu)["spec"] for cpu in ("100m", "3"))
+    owner = workload("Deployment", pod_spec=small, status={"replicas": 2, "updatedReplicas": 1})
+    sets = [
+        merge(workload("ReplicaSet", owner=owner, pod_spec=spec, status=status), metadata={"name": name, "uid": name})
+        for name, spec, status in (
+            ("old", large, {"replicas": 1, "availableReplicas": 1}),
+            ("new", small, {"replicas": 1}),
+        )
+    ]
+    pods = [assigned("old-1", sets[0], cpu="3"), assigned("new-1", sets[1], phase="Pending", ready=False, age=age)]
+    waiting = merge(rejected("report", cpu="2", age=HOUR), metadata={"labels": {}})
+    assert diagnose([N1, owner, *sets, *pods, waiting])["report"]["code"] == code
+
+
+def park_pod(version="1.34"):
+    """Return a simulation in which `web` has failed once, because `holder` fills the node."""
+    objects = [a_node("n1", "1"), a_pod("holder", "1", nodeName="n1"), a_pod("web", "1")]
+    state = load_simulation(objects, None, settings=set_version(Settings(), version))
+    state.handle(Schedule())
+    return state
+
+
+def describe_wait(state, name="default/web"):
+    cause = Diagnoser(state).diagnose(state.pods[name]).cause
+    return cause and cause.text
+
+
+def test_a_simulated_queue_shows_a_backoff_without_a_doubt():
+    state = park_pod()
+    state.handle(DeleteObject("Pod", "default", "holder"))
+    assert describe_wait(state).startswith("It can get a node now, and waits for its backoff, at most ")
+
+
+def test_a_simulated_queue_shows_that_no_event_has_come():
+    state = park_pod()
+    state.cluster.delete("Pod", "default", "holder")
+    assert describe_wait(state).endswith("but no event has retried it. The periodic flush does so in 5m29s.")
+
+
+def test_a_simulated_queue_shows_the_retries_ahead_of_a_pod():
+    state = load_simulation([a_node("n1", "1"), a_pod("big", "9", priority=9), a_pod("web", "1")], None)
+    assert describe_wait(state) is None
+    state.handle(Schedule())
+    state.handle(ActivatePods(("default/big",)))
+    assert describe_wait(state) == "It can get a node now, and waits behind the retries of 1 pod of higher priority."
