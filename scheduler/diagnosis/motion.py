@@ -16,9 +16,11 @@ from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.diagnosis.retries import has_recent_change
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock
+from scheduler.engine.controllers.kubelet import mark_ready
+from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import DELETION_CAUSE, is_active, is_stopping, is_unassigned
+from scheduler.engine.objects.pods import DELETION_CAUSE, is_active, is_stopping
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.driver import is_controller_due
 from scheduler.engine.simulation.simulation import Simulation
@@ -26,6 +28,8 @@ from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.work import Work
+
+_STARTED = {"status": {"phase": "Running", "containerStatuses": None, "initContainerStatuses": None}}
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,8 +56,12 @@ class Motion:
             self._start_controllers(state)
         for pod in self.stopping:
             objects.patch(state, "Pod", pod, {"metadata": {"annotations": {DELETION_CAUSE: ""}}})
-        for pod in self.starting if state.settings.controllers else ():
-            state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
+        for pod in self.starting:
+            objects.patch(state, "Pod", pod, _STARTED)
+            if state.settings.controllers:
+                state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
+            else:
+                mark_ready(state, state.pods[pod.key])
         for lead_us, pod in enumerate(reversed(self.queue), 1):
             if (queued := state.queue.get_queued(pod.key)) and queued.place == ACTIVE and not queued.entry.attempts:
                 state.queue.put(queued.pod, replace(queued.entry, timestamp_us=state.start_us - lead_us), ACTIVE)
@@ -71,11 +79,8 @@ class Motion:
             state.work.reconciles.mark(key, state.now_us + state.settings.controller_us)
 
 
-def find_motion(evidence: Evidence, state: Simulation) -> Motion | None:
-    """Return what is under way, if a Pending pod may depend on it. What is overdue, or reports a failure, is not."""
-    pending = list(filter(is_active, state.cluster.select("Pod", is_unassigned)))
-    if not pending:
-        return None
+def find_motion(evidence: Evidence, state: Simulation, pending: list[Pod]) -> Motion | None:
+    """Return what is under way beside the `pending` pods. What is overdue, or reports a failure, is not."""
     queue = sorted(filter(is_from_cluster, pending), key=lambda pod: (get_created_us(pod) or 0, pod.key))
     stopping = [pod for pod in evidence.terminating if not is_stopping(pod) and _is_on_its_way(evidence, pod)]
     unready = (pod for pod in state.cluster.select("Pod", needs_diagnosis) if pod.node_name and is_active(pod))
@@ -106,7 +111,7 @@ def _is_behind(evidence: Evidence, summary: WorkloadSummary) -> bool:
 
 def _is_changing(evidence: Evidence, summary: WorkloadSummary, owners: set[ObjectKey]) -> bool:
     """Return whether its pods come and go, or it is incomplete and has a new pod."""
-    if summary.key in owners:
+    if summary.key in owners or _is_backing_off(summary):
         return True
     if len(summary.pods) == summary.desired == summary.ready:
         return False
@@ -116,11 +121,17 @@ def _is_changing(evidence: Evidence, summary: WorkloadSummary, owners: set[Objec
     return any(evidence.is_recent(at_us, REACTION_US) for at_us in times)
 
 
+def _is_backing_off(summary: WorkloadSummary) -> bool:
+    """Return whether a real Job lacks a pod after a failure. Its controller waits before it creates the next."""
+    jobs = (member for key, member in summary.members.items() if key[0] == "Job" and summary.missing)
+    return any(job.metadata.generation and read_status_count(status_of(job), "failed") for job in jobs)
+
+
 def _is_controllable(evidence: Evidence, summary: WorkloadSummary) -> bool:
     """Return whether a simulated controller would do as the real one does."""
     if not (summary.members and summary.has_template) or summary.is_too_large:
         return False
-    if not summary.pods and summary.key not in evidence.inactive:
+    if not (summary.pods or summary.key in evidence.inactive or _is_backing_off(summary)):
         return False
     inaction = trace_inaction(evidence, summary)
     return not (evidence.reports.list_creation_failures(summary) or (inaction and inaction.progress is Progress.STUCK))

@@ -164,7 +164,9 @@ class ProblemFinder:
 
     @cached_property
     def _preempted(self) -> dict[str, str]:
-        return self.run.preempted
+        """The preemptor of each victim, unless it is a pod that a real workload has yet to create."""
+        is_foreseen = self._motion and self._motion.changing and not self.expandable
+        return {key: by for key, by in self.run.preempted.items() if not is_foreseen or by in self.simulation.pods}
 
     def _diagnose_alone(self, pod: Pod) -> Diagnosis | None:
         """Diagnose a pod of the input as if no other were pending. None if it is not there, or nothing is wrong."""
@@ -276,7 +278,8 @@ class ProblemFinder:
 
     def _diagnose_by_run(self, pod: Pod) -> Diagnosis | None:
         before, settled = self._diagnose_alone(pod), self.run.after.pod(pod.key)
-        if preemptor := self._preempted.get(pod.key):
+        fits_later = before and before.outcome is Outcome.UNSCHEDULABLE and self._has_freed_room
+        if not fits_later and (preemptor := self._preempted.get(pod.key)):
             text = f"It would be evicted to make room for `{preemptor}`."
             return Diagnosis(Outcome.PREEMPTED, "Would be preempted", text, depends_on_others=True)
         if pod.node_name and pod.key in self.simulation.pods:

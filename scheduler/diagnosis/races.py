@@ -28,8 +28,9 @@ def foresee_node(evidence: Evidence, run: DryRun, pod: Pod, alone: Diagnosis, be
     if leaving:
         event = f"{list_names(leaving)} {'has' if len(leaving) == 1 else 'have'} left"
     condition = f", if a controller acts on the change to {list_some(map(format_key, behind), 1)}" if behind else ""
+    ending = "It is preempted soon after." if pod.key in run.preempted else ""
     cause = RootCause(
-        f"It does not fit yet, but probably gets `{node}` once {event}{condition}.",
+        join_sentences(f"It does not fit yet, but probably gets `{node}` once {event}{condition}.", ending),
         "Diagnose again in a minute." if behind else "",
         code="awaits-room",
         subject=owner,
@@ -45,7 +46,8 @@ def has_waited_in_vain(run: DryRun, alone: Diagnosis, later: Diagnosis) -> bool:
     if alone.cause is None or later.cause is None or later.outcome is not Outcome.UNSCHEDULABLE:
         return False
     awaited = alone.cause.subject
-    return later.cause.progress.is_problem or (awaited[0] == "Pod" and run.after.cluster.get(*awaited) is None)
+    has_left = awaited[0] == "Pod" and run.after.cluster.get(*awaited) is None
+    return has_left or later.cause.progress is Progress.STUCK
 
 
 def adopt_later_cause(alone: Diagnosis, later: Diagnosis) -> Diagnosis:

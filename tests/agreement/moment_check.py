@@ -61,9 +61,10 @@ def _redraw_hidden_state(state, chance: random.Random) -> None:
         ready = get_ready_condition(pod)
         at_us = parse_time(ready.last_transition_time) // SECOND_US * SECOND_US
         patch(state, "Pod", pod, build_condition_patch(pod, replace(ready, last_transition_time=to_rfc3339(at_us))))
+    failures = chance.randint(1, 5)
     for queued in [queued for queued in state.queue if queued.entry.attempts and not queued.is_gated]:
         entry = replace(queued.entry, timestamp_us=state.now_us - chance.randint(1, SECOND_US), backoff_expiry_us=0)
-        entry = replace(entry, unschedulable_count=chance.randint(1, 5))
+        entry = replace(entry, unschedulable_count=failures)
         state.queue.put(queued.pod, entry, chance.choice([ACTIVE, queued.place]))
 
 
