@@ -56,6 +56,7 @@ GROUPS = {
         "import-cluster": "Store a cluster from files or from an API server",
         "watch": "Keep a stored cluster in step with a live one",
         "export-cluster": "Print a stored cluster as Kubernetes objects",
+        "save-run": "Save a run as one HTML file that needs no server",
         "backup": "Save all clusters, lessons, users and tokens to a file",
         "restore": "Load a backup into an empty data directory",
     },

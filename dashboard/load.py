@@ -62,6 +62,10 @@ def _is_forecast(scope: Message) -> bool:
     return bool(scope["path"].endswith(_FORECAST_PATHS))
 
 
+def _is_saved_run(scope: Message) -> bool:
+    return bool(scope["path"].endswith("/save-run/file/"))
+
+
 def _is_watch(scope: Message) -> bool:
     return scope["path"].startswith("/kube/") and "watch" in parse_qs(scope["query_string"].decode("latin-1"))
 
@@ -90,10 +94,15 @@ def take_wait(request: HttpRequest) -> bool:
 
 
 class LimitExpensiveRequests:
-    """Run expensive requests in turn; answer 429 once PODIUM_EXPENSIVE_REQUESTS are running or waiting."""
+    """Run expensive requests in turn; answer 429 once PODIUM_EXPENSIVE_REQUESTS are running or waiting.
 
-    def __init__(self, application: Application, is_limited: Callable[[Message], bool] = is_expensive) -> None:
-        self.application, self._is_limited = application, is_limited
+    With `streams`, a request works while it sends, and keeps its turn to the end.
+    """
+
+    def __init__(
+        self, application: Application, is_limited: Callable[[Message], bool] = is_expensive, *, streams: bool = False
+    ) -> None:
+        self.application, self._is_limited, self._streams = application, is_limited, streams
         self.admitted = 0
         self.turn = asyncio.Lock()
         self.last_ordinary = self.paused_until = 0.0
@@ -122,7 +131,7 @@ class LimitExpensiveRequests:
 
         try:
             await asyncio.sleep(began - monotonic())
-            return await self.application(scope, receive, send_and_release)
+            return await self.application(scope, receive, send if self._streams else send_and_release)
         finally:
             release()
 
@@ -152,18 +161,21 @@ class LimitExpensiveRequests:
 
 
 class ShareProcess:
-    """Limits expensive requests, and gives forecasts turns of their own, so that no other request waits for one."""
+    """Limits expensive requests, and gives forecasts and saved runs turns of their own, so that no other waits."""
 
     other_requests: ClassVar[int] = 0  # under way
 
     def __init__(self, application: Application) -> None:
         self._application = application
         self._forecasts = LimitExpensiveRequests(application, _is_forecast)
+        self._saved_runs = LimitExpensiveRequests(application, _is_saved_run, streams=True)
         self._others = LimitExpensiveRequests(application)
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
         if _is_forecast(scope):
             return await self._forecasts(scope, receive, send)
+        if _is_saved_run(scope):
+            return await self._saved_runs(scope, receive, send)
         if _is_watch(scope):  # it is open for minutes, and mostly idle
             return await self._application(scope, receive, send)
         ShareProcess.other_requests += 1

@@ -20,6 +20,7 @@ from dashboard.pools import urls as pools
 from dashboard.problems import urls as problems
 from dashboard.profiles import urls as profiles
 from dashboard.queue import urls as queue
+from dashboard.saved_runs import urls as saved_runs
 from dashboard.status import urls as status
 from dashboard.uniteddeployments import urls as uniteddeployments
 from dashboard.what_if import urls as what_if
@@ -40,6 +41,7 @@ cluster_patterns = [
     *problems.cluster_patterns,
     *profiles.cluster_patterns,
     *queue.cluster_patterns,
+    *saved_runs.cluster_patterns,
     *status.cluster_patterns,
     *uniteddeployments.cluster_patterns,
     *what_if.cluster_patterns,

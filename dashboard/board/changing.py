@@ -25,10 +25,10 @@ def get_changing_nodes(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the nodes of the workload that has the line of progress at event `?at=`. `workload` may be null."""
     run = find_run(cluster, read_at_seq(request, cluster) or cluster.seq)
     with reading_lives(cluster, run.seq, run) as lives:
-        return json_response({"workload": _find_nodes(lives, run.seq)})
+        return json_response({"workload": find_changing_nodes(lives, run.seq)})
 
 
-def _find_nodes(lives: Lives, seq: int) -> _WorkloadNodes | None:
+def find_changing_nodes(lives: Lives, seq: int) -> _WorkloadNodes | None:
     family = lives.last_changed.get(seq)
     if family is None or not describe_progress(lives, seq):
         return None

@@ -337,6 +337,15 @@ class _RowsAttempt(TypedDict):
     error: str
 
 
+class _RowsQuestion(TypedDict):
+    """The cycle that the step after event `seq` begins."""
+
+    seq: int
+    run_number: int
+    pod: BarPod
+    needs: list[PodNeed]
+
+
 class RowsView(TypedDict):
     """The board's rows. A cycle has `attempt`, another step has `changes`, and the start has neither."""
 
@@ -350,6 +359,7 @@ class RowsView(TypedDict):
     version: NotRequired[str]
     is_classic: NotRequired[bool]
     attempt: NotRequired[_RowsAttempt]
+    question: NotRequired[_RowsQuestion]
     scores: NotRequired[MapReduceView]  # of the listed nodes
     preemption: NotRequired[RowsPreemption]
     differing_nodes: NotRequired[int]  # only in a forecast

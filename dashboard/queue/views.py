@@ -57,7 +57,7 @@ def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     at = read_at_seq(request, cluster)
     seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None)
     with store.reading(cluster.pk, seen.seq) as simulation:
-        queues = _build_queues(simulation, cluster)
+        queues = build_queues(simulation, cluster)
     frame = cluster_state(cluster, seen, can_write=may_write(request.user) and at is None)
     return show(
         request,
@@ -78,10 +78,10 @@ def diagram_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return what the queue page shows as of event `?at=`, with the moves since event `?after=`."""
     after = read_number(request, "after", 0)
     with store.reading(cluster.pk, read_at_seq(request, cluster)) as simulation:
-        return json_response(_build_queues(simulation, cluster, after))
+        return json_response(build_queues(simulation, cluster, after))
 
 
-def _build_queues(simulation: Simulation, cluster: Cluster, after: int = 0) -> dict[str, Any]:
+def build_queues(simulation: Simulation, cluster: Cluster, after: int = 0) -> dict[str, Any]:
     is_mirror = Mirror.objects.filter(pk=cluster.pk).exists()
     return {
         "diagram": load_diagram(simulation, cluster.pk, after, is_mirror=is_mirror),
@@ -229,5 +229,8 @@ def move_table(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
 def moves_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return a page of queue moves as JSON: `{"moves": […], "older": seq, "newer": seq}`."""
     page = load_move_page(request, cluster, parse_move_filters(request), read_at_seq(request, cluster))
-    lines = [line._asdict() | {"means": describe_cause_for_plugin(line.cause, line.hint)} for line in page.lines]
-    return json_response({"moves": lines, "older": page.older, "newer": page.newer})
+    return json_response({"moves": list(map(present_move, page.lines)), "older": page.older, "newer": page.newer})
+
+
+def present_move(line: MoveLine) -> dict[str, Any]:
+    return line._asdict() | {"means": describe_cause_for_plugin(line.cause, line.hint)}

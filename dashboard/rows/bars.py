@@ -8,7 +8,7 @@ from dashboard.rows.schemas import BarPod, PodBar, PodState
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import format_compared
-from scheduler.engine.values.requests import CPU, MEMORY, PODS, node_allocatable
+from scheduler.engine.values.requests import CPU, MEMORY, PODS, is_extended_resource, node_allocatable
 
 Resources = tuple[str, str]
 """The resources of the thick and of the thin bar."""
@@ -16,6 +16,12 @@ Resources = tuple[str, str]
 
 def pair_resources(thick: str = CPU) -> Resources:
     return thick, MEMORY if thick == CPU else CPU
+
+
+def pair_requested(pod: PodInfo) -> Resources:
+    """Make the thick bar a device that the pod requests, or else cpu."""
+    devices = (name for name, amount in pod.requested if amount and is_extended_resource(name))
+    return pair_resources(next(devices, CPU))
 
 
 def build_pod_bar(

@@ -2,10 +2,11 @@
 
 from collections.abc import Iterable
 
+from dashboard.cycles.presenters.pod_needs import list_pod_needs
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.rows import node_rows
-from dashboard.rows.bars import build_pod_bar, list_free, pair_resources, present_pod
+from dashboard.rows.bars import build_pod_bar, list_free, pair_requested, pair_resources, present_pod
 from dashboard.rows.changes import Objects, Subject, describe_changes, find_deleted_pods
 from dashboard.rows.ending import ends_with_cycle
 from dashboard.rows.nodes import (
@@ -34,7 +35,9 @@ from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
+from scheduler.selectors.cycle_numbers import count_started_cycles
 from scheduler.selectors.history import History, Position
+from scheduler.selectors.steps import find_next_pod
 
 _MAX_CHANGES = 6  # of things without a row
 _LEADING_ROWS = 8
@@ -68,6 +71,23 @@ def load_step_rows(
     return view
 
 
+def load_question_rows(cluster: Cluster, seq: int, query: RowQuery | None = None) -> RowsView | None:
+    """Return the nodes with the pod that the next step pops, but no result. Return None if it pops none."""
+    key = find_next_pod(cluster, seq)
+    if key is None:
+        return None
+    run_number = count_started_cycles(cluster.pk, seq) + 1
+    with store.reading(cluster.pk, seq) as state:
+        pod = state.pod(key)
+        if pod is None:
+            return None
+        info = PodInfo(pod)
+        view = _build_view(state, cluster.pk, {}, {}, query or RowQuery(), info)
+    drawn = present_pod(info, pair_requested(info))
+    view["question"] = {"seq": seq, "run_number": run_number, "pod": drawn, "needs": list_pod_needs(pod)}
+    return view
+
+
 def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
     keys = []
     for event in events:
@@ -78,9 +98,16 @@ def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
 
 
 def _build_view(
-    state: Simulation, cluster_id: int, changes: dict[Subject, str], deleted: dict[str, list[Pod]], query: RowQuery
+    state: Simulation,
+    cluster_id: int,
+    changes: dict[Subject, str],
+    deleted: dict[str, list[Pod]],
+    query: RowQuery,
+    next_pod: PodInfo | None = None,
 ) -> RowsView:
-    nodes, resources = list(state.cluster), pair_resources()
+    """The rows have the labels and the resources that matter to `next_pod`."""
+    nodes, resources = list(state.cluster), pair_requested(next_pod) if next_pod else pair_resources()
+    is_classic = state.settings.behavior.is_classic
     styles = load_owner_styles(cluster_id, state)
     known = node_rows(cluster_id, nodes, styles)
     changed = {subject.name: text for subject, text in changes.items() if subject.kind == "Node"}
@@ -92,7 +119,9 @@ def _build_view(
 
     def build_row(index: int) -> NodeRow:
         node = nodes[index]
-        row = present_node(node, build_pod_bar(node, resources, styles))
+        row = present_node(
+            node, build_pod_bar(node, resources, styles), next_pod.pod if next_pod else None, is_classic=is_classic
+        )
         row["free"] = list_free(row["bar"], resources)
         if pods := deleted.get(node.name):
             row["deleted"] = [{**present_pod(PodInfo(pod), resources), "state": "deleted"} for pod in pods]

@@ -5,7 +5,7 @@ from collections import Counter
 import numpy as np
 
 from dashboard.cycles.presenters.filters import name_filter
-from dashboard.rows.bars import Resources, describe_amount, get_request, pair_resources, shorten_key
+from dashboard.rows.bars import Resources, describe_amount, get_request, pair_requested, pair_resources, shorten_key
 from dashboard.rows.nodes import Group
 from dashboard.rows.schemas import Verdict
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -14,7 +14,7 @@ from scheduler.engine.formatting import count, join_words
 from scheduler.engine.framework import Int64Array, Status
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.runtime.filtering import list_nominated_infos
-from scheduler.engine.values.requests import CPU, PODS, is_extended_resource
+from scheduler.engine.values.requests import PODS, is_extended_resource
 from scheduler.selectors.attempts import Attempt
 
 _MAX_REASONS = 5
@@ -35,8 +35,7 @@ def choose_resources(attempt: Attempt) -> Resources:
         lacking.update(dict.fromkeys(_list_lacking(status), len(rows)))
     if lacking:
         return pair_resources(max(lacking, key=lambda name: (lacking[name], is_extended_resource(name))))
-    devices = (name for name, amount in attempt.cycle.pod.requested if amount and is_extended_resource(name))
-    return pair_resources(next(devices, CPU))
+    return pair_requested(attempt.cycle.pod)
 
 
 def judge_node(attempt: Attempt, row: int, *, is_feasible: bool) -> Verdict:

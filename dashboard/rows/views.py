@@ -12,11 +12,12 @@ from dashboard.cycles.schemas import RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.rows.cycle import build_cycle_rows
 from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
-from dashboard.rows.step import load_step_rows
+from dashboard.rows.step import load_question_rows, load_step_rows
 from scheduler import store
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import cycle_record, last_cycle
+from scheduler.selectors.history import Position
 
 _MAX_ROWS = 200
 
@@ -32,12 +33,16 @@ def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the rows at `?at=` and `?upto=`: those of the nodes, or of the latest cycle with `?of=cycle`.
 
     `?version=today` scores that cycle with the default version. `?pod=` runs the filters for a queued pod instead.
+    `?of=question` gives the nodes with the next cycle's pod, or null if the next step is no cycle.
     """
     seq, query = read_at_seq(request, cluster) or cluster.seq, read_row_query(request)
     if pod := request.GET.get("pod"):
         return json_response(_preview_pod(cluster, seq, pod, query))
     if request.GET.get("of") == "cycle":
-        return json_response(_load_cycle_rows(request, cluster, seq, query))
+        position, is_today = Position(seq, read_phase(request)), request.GET.get("version") == "today"
+        return json_response(load_cycle_rows(cluster, position, query, is_today=is_today))
+    if request.GET.get("of") == "question":
+        return json_response(load_question_rows(cluster, seq, query))
     return json_response(load_step_rows(cluster, seq, None, query))
 
 
@@ -49,14 +54,15 @@ def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsV
         return build_cycle_rows(attempt, load_owner_styles(cluster.pk, state), query)
 
 
-def _load_cycle_rows(request: HttpRequest, cluster: Cluster, seq: int, query: RowQuery) -> RowsView:
+def load_cycle_rows(cluster: Cluster, position: Position, query: RowQuery, *, is_today: bool) -> RowsView:
+    seq, phase = position
     number = last_cycle(cluster.pk, seq)
     record = cycle_record(cluster.pk, number, seq) if number is not None else None
     if record is None:
         raise Http404("No cycle has begun yet.")
     if record.decision is None:
-        record = replace(record, phase=read_phase(request) or record.phase)
+        record = replace(record, phase=phase or record.phase)
     with open_styled_attempt(cluster, record) as (attempt, styles):
-        if request.GET.get("version") == "today":
+        if is_today:
             return build_cycle_rows(recompute_today(attempt), styles, query, "Computed in process.")
         return build_cycle_rows(attempt, styles, query)

@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 from django.urls import reverse
 
-from dashboard.common.forecasts import ForecastBar
+from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.common.links import get_object_url
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.edits.menu import read_latest_result
@@ -17,7 +17,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.cycle_numbers import count_in_run
-from scheduler.selectors.edits import EditLog, ListedEdit
+from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
 from scheduler.selectors.history import Position
 from scheduler.selectors.mirrors import select_pending_pods
 from scheduler.selectors.run_end import RunEnd
@@ -75,6 +75,26 @@ def present_forecast(cluster: Cluster, page: StatusPage, log: EditLog, bar: Fore
     """Return the line with the latest edit's forecast, whatever has happened since."""
     line = StatusLine(page, log, "forecast")
     _add_edit(line, cluster, bar)
+    return line
+
+
+def present_saved_status(cluster: Cluster, first_seq: int, position: Position, steps: Steps) -> StatusLine:
+    """Return the line of a saved run from `first_seq` to the cluster's event. It has no edits menu for outcomes."""
+    log = load_edits(cluster.pk, position.seq)
+    is_last = position == Position(cluster.seq)
+    end = steps.outlook.end
+    line = StatusLine(StatusPage("lanes", ""), log, "end" if end else "step", is_done=is_last)
+    line.is_at_start = log.state_seq == log.start_seq
+    _add_steps(line, cluster, position, steps)
+    line.is_first = line.is_at_start = position == Position(first_seq)
+    if log.last:
+        _add_stored_outcome(line, cluster, log.last)
+    if end:
+        _add_end(line, cluster, end)
+        _write_ending(line, cluster, build_forecast_bar(cluster, log), end, ends_with_cycle=steps.cycle is not None)
+    elif is_last:
+        line.note, line.details["Next"] = "The saved part of the run ends here.", ""
+    line.why_url = line.details["Cycle"] = line.details["Run"] = ""  # they are about the server
     return line
 
 
@@ -179,6 +199,7 @@ def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: For
     if not is_compared:
         line.compare_url = f"{compare_url}?since={bar.edits[0].first_seq}"
     if line.state == "forecast":
+        line.edit_title = f"{title}."
         reason = forecast.outcome.reason if forecast and not bar.has_ended else ""
         line.sentence = f"{title}." if is_compared else bar.heading
         line.note = f"{title}: {reason}." if reason else f"{title}."

@@ -1,7 +1,7 @@
 """What the status line says, and the page for which it says that."""
 
 from dataclasses import dataclass, field
-from typing import Literal, NamedTuple
+from typing import ClassVar, Literal, NamedTuple
 
 from dashboard.status.markers import Marker
 from scheduler.selectors.edits import EditLog
@@ -24,13 +24,17 @@ class StatusLine:
 
     `requeued` is HTML. It is not `is_complete` until the steps have been read, and `awaits_forecast` until that has
     been computed. The board may draw the forecast at event `drawn_seq`. `skip` is the time to the next timer.
+    While answers are hidden, `edit_title` stands for a forecast, and only the `PLAIN_DETAILS` are shown.
     """
+
+    PLAIN_DETAILS: ClassVar = ("Last step", "Cycle", "Now", "Run")
 
     page: StatusPage
     log: EditLog
     state: State = "step"
     sentence: str = ""
     note: str = ""
+    edit_title: str = ""
     markers: list[Marker] = field(default_factory=list)
     links: dict[str, str] = field(default_factory=dict)
     details: dict[str, str] = field(default_factory=dict)

@@ -39,16 +39,20 @@ def _locate_sprite(storage: Storage) -> str:
     return storage.url("img/icons.svg")
 
 
-@register.simple_tag
-def icon(name: str, more: str = "") -> SafeString:
+def icon(name: str, more: str = "", *, is_inline: bool = False) -> SafeString:
     """Render an icon from the SVG sprite, hidden from screen readers. `more` adds CSS classes,
-    and "s" makes it small.
+    and "s" makes it small. With `is_inline`, the sprite is in the page itself.
     """
     classes = " ".join(filter(None, ("icon", "icon-s" if more == "s" else more)))
-    sprite = _locate_sprite(storages["staticfiles"])
+    sprite = "" if is_inline else _locate_sprite(storages["staticfiles"])
     return format_html(
         '<svg class="{}" viewBox="0 0 16 16" aria-hidden="true"><use href="{}#i-{}"/></svg>', classes, sprite, name
     )
+
+
+@register.simple_tag(takes_context=True, name="icon")
+def _render_icon(context: template.Context, name: str, more: str = "") -> SafeString:
+    return icon(name, more, is_inline=bool(context.get("is_saved_run")))
 
 
 @register.simple_tag(takes_context=True)

@@ -17,9 +17,10 @@ from django.core.management import CommandError, call_command
 from django.db import Error, connection
 from django.db.migrations.loader import MigrationLoader
 
-from config.private_files import SQLITE_SUFFIXES, PrivateConnection
+from config.private_files import PrivateConnection
 from scheduler.engine.formatting import count
 from scheduler.management.database import LIST_SQLITE_TABLES, PODIUM_TABLES
+from scheduler.management.output_files import create_output
 from scheduler.management.workspaces import create_workspace, remove_abandoned_workspaces
 from scheduler.manifests.reading import Progress
 from scheduler.models import Cluster
@@ -45,21 +46,9 @@ def get_database_file(postgres_tool: str) -> Path:
 
 def save_backup(database: Path, target: Path, progress: Progress, *, overwrite: bool = False) -> dict[str, int]:
     """Write a backup file, which appears whole or not at all. Return the latest event of each cluster in it."""
-    if target.resolve() in {Path(f"{database.resolve()}{suffix}") for suffix in SQLITE_SUFFIXES}:
-        raise CommandError(f"{target} is the database itself. Choose another file.")
-    if target.exists() and not target.is_file():
-        raise CommandError(f"{target} is not a regular file. Give a file name, or - for standard output.")
-    if target.exists() and not overwrite:
-        raise CommandError(f"{target} already exists. Choose another file, or use --force to replace it.")
-    with _report_errors(f"Cannot write {target}"), create_workspace(target.parent) as workspace:
-        with (partial := workspace / "backup").open("wb") as file:
-            partial.chmod(0o600)
-            heads = write_backup(database, file, progress, workspace)
-            file.flush()
-            os.fsync(file.fileno())
-        partial.replace(target)
-        _sync_directory(target.parent)
-    return heads
+    with _report_errors(f"Cannot write {target}"), create_output(target, database, overwrite=overwrite) as file:
+        os.fchmod(file.fileno(), 0o600)
+        return write_backup(database, file, progress, Path(file.name).parent)
 
 
 def write_backup(database: Path, output: IO[bytes], progress: Progress, scratch: Path) -> dict[str, int]:
@@ -193,14 +182,6 @@ def _list_tables(database: sqlite3.Connection) -> set[str]:
 def _read_heads(file: Path) -> dict[str, int]:
     with closing(sqlite3.connect(file)) as database:
         return dict(database.execute("SELECT name, seq FROM scheduler_cluster ORDER BY name"))
-
-
-def _sync_directory(directory: Path) -> None:
-    descriptor = os.open(directory, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
 
 
 @contextmanager

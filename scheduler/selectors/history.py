@@ -50,6 +50,11 @@ class RecordedRun(NamedTuple):
     is_undone: bool
     is_open: bool
 
+    def cut_at(self, seq: int) -> "RecordedRun":
+        """Return the run as it was when `seq`, one of its events, was the latest."""
+        ranges = [store.EventRange(after, min(last, seq)) for after, last in self.ranges if after < seq]
+        return self._replace(seq=seq, ranges=ranges, is_open=True)
+
 
 def find_run(cluster: Cluster, seq: int) -> RecordedRun:
     """Return the run that has the state at event `seq`. If that was undone, the run ends where that happened."""

@@ -27,21 +27,25 @@ _entries: LRUCache[tuple[object, ...], _Entry] = LRUCache(6)
 
 
 @contextmanager
-def reading_lives(cluster: Cluster, seq: int, run: RecordedRun | None = None) -> Iterator[Lives]:
-    """Lend the lives of the run that has event `seq`, up to that run's end. Pass `run` if it is at hand.
+def reading_lives(
+    cluster: Cluster, seq: int, run: RecordedRun | None = None, *, hides_later: bool = False
+) -> Iterator[Lives]:
+    """Lend the lives of the run that has event `seq`, up to its end unless `hides_later`. Pass `run` if it is at hand.
 
     Ask them about `run.seq`, which differs from `seq` after an undo. They hold nothing that is masked. Other threads
     wait meanwhile, so keep nothing mutable of them, and do not enter `store.reading` within the block.
     """
     run = run or find_run(cluster, seq)
+    if hides_later:
+        run = run.cut_at(run.seq)
     first_seq, ranges = _choose_window(run)
     boundaries = [boundary for part in ranges for boundary in part] or [first_seq, first_seq]
     if run.is_open:
         boundaries.pop()
-    entry = _entries.get_or_create((cluster.pk, cluster.created, first_seq, *boundaries), _Entry)
+    entry = _entries.get_or_create((cluster.pk, cluster.created, hides_later, first_seq, *boundaries), _Entry)
     with entry.lock:
         lives, entry.lives = entry.lives, None  # an error must not leave half an event behind
-        if lives is None or not is_in_effect(entry.write):
+        if lives is None or not is_in_effect(entry.write) or (hides_later and lives.seq > run.seq):
             identity, state = store.borrow(cluster.pk, first_seq)
             lives = Lives(state)
             store.restore(identity, state)

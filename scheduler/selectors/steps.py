@@ -68,6 +68,19 @@ class Steps(NamedTuple):
     besides_cycle: str = ""
 
 
+class _Narrator(NamedTuple):
+    """What the wording of a recorded step needs besides its events."""
+
+    cluster: Cluster
+    find_stretch: FindStretch
+    names_users: bool
+
+    def name_actor(self, seq: int) -> str:
+        actors = EventRow.objects.values_list("actor", flat=True)
+        actor = actors.get(cluster=self.cluster.pk, seq=seq) if self.names_users else ""
+        return actor or "Somebody"
+
+
 _outlooks: LRUCache[tuple[int, datetime, int], Outlook] = LRUCache(64)
 
 
@@ -115,6 +128,7 @@ def describe_steps(
     by_phase: bool = False,
     may_predict: bool = True,
     with_progress: bool = False,
+    names_users: bool = True,
 ) -> Steps:
     history = History(cluster, position, by_phase=by_phase)
     behind = history.find_last_step()
@@ -123,15 +137,16 @@ def describe_steps(
     if not may_predict and behind is None and ahead is None:
         return Steps("", unpredicted)  # without loading the state
     find_stretch = partial(_find_stretch, cluster, history.run)
+    narrator = _Narrator(cluster, find_stretch, names_users)
     with store.reading(cluster.pk, position.seq) as state:
         phase = position.phase or _get_phase(state)
-        cycle, others = _describe_last(cluster, state, behind[1], phase, find_stretch) if behind else ("", "")
+        cycle, others = _describe_last(narrator, state, behind[1], phase) if behind else ("", "")
         if behind:
             others = join_sentences(others, describe_launches(cluster, history.run, behind[1].events))
         if behind and behind[1].end != history.here and state.open_cycle is None:
             outlook = Outlook("Finish this step.")
         elif ahead is not None:
-            outlook = _describe_recorded(cluster, state, ahead, phase, by_phase, find_stretch)
+            outlook = _describe_recorded(narrator, state, ahead, phase, by_phase)
         elif history.is_undone:
             outlook = Outlook("These steps were undone. Step goes to the latest state.")
         elif hasattr(cluster, "mirror") or not may_predict:
@@ -159,6 +174,24 @@ def _is_large(cluster: Cluster) -> bool:
     return any(model.objects.filter(cluster=cluster)[_MAX_QUICK_ROWS:].exists() for model in (Pod, Node, KubeObject))
 
 
+def find_next_pod(cluster: Cluster, seq: int) -> str | None:
+    """Return the pod whose cycle the step after event `seq` begins, or None if that step is of another kind."""
+    history = History(cluster, Position(seq))
+    ahead = next(history.iterate_next_steps(), None)
+    with store.reading(cluster.pk, seq) as state:
+        if state.open_cycle is not None:
+            return None
+        if ahead is not None:
+            return _find_popped_pod(ahead)
+        head = None if history.is_undone or hasattr(cluster, "mirror") else state.queue.head()
+        return head.key if head else None
+
+
+def _find_popped_pod(step: Step) -> str | None:
+    first = step.events[0].happening if step.events else None
+    return first.pod if isinstance(first, CycleStarted | CycleFinished) else None
+
+
 def describe_finished_run(cluster: Cluster) -> str:
     """Return how things stand if nothing is left to step, or else ""."""
     cluster = Cluster.objects.get(pk=cluster.pk)
@@ -179,42 +212,38 @@ def _get_phase(state: Simulation) -> str:
     return state.open_cycle.phase or "Pop"
 
 
-def _describe_last(
-    cluster: Cluster, state: Simulation, step: Step, phase: str, find_stretch: FindStretch
-) -> tuple[str, str]:
+def _describe_last(narrator: _Narrator, state: Simulation, step: Step, phase: str) -> tuple[str, str]:
     """Return what the step's cycle did, if it has one, and what else happened."""
+    cluster, find_stretch, _ = narrator
     if step.edit:
-        return "", _describe_edit(cluster, step.edit)
+        return "", _describe_edit(narrator, step.edit)
     if state.open_cycle is not None:
         return f"{phase} for `{state.open_cycle.pod.key}`.", " ".join(describe_carried_edits(step.events))
     starts_controllers = False
     if _sets_controllers(step.events):
         before = store.borrow(cluster.pk, step.events[0].seq - 1)[1]
         starts_controllers = not before.settings.controllers
-    rewind = _describe_rewind(cluster, step.events[0].seq - 1) if step.events else ""
+    rewind = _describe_rewind(narrator, step.events[0].seq - 1) if step.events else ""
     cycle, others = split_description(step.events, starts_controllers=starts_controllers, find_stretch=find_stretch)
     return cycle, join_sentences(others, rewind)
 
 
-def _describe_edit(cluster: Cluster, events: store.EventRange) -> str:
+def _describe_edit(narrator: _Narrator, events: store.EventRange) -> str:
+    cluster = narrator.cluster
     edit = load_edits(cluster.pk, events.last).edits[-1]
     subject = f": `{edit.subject}`" if edit.subject else ""
     sentences = [f"Edit {edit.number}. {edit.action}{subject}."]
     if edit.replaced_seq:
-        sentences.append(f"{_name_actor(cluster, edit.first_seq - 1)} went back to make it.")
+        sentences.append(f"{narrator.name_actor(edit.first_seq - 1)} went back to make it.")
         sentences += describe_carried_edits(store.events_between(cluster.pk, *events))
     return " ".join(sentences)
 
 
-def _describe_rewind(cluster: Cluster, seq: int) -> str:
+def _describe_rewind(narrator: _Narrator, seq: int) -> str:
     """Say who made the edit in the past that ends at `seq`, if any. After Rerun, others see only the next step."""
-    if not Edit.objects.filter(cluster=cluster.pk, end_seq=seq, replaced_seq__isnull=False).exists():
+    if not Edit.objects.filter(cluster=narrator.cluster.pk, end_seq=seq, replaced_seq__isnull=False).exists():
         return ""
-    return f"{_name_actor(cluster, seq)} went back to just before this step."
-
-
-def _name_actor(cluster: Cluster, seq: int) -> str:
-    return EventRow.objects.values_list("actor", flat=True).get(cluster=cluster.pk, seq=seq) or "Somebody"
+    return f"{narrator.name_actor(seq)} went back to just before this step."
 
 
 def _sets_controllers(events: Sequence[Event]) -> bool:
@@ -222,19 +251,16 @@ def _sets_controllers(events: Sequence[Event]) -> bool:
     return any(isinstance(change, ProfileChanged) and (change.settings or {}).get("controllers") for change in changes)
 
 
-def _describe_recorded(
-    cluster: Cluster, state: Simulation, step: Step, phase: str, by_phase: bool, find_stretch: FindStretch
-) -> Outlook:
+def _describe_recorded(narrator: _Narrator, state: Simulation, step: Step, phase: str, by_phase: bool) -> Outlook:
     if step.edit:
-        return Outlook(_describe_edit(cluster, step.edit))
+        return Outlook(_describe_edit(narrator, step.edit))
     if state.open_cycle is not None:
         return Outlook(_describe_open_cycle(state, phase, by_phase))
     if not step.events:
         return Outlook("The rest of the cluster is loaded.")
-    first = step.events[0].happening
-    if isinstance(first, CycleStarted | CycleFinished):
-        return _describe_pop(state, first.pod, by_phase)
-    return _describe_wait(state, step.events, find_stretch)
+    if pod := _find_popped_pod(step):
+        return _describe_pop(state, pod, by_phase)
+    return _describe_wait(state, step.events, narrator.find_stretch)
 
 
 def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: bool) -> Outlook:

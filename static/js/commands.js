@@ -1,5 +1,7 @@
 // What a person asks of the cluster. One command at a time, what is asked meanwhile follows it; a refusal becomes a sentence
 // beside the buttons.
+import { isSaved } from './address.js';
+
 export function csrf() {
   const field = document.querySelector('input[name=csrfmiddlewaretoken]');
   return field ? field.value : (document.cookie.match(/(?:^|; )csrftoken=([^;]*)/)?.[1] ?? '');
@@ -8,6 +10,7 @@ export function csrf() {
 // Why a command cannot be given now; '' if it can.
 export function blocked(state, name) {
   const { cluster } = state;
+  if (isSaved) return 'A saved run is read-only';
   if (state.past && EDITS.includes(name) && !isMirror()) return 'mayEdit' in document.documentElement.dataset ? '' : mayNot();
   if (state.past && name !== 'branch') return IN_THE_PAST;
   if (state.past) return document.documentElement.dataset.user ? '' : LOG_IN;
@@ -38,6 +41,7 @@ export function runs({ cluster, command }) {
 }
 
 export function send(store, base, body) {
+  if (isSaved) return null;
   if (!underWay) return serve(store, base, body);
   const same = waiting.findIndex((one) => one.body.command === body.command);
   if (same >= 0) waiting.splice(same, 1)[0].drop();

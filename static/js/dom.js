@@ -1,4 +1,6 @@
 // Small helpers around the DOM: make elements, set only what changed, keep lists by key.
+import { locateLink } from './address.js';
+
 const SVG = 'http://www.w3.org/2000/svg';
 const ANNOUNCED_MS = 5000;
 const LONG = 28; // letters that a line of a phone holds in the size of headings
@@ -19,6 +21,7 @@ function filled(node, props, children) {
 
 // `onclick` style names add listeners; everything else is an attribute, absent where null, undefined or false.
 export function setProp(node, name, value) {
+  if (name === 'href' && value && node.nodeName === 'A') value = locateLink(value);
   if (name === 'onclick') node.onclick = value; // a property, which morph.js can hand over
   else if (name.startsWith('on')) node.addEventListener(name.slice(2), value);
   else if (value === null || value === undefined || value === false) node.removeAttribute(name);

@@ -9,6 +9,7 @@ import { locateMoment, startPast } from './past.js';
 import { startAnchor } from './anchor.js';
 import { startFaults } from './faults.js';
 import { startFocus } from './refocus.js';
+import { startMenus } from './menus.js';
 import { startMessages } from './messages.js';
 import { startClusterMaps } from './cluster-map.js';
 import { startOrigin } from './origin.js';
@@ -24,28 +25,7 @@ startFaults();
 startFocus();
 startOrigin();
 startKeyboard();
-document.body.addEventListener('keydown', (event) => {
-  const menu = event.target.closest('details.menu');
-  if (menu && event.key === 'Escape') {
-    menu.open = false;
-    menu.firstElementChild.focus();
-  }
-});
-// Who walks on by Tab has done with it, and it may cover what comes next.
-document.body.addEventListener('focusout', ({ target, relatedTarget: next }) => {
-  const menu = target.closest('details.menu');
-  if (menu && next && !menu.contains(next)) menu.open = false;
-});
-document.addEventListener('keydown', (event) => {
-  if (event.key === 'Escape') document.querySelector('dialog[open]:not(:modal)')?.close();
-});
-document.addEventListener('click', (event) => {
-  for (const menu of document.querySelectorAll('details.menu[open]'))
-    if (!menu.contains(event.target) || event.target.closest('[data-keys-open]')) menu.open = false;
-  const close = event.target.closest('[data-dialog-close]');
-  if (close) close.closest('dialog').close();
-  if (event.target.matches('dialog:modal')) event.target.close();
-});
+startMenus();
 
 async function copyLink() {
   const state = base && (await running).store.state;

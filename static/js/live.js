@@ -1,4 +1,5 @@
 // The websocket: applies news, acknowledges each frame, comes back after a break, fetches the truth after a gap.
+import { isSaved } from './address.js';
 import { ROOT } from './site.js';
 
 const FIRST_WAIT = 500;
@@ -18,7 +19,7 @@ export class Live {
 
   open() {
     clearTimeout(this.timer);
-    if (this.socket && this.socket.readyState <= WebSocket.OPEN) return;
+    if (isSaved || (this.socket && this.socket.readyState <= WebSocket.OPEN)) return;
     const scheme = location.protocol === 'https:' ? 'wss' : 'ws';
     const socket = new WebSocket(`${scheme}://${location.host}${ROOT}ws/${this.base.slice(ROOT.length)}`);
     this.socket = socket;

@@ -1,5 +1,7 @@
 // @ts-check
 // The position in the history that a page shows. Links and filters within the cluster keep it as ?at=.
+import { getAddress, replaceAddress } from './address.js';
+
 const { dataset } = document.documentElement;
 
 /** @type {Map<HTMLAnchorElement, [string, string]>} the address of each changed link, before and after */
@@ -7,18 +9,18 @@ const changedLinks = new Map();
 
 /** Return the address of a page of this cluster, at the event that is shown. @param {string} address */
 export function then(address) {
-  return new URL(address, location.href).pathname.startsWith(dataset.base ?? '') ? addPosition(address) : address;
+  return getAddress(address).pathname.startsWith(dataset.base ?? '') ? addPosition(address) : address;
 }
 
 /** @param {string} address */
 function addPosition(address) {
-  if (!dataset.at || new URL(address, location.href).searchParams.has('at')) return address;
+  if (!dataset.at || getAddress(address).searchParams.has('at')) return address;
   return locateMoment(Number(dataset.at), '', address);
 }
 
 /** Return an address, by default this page's, at a position. @param {number | null} at null for the latest state */
-export function locateMoment(at, upto = '', address = location.href) {
-  const url = new URL(address, location.href);
+export function locateMoment(at, upto = '', address = '') {
+  const url = getAddress(address);
   for (const name of ['at', 'upto', 'rewind']) url.searchParams.delete(name);
   if (at !== null) url.searchParams.set('at', String(at));
   if (upto) url.searchParams.set('upto', upto);
@@ -27,7 +29,7 @@ export function locateMoment(at, upto = '', address = location.href) {
 
 /** Record that the page has moved to another position. @param {number | null} at @param {string} upto */
 export function showPosition(at, upto) {
-  history.replaceState(history.state, '', locateMoment(at, upto));
+  replaceAddress(locateMoment(at, upto));
   if (at === null) delete dataset.at;
   else dataset.at = String(at);
   for (const [link, [before, after]] of changedLinks) if (link.getAttribute('href') === after) link.href = before;

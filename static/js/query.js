@@ -1,14 +1,16 @@
 // What a page shows lives in its address: fields of the query are set in place, without a new entry of the history.
-export const asked = () => new URLSearchParams(location.search);
+import { getAddress, replaceAddress } from './address.js';
+
+export const asked = () => getAddress().searchParams;
 
 // `changes`: field → text; "" or null takes it out.
 export function setQuery(changes) {
-  const url = new URL(location.href);
+  const url = getAddress();
   for (const [name, value] of Object.entries(changes)) {
     if (value) url.searchParams.set(name, value);
     else url.searchParams.delete(name);
   }
-  history.replaceState(history.state, '', url);
+  replaceAddress(url);
 }
 
 // An address of the same pod with the fields that say what is looked at.

@@ -1,11 +1,12 @@
 // @ts-check
 // Which cycle the board is about.
 import { isMirror } from './commands.js';
+import { getAskingRows } from './guess.js';
 
 const WATCHABLE_PACE = 4; // steps a second
 
 /**
- * Return the cycle of the last step, or null if that was another kind of step or the page is not the board.
+ * Return the cycle of the last step, or null if that was another kind of step, the next is being guessed, or this is not the board.
  * A mirror and a fast run stay on their last cycle, which the next event would replace before it could be read.
  * So does a run that has ended, unless a later step changed a row.
  * `ui.flippedAt` asks for the other of the two.
@@ -13,7 +14,7 @@ const WATCHABLE_PACE = 4; // steps a second
  */
 export function getShownCycle(state) {
   const { cycle, map, cluster, past, ui, step_rows: otherStep } = state;
-  if (!cycle || !map) return null;
+  if (!cycle || !map || getAskingRows(state)) return null;
   if (!otherStep) return cycle;
   const isFast = cluster.wanted === 'running' && (cluster.steps_per_second || Infinity) > WATCHABLE_PACE;
   const staysOnCycle = otherStep.ends_with_cycle || (!past && (isMirror() || isFast));

@@ -1,4 +1,5 @@
 // The paces at which Run may go, in steps a second, as radio buttons. Each tab remembers its choice.
+import { recallChoice, rememberChoice } from './address.js';
 import { h } from './dom.js';
 import { plural } from './format.js';
 
@@ -7,11 +8,11 @@ export const REAL_TIME = -1; // for watching a backoff count down
 const DEFAULT_PACE = 3;
 const PACES = [1, DEFAULT_PACE, 10, 50, AT_ONCE, REAL_TIME];
 const NAMES = { [AT_ONCE]: 'at once', [REAL_TIME]: 'real time' };
-const PACE_KEY = 'podium-pace';
+const PACE_KEY = 'pace';
 export const SPEED_TITLE = 'How fast Run steps. Waits are skipped, except in real time';
 
-export const loadPace = () => PACES.find((pace) => String(pace) === sessionStorage.getItem(PACE_KEY)) ?? DEFAULT_PACE;
-export const savePace = (pace) => sessionStorage.setItem(PACE_KEY, pace);
+export const loadPace = () => PACES.find((pace) => String(pace) === recallChoice(PACE_KEY)) ?? DEFAULT_PACE;
+export const savePace = (pace) => rememberChoice(PACE_KEY, pace);
 
 const describePace = (pace) => NAMES[pace] ?? `${plural(pace, 'step')}/s`;
 

@@ -90,7 +90,7 @@ export class StatusView extends HTMLElement {
     if (!this.line.hasAttribute('aria-busy')) return;
     const fresh = await this.#fetch('', query);
     const progress = fresh?.matches('[aria-busy]') && fresh.querySelector('#status-sentence');
-    if (progress && this.line.hasAttribute('aria-busy')) this.sentence.replaceChildren(...progress.childNodes);
+    if (progress && this.line.hasAttribute('aria-busy') && !this.sentence.hasAttribute('data-current')) this.sentence.replaceChildren(...progress.childNodes);
   }
 
   /** @param {string} path @param {URLSearchParams} position */
@@ -116,7 +116,9 @@ export class StatusView extends HTMLElement {
 
   /** Return the markers and the sentence, for a screen reader. */
   readHead() {
-    return this.querySelector('.status-head')?.textContent?.trim() ?? '';
+    const hidesAnswers = document.documentElement.hasAttribute('data-hides-answers');
+    const parts = this.querySelectorAll(`.status-head > ${hidesAnswers ? ':is(:not([data-answer]), [data-current])' : '*'}`);
+    return [...parts].map((part) => part.textContent).join(' ').trim();
   }
 
   /** @param {string} text why something was refused, or "" */

@@ -1,13 +1,16 @@
 // @ts-check
 // Restart, Back, Step and Run. In the past they move through the history; at its end they extend it.
+import { recallChoice, rememberChoice } from './address.js';
 import { isMirror, runs, send } from './commands.js';
+import { getAskingRows } from './guess.js';
 import { showPosition } from './past.js';
 import { fetchWithRetry } from './retry.js';
+import { getShownCycle } from './shown-cycle.js';
 import { AT_ONCE, REAL_TIME, encodePace, savePace } from './speeds.js';
 
 /** @typedef {{at: number | null, upto?: string, has_moved?: boolean}} Position */
 
-const BY_PHASE = 'podium-by-phase';
+const [BY_PHASE, HIDE_ANSWERS] = ['by-phase', 'hide-answers'];
 const FRAME_MS = 250;
 const LONGEST_FRAME_MS = 1000;
 const NEWS_MS = 1500; // a short run may end before anybody hears that it began
@@ -18,7 +21,7 @@ export function describePosition({ past, upto, byPhase, cluster }) {
   return new URLSearchParams({ ...(past && { at: cluster.seq }), ...(upto && { upto }), ...(byPhase && { by: 'phase' }) });
 }
 
-export const wasByPhase = () => sessionStorage.getItem(BY_PHASE) === 'true';
+export const recallSwitches = () => ({ byPhase: recallChoice(BY_PHASE) === 'true', hidesAnswers: recallChoice(HIDE_ANSWERS) === 'true' });
 
 export class Stepper {
   /** @type {Promise<unknown>} */
@@ -34,6 +37,7 @@ export class Stepper {
     this.store = store;
     this.live = live;
     if (store.state.past) this.enqueue(() => this.leavePastIfLatest());
+    if (store.state.hidesAnswers) this.setHidesAnswers(true);
   }
 
   /** A link to the moment at which the cluster still stands opens the present. */
@@ -45,20 +49,42 @@ export class Stepper {
   }
 
   restart() {
-    this.enqueue(() => this.move({ to: 'restart' }));
+    this.enqueue(async () => {
+      await this.move({ to: 'restart' });
+      await this.ask();
+    });
   }
 
   back() {
-    this.enqueue(() => this.move({ to: 'back' }));
+    this.enqueue(() => {
+      const { state } = this.store;
+      if (getAskingRows(state) && !state.status?.isFirst) return this.dropQuestion();
+      return this.move({ to: 'back' });
+    });
   }
 
   step() {
     this.enqueue(async () => {
       await this.pause();
+      if (await this.ask()) return;
       if (this.store.state.past && (await this.move({ to: 'forward' }))) return;
       const answer = await send(this.store, this.live.base, { command: 'next', by_phase: this.store.state.byPhase });
       if (answer?.has_stepped === false) this.store.dispatch({ type: 'part', part: { endSeq: answer.seq } });
     });
+  }
+
+  /** While answers are hidden, the board asks once before each cycle. Return whether it does so now. */
+  async ask() {
+    const { hidesAnswers, map, past, cluster, askingRows } = this.store.state;
+    if (!hidesAnswers || !map || (!past && !cluster.can_write)) return false;
+    const rows = await this.fetchJson('node-rows.json', { of: 'question', ...(past && { at: cluster.seq }) });
+    if (!rows || rows.question.seq === askingRows?.question.seq) return false;
+    this.store.dispatch({ type: 'part', part: { askingRows: rows, guess: null } });
+    return true;
+  }
+
+  dropQuestion() {
+    this.store.dispatch({ type: 'part', part: { askingRows: null } });
   }
 
   /** Go to the end of the step that has this event, or to the latest state. @param {number | null} seq */
@@ -104,8 +130,18 @@ export class Stepper {
 
   /** @param {boolean} byPhase */
   setByPhase(byPhase) {
-    sessionStorage.setItem(BY_PHASE, String(byPhase));
+    rememberChoice(BY_PHASE, byPhase);
     this.store.dispatch({ type: 'part', part: { byPhase } });
+  }
+
+  /** A cycle that is shown stays until the next Step. @param {boolean} hidesAnswers */
+  setHidesAnswers(hidesAnswers) {
+    rememberChoice(HIDE_ANSWERS, hidesAnswers);
+    document.documentElement.toggleAttribute('data-hides-answers', hidesAnswers);
+    this.store.dispatch({ type: 'part', part: { hidesAnswers, askingRows: null, guess: null } });
+    this.store.dispatch({ type: 'ui', ui: { picked: '' } });
+    const { state } = this.store;
+    if (hidesAnswers && !getShownCycle(state) && !runs(state)) this.enqueue(() => this.ask());
   }
 
   /** Run actions one after another, so that each starts where the last one ended. @param {() => unknown} action */
@@ -188,7 +224,7 @@ export class Stepper {
     if (!past && !store.state.past) return;
     const server = await this.fetchJson('state.json', past ? { at: String(at), upto } : {});
     showPosition(at, upto);
-    store.dispatch({ type: 'loaded', server: { ...(live.whole ? server : live.part(server)), past, upto } });
+    store.dispatch({ type: 'loaded', server: { ...(live.whole ? server : live.part(server)), past, upto, askingRows: null } });
     store.dispatch({ type: 'command', command: { error: '' } });
     if (past) live.close();
     else live.open();

@@ -13,7 +13,7 @@ import { startPastEdits } from './past-edits.js';
 import { then } from './past.js';
 import { asked } from './query.js';
 import { encodePace, loadPace } from './speeds.js';
-import { Stepper, wasByPhase } from './stepper.js';
+import { Stepper, recallSwitches } from './stepper.js';
 import './elements/cluster-clock.js';
 import './elements/connection-chip.js';
 import './elements/run-controls.js';
@@ -36,7 +36,7 @@ export function startTransport(
 ) {
   const { base, at, timeline } = document.documentElement.dataset;
   const past = Boolean(at);
-  const store = new Store({ ...initial(server, ui), past, upto: (past && asked().get('upto')) || '', byPhase: wasByPhase(), pace: loadPace() });
+  const store = new Store({ ...initial(server, ui), past, upto: (past && asked().get('upto')) || '', ...recallSwitches(), pace: loadPace() });
   const live = new Live(store, base, whole);
   const stepper = new Stepper(store, live);
   const room = { base, live, stepper, explain: explain?.(store, base) };

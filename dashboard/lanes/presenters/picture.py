@@ -2,16 +2,20 @@
 
 from collections import defaultdict
 from collections.abc import Container, Sequence
+from typing import Any
 
+from dashboard.common.formatting import format_clock
 from dashboard.lanes.presenters.axis import Axis
 from dashboard.lanes.presenters.drawing import Painter
 from dashboard.lanes.presenters.folding import LaneChooser
 from dashboard.lanes.schemas import Flag, Lane, Picture
 from scheduler.analysis.lives.fold import Lives
+from scheduler.analysis.lives.progress import describe_progress
 from scheduler.analysis.lives.records import Mark
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
+from scheduler.selectors.cycle_numbers import count_started_cycles
 from scheduler.selectors.history import RecordedRun
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.history import is_in_lineage
@@ -19,6 +23,26 @@ from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
 
 _MAX_MARKS = 40  # of edits, and of other marks
 _KINDS = ("edit", "scenario", "gap", "node")  # by which a moment is named
+
+
+def present_lanes(
+    cluster: Cluster, run: RecordedRun, lives: Lives, opened: Container[str] | None, affected: Sequence[ObjectKey]
+) -> dict[str, Any]:
+    """Return the picture of `present_run`, and what `<run-lanes>` says about it.
+
+    `end_seq` is the last event that is drawn, or None if that is the latest state.
+    """
+    has_end = lives.seq >= run.ranges[-1].last
+    return {
+        "picture": present_run(cluster, run, lives, opened, affected),
+        "cycle": lives.cycle.get(run.seq),
+        "run_cycle": count_started_cycles(cluster.pk, run.seq),
+        "clock": format_clock(lives.clock.get(run.seq), lives.start_us),
+        "progress": describe_progress(lives, run.seq),
+        "end_seq": None if has_end and not run.is_undone else lives.seq,
+        "is_whole": has_end and lives.first_seq <= run.start_seq,
+        "is_undone": run.is_undone,
+    }
 
 
 def present_run(

@@ -68,14 +68,18 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
 
 def _apply_colours(diagram: Diagram, simulation: Simulation, styles: OwnerStyles) -> None:
     """Replace each owner's default colour with the one that it has on the cluster's other pages."""
-    pods = [*diagram["active"]["heap"], *diagram["backoff"]["pods"], *diagram["bound"]["pods"], diagram["cycle"]["pod"]]
     for group in diagram["unschedulable"]["groups"]:
-        pods += group["pods"]
         for owner in group["owners"]:
             owner["colour"] = styles.get_colour(owner["label"])
-    for drawn in filter(None, pods):
+    for drawn in list_drawn_pods(diagram):
         if pod := simulation.pod(drawn["key"]):
             drawn["colour"] = styles.get_colour(get_owner_key(pod))
+
+
+def list_drawn_pods(diagram: Diagram) -> list[DiagramPod]:
+    pods = [*diagram["active"]["heap"], *diagram["backoff"]["pods"], *diagram["bound"]["pods"], diagram["cycle"]["pod"]]
+    pods += [pod for group in diagram["unschedulable"]["groups"] for pod in group["pods"]]
+    return [pod for pod in pods if pod]
 
 
 def build_diagram(

@@ -1,9 +1,12 @@
 // @ts-check
-// Every node of a cluster that is too large for a row each. Selecting a node shows its row, as Find a node does.
+// Every node of a cluster that is too large for a row each. Selecting a node shows its row, as Find a node does, and guesses it if the board asks.
+import { isSaved } from '../address.js';
 import { describeResults, describeUsage, markWorkload } from '../charts/overview-cells.js';
 import { h, setText } from '../dom.js';
 import { percent, plural } from '../format.js';
+import { getAskingRows } from '../guess.js';
 import { getShownCycle } from '../shown-cycle.js';
+import { read } from '../source.js';
 import { isPlaying } from '../swap.js';
 import './node-field.js';
 import { scale, sign } from './node-legend.js';
@@ -47,7 +50,9 @@ class ClusterOverview extends HTMLElement {
     Object.assign(this, { store, base });
     this.append(h('header', {}, this.heading, this.legend), this.field);
     this.field.addEventListener('choose', (/** @type {CustomEvent} */ { detail: name }) => {
-      store.dispatch({ type: 'ui', ui: { find: name === store.state.ui.find ? '' : name } });
+      const question = getAskingRows(store.state)?.question;
+      if (question) store.dispatch({ type: 'part', part: { guess: { run_number: question.run_number, node: name } } });
+      store.dispatch({ type: 'ui', ui: { find: name === store.state.ui.find && !question ? '' : name } });
     });
   }
 
@@ -71,7 +76,7 @@ class ClusterOverview extends HTMLElement {
 
   /** Return the nodes of the workload that is changing, or null. @param {number} seq */
   async loadWorkload(seq) {
-    const response = await fetch(`${this.base}changing.json?at=${seq}`).catch(() => null);
+    const response = await read(`${this.base}changing.json?at=${seq}`).catch(() => null);
     const answer = response?.ok ? await response.json().catch(() => null) : null;
     return answer?.workload ?? null;
   }
@@ -94,7 +99,7 @@ class ClusterOverview extends HTMLElement {
     setText(this.heading, `${plural(map.node_count, 'node')} with ${plural(map.pods_bound, 'pod')}`);
     this.legend.replaceChildren(...legend.map(buildSign));
     this.zones.replaceChildren(...zones.map(buildZone));
-    const label = `All nodes by ${cycle ? 'their result in this cycle' : 'requested cpu'}. Use the arrow keys to move and Enter to show a node's row.`;
+    const label = `All nodes by ${cycle ? 'their result in this cycle' : 'requested cpu'}. Use the arrow keys to move and Enter to ${isSaved ? 'select a node' : "show a node's row"}.`;
     this.field.update({ names: cells.map(({ name }) => name), cells, label, height: MAX_HEIGHT }, this.store.state.ui.find);
   }
 }

@@ -2,6 +2,7 @@
 import { announce, h, icon, keyed, setProps, setText } from '../dom.js';
 import { count } from '../format.js';
 import { morph } from '../morph.js';
+import { read } from '../source.js';
 import { restOf } from './queue-lane.js';
 import { COLUMNS } from './lane-columns.js';
 import { details } from './lane-details.js';
@@ -103,7 +104,7 @@ class LaneTable extends HTMLElement {
   async more(offset) {
     const { cluster, past } = this.store.state;
     const at = past ? `&at=${cluster.seq}` : '';
-    const answer = await fetch(`${this.base}lanes/${this.lane}.json?offset=${offset}${at}`).catch(() => null);
+    const answer = await read(`${this.base}lanes/${this.lane}.json?offset=${offset}${at}`).catch(() => null);
     if (!answer?.ok) return announce('The rest of the queue could not be loaded');
     const { cards } = await answer.json();
     return this.store.dispatch({ type: 'more', lane: this.lane, cards });

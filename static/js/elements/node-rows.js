@@ -1,9 +1,11 @@
 // @ts-check
 // One row per node, from its pods to its score. This element decides which view is shown, and answers clicks; rows/picture.js draws it.
+import { isSaved } from '../address.js';
 import { isMirror, send } from '../commands.js';
 import { h, reducedMotion, sentence, setProps } from '../dom.js';
 import { hasForecast } from '../forecast.js';
 import { count } from '../format.js';
+import { getAskingRows, getGuess } from '../guess.js';
 import { lostTasks } from '../lost-tasks.js';
 import { morph } from '../morph.js';
 import { RowMenu } from '../rows/actions.js';
@@ -82,8 +84,8 @@ export class NodeRows extends HTMLElement {
   /** @param {any} state */
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
-    const position = `${cluster.seq} ${upto}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, isStreaming(state), state.forecastSeq, this.fields?.version];
+    const position = `${cluster.seq} ${upto} ${Boolean(getAskingRows(state))}`;
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, isStreaming(state), state.forecastSeq, state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -92,7 +94,7 @@ export class NodeRows extends HTMLElement {
       this.position = position;
       this.opened = isMirror() ? { ...this.opened, isToday: false } : CLOSED;
       this.isGradual = state.byPhase && Boolean(this.scene?.view.attempt) && cycle?.number === previous?.number && !reducedMotion();
-      if (cycle !== previous) this.dock.dialog.close();
+      if (cycle !== previous || getAskingRows(state)) this.dock.dialog.close();
       if (cluster.wanted !== 'running') requestAnimationFrame(() => this.picture.revealResult());
     }
     this.render();
@@ -120,9 +122,12 @@ export class NodeRows extends HTMLElement {
   loadView() {
     const { cycle, step_rows: stepRows, cluster, ui, upto } = this.state;
     const { group, limit, isToday } = this.opened;
-    const of = !stepRows || getShownCycle(this.state) ? 'cycle' : 'nodes';
-    const own = of === 'cycle' ? cycle.node_rows : stepRows;
-    const preview = own.is_grouped && this.store && getPreview(this.state);
+    const asking = getAskingRows(this.state);
+    const shown = !stepRows || getShownCycle(this.state) ? 'cycle' : 'nodes';
+    const of = asking ? 'question' : shown;
+    const own = asking ?? (of === 'cycle' ? cycle.node_rows : stepRows);
+    if (isSaved && !isToday) return own;
+    const preview = own.is_grouped && this.store && !asking && getPreview(this.state);
     const asked = Object.entries({ pod: ui.picked, q: (own.is_grouped || hasForecast(this.state)) && ui.find?.trim(), group, version: isToday && 'today' }).filter(([, value]) => value);
     if (preview) asked.push(...listLeading(preview, own.nodes.length + (group ? PAGE_ROWS : 0)).map((name) => /** @type {[string, string]} */ (['node', name])));
     if (of === 'nodes' && !ui.picked && hasForecast(this.state)) {
@@ -150,13 +155,14 @@ export class NodeRows extends HTMLElement {
     const isPassing = cluster.wanted === 'running' || Boolean(isReplaying);
     this.scene = this.picture.draw(view, this.replay.advance([...new Set(parts)], this.isGradual && !isPassing), {
       isPassing,
+      guess: getGuess(this.state, (view.question ?? view.attempt)?.run_number),
       isPaused: !isStreaming(this.state),
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
       getAllScores: isOwn && this.opened.group === 'passed' ? () => /** @type {any} */ (getDisplayedCycle(this.state)) : null,
     });
     this.dock.markCell();
     this.fields?.syncValues();
-    setProps(this.search, { hidden: !view.is_grouped || !(this.store || view.is_pod_page) });
+    setProps(this.search, { hidden: !view.is_grouped || isSaved || !(this.store || view.is_pod_page) });
     if (this.search !== document.activeElement) this.search.value = ui.find ?? '';
     const hasWeights = isOwn && this.scene.layout.mode === 'scores' && this.scene.parts.has(WINNER);
     setProps(this, { 'data-cycle': isOwn && cycle.number, 'data-phase': view.attempt?.phase, 'data-weights': hasWeights, 'data-loading': this.loader.isLoading });
@@ -169,17 +175,18 @@ export class NodeRows extends HTMLElement {
     const { isToday } = this.opened;
     if (this.loader.answer?.hasFailed) return ['These rows could not be loaded. ', buildLink('Retry', () => this.retry())];
     if (view.is_pod_page) return [describeSelection(view)];
-    if (!cycle || ui.picked) return [];
+    const limits = isSaved && view.is_grouped ? ['This file has only these rows. '] : [];
+    if (!cycle || ui.picked || view.question) return limits;
     const flip = () => this.flip();
-    if (!view.attempt) return [buildLink(`Show cycle ${count(cycle.run_number)}`, flip)];
+    if (!view.attempt) return [...limits, buildLink(`Show cycle ${count(cycle.run_number)}`, flip)];
     const notes = stepRows ? [`The nodes as cycle ${count(cycle.run_number)} found them. `, buildLink('Show them now', flip), ' '] : [];
-    if (view.attempt.passed === 0 && !view.preemption?.nominated && this.store) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
+    if (view.attempt.passed === 0 && !view.preemption?.nominated && this.store && !isSaved && !this.state.hidesAnswers) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
     const { today, version } = cycle.node_rows.scores ?? {};
     if (today && parts.has(WINNER) && !view.scores?.leaders) {
       notes.push(...sentence(today.sentence), ' ');
       if (today.has_scores && this.base) notes.push(buildLink(isToday ? `Back to ${version}` : `See this cycle in ${today.version}`, () => this.open({ isToday: !isToday })), ' ');
     }
-    return [...notes, lostTasks(cycle)].filter(Boolean);
+    return [...limits, ...notes, lostTasks(cycle)].filter(Boolean);
   }
 
   retry() {
@@ -193,6 +200,7 @@ export class NodeRows extends HTMLElement {
     const cell = target.closest('[data-action]');
     if (!(cell instanceof HTMLElement) || !this.scene || !this.base) return;
     const { action, group, plugin } = cell.dataset;
+    if (action === 'guess') return this.guess(cell.parentElement?.dataset.node ?? '');
     if (action === 'group') return this.open({ group: group === this.opened.group ? '' : group, limit: PAGE_ROWS });
     if (action === 'more') return this.open({ limit: 2 * this.opened.limit });
     const node = listNodes(this.scene.view).find(({ name }) => name === cell.parentElement?.dataset.node);
@@ -201,6 +209,11 @@ export class NodeRows extends HTMLElement {
     else if (action === 'node') this.menu.showNode(cell, node, this.isCordoned(node.name));
     else if (action === 'victims') this.menu.showPods(cell, `Victims on ${node.name}`, node.bar.pods.filter(({ key }) => node.preemption?.victims.includes(key)), node.preemption?.text.split('; '));
     else this.openPods(cell, node, target.closest('[data-pod]')?.getAttribute('data-pod'));
+  }
+
+  /** @param {string} node "" for no node */
+  guess(node) {
+    this.store?.dispatch({ type: 'part', part: { guess: { run_number: this.scene?.view.question?.run_number, node } } });
   }
 
   /** @param {import('../rows/dock.js').Selection} selection */

@@ -5,6 +5,7 @@ import { splitKey } from '../format.js';
 import { withKey } from '../keyboard.js';
 import { rich } from '../rich.js';
 import { copyEntries } from '../rows/actions.js';
+import { read } from '../source.js';
 
 const PAUSE_MS = 300; // between questions, while the cluster changes
 
@@ -54,7 +55,7 @@ class PodAnswers extends HTMLElement {
     }
     const asked = (this.asking = {});
     const { cluster, past } = this.store.state;
-    const answer = await fetch(`${this.base}pods/${picked}/answers.json${past ? `?at=${cluster.seq}` : ''}`).catch(() => null);
+    const answer = await read(`${this.base}pods/${picked}/answers.json${past ? `?at=${cluster.seq}` : ''}`).catch(() => null);
     if (asked !== this.asking) return;
     if (answer?.ok) this.tell(await answer.json(), fresh);
     else if (answer?.status === 404 && !fresh) this.drop(); // placed, or deleted: nodes need not answer any more

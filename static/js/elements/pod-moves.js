@@ -2,6 +2,7 @@
 // The history of the pod that is selected on the queue diagram: its moves, newest first.
 import { h, icon, parted, setProps } from '../dom.js';
 import { clock } from '../format.js';
+import { read } from '../source.js';
 import { WORDS } from './queue-words.js';
 
 /** @typedef {{seq: number, at_us: number, source: string, target: string, cause: string, hint: string, means: string}} Move */
@@ -48,7 +49,7 @@ export class PodMoves extends HTMLElement {
 
   /** @param {string} query @param {number} startUs */
   async load(query, startUs) {
-    const response = await fetch(`${this.base}moves.json?${query}`).catch(() => null);
+    const response = await read(`${this.base}moves.json?${query}`).catch(() => null);
     /** @type {{moves: Move[]} | null} */
     const page = response?.ok ? await response.json().catch(() => null) : null;
     if (query !== this.query) return;

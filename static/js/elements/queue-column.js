@@ -1,9 +1,11 @@
 // @ts-check
 // The board's left column: the cycle's pod above the three queues, joined by the moves between them.
+import { isSaved } from '../address.js';
 import { isMirror } from '../commands.js';
 import { h, keyed, setProps, setText } from '../dom.js';
 import { measure, travel } from '../flip.js';
 import { count } from '../format.js';
+import { getAskingRows } from '../guess.js';
 import { morph } from '../morph.js';
 import { drawCyclePod } from '../queue/cycle-pod.js';
 import { drawPod, drawWorkload, linkToTable } from '../queue/pod-card.js';
@@ -42,7 +44,7 @@ class QueueColumn extends HTMLElement {
   /** @type {ReturnType<createBox>[]} */
   boxes = [];
   arrivals = new Arrivals();
-  pod = h('div', { class: 'cycle-pod', role: 'group', 'aria-label': 'Pod of this cycle' });
+  pod = h('div', { class: 'cycle-pod', role: 'group' });
   failure = createArrow('it fits no node');
   notes = h('p', { class: 'queue-notes' });
 
@@ -59,14 +61,16 @@ class QueueColumn extends HTMLElement {
   update(state) {
     const { lanes, cluster, ui } = state;
     const cycle = state.cycle?.outcome === 'open' ? state.cycle : getShownCycle(state);
-    const inputs = [lanes, cluster, cycle, ui.picked, ui.openWorkload];
+    const question = getAskingRows(state)?.question;
+    const canPick = !isSaved && !state.hidesAnswers;
+    const inputs = [lanes, cluster, cycle, question, canPick, ui.picked, ui.openWorkload];
     if (inputs.every((input, index) => input === this.drawn[index])) return;
     const moved = this.arrivals.of(lanes);
     const places = Math.abs(cluster.seq - this.seq) > MAX_ANIMATED_EVENTS ? null : measure(this, moved);
     [this.drawn, this.seq] = [inputs, cluster.seq];
     const byName = Object.fromEntries(lanes.map((/** @type {any} */ lane) => [lane.name, lane]));
-    const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked };
-    this.drawCycle(cycle);
+    const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked, canPick };
+    this.drawCycle(cycle, question);
     this.style.setProperty('--filled', String(this.boxes.filter(({ name }) => byName[name].count).length || 1));
     for (const { name, size, list } of this.boxes) {
       setText(size, count(byName[name].count));
@@ -85,11 +89,12 @@ class QueueColumn extends HTMLElement {
     if (card && list) list.scrollTop += card.getBoundingClientRect().bottom - list.getBoundingClientRect().bottom;
   }
 
-  /** @param {any} cycle */
-  drawCycle(cycle) {
+  /** @param {any} cycle @param {any} question about the next cycle, in place of one */
+  drawCycle(cycle, question) {
     const hasFailed = cycle?.outcome === 'unschedulable' && cycle.evaluated > 0 && !cycle.feasible;
-    morph(this.pod, ...(cycle ? drawCyclePod(cycle, this.base) : ['No pod in a cycle']));
-    setProps(this.pod, { 'data-empty': !cycle });
+    const shown = question ? { number: 0, attempt: 0, pod: question.pod.key, needs: question.needs } : cycle;
+    morph(this.pod, ...(shown ? drawCyclePod(shown, this.base) : ['No pod in a cycle']));
+    setProps(this.pod, { 'data-empty': !shown, 'data-next': Boolean(question), 'aria-label': question ? 'Pod of the next cycle' : 'Pod of this cycle' });
     setProps(this.boxes[0].exit, { 'data-taken': Boolean(cycle) && !hasFailed });
     setProps(this.failure, { 'data-taken': hasFailed });
   }
@@ -101,7 +106,7 @@ class QueueColumn extends HTMLElement {
     const { key, workload } = card.dataset;
     if (workload) {
       this.store.dispatch({ type: 'ui', ui: { openWorkload: card.ariaExpanded === 'true' ? '' : workload } });
-    } else if (key !== this.store.state.ui.picked) {
+    } else if (!isSaved && !this.store.state.hidesAnswers && key !== this.store.state.ui.picked) {
       event.preventDefault();
       this.store.dispatch({ type: 'ui', ui: { picked: key } });
     }

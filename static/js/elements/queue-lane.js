@@ -1,4 +1,5 @@
 // Parts of a queue's table.
+import { isSaved } from '../address.js';
 import { h } from '../dom.js';
 import { count } from '../format.js';
 
@@ -15,7 +16,7 @@ export function restOf(hidden, filtered, more) {
         'p',
         { class: 'queue-lane-more' },
         h('span', {}, `${count(hidden)} more`),
-        h('button', { class: 'button button-quiet', type: 'button', onclick: more }, 'Show more'),
+        !isSaved && h('button', { class: 'button button-quiet', type: 'button', onclick: more }, 'Show more'),
       ),
     );
   return made;

@@ -1,5 +1,6 @@
 // @ts-check
-// Restart, Back, Step, Run with its menu, and the By phase switch. A control that cannot be used says why.
+// Restart, Back, Step, Run with its menu, and the switches By phase and Hide answers. A control that cannot be used says why.
+import { isSaved } from '../address.js';
 import { blocked, runs } from '../commands.js';
 import { h, icon, setProps } from '../dom.js';
 import { shortcut, withKey } from '../keyboard.js';
@@ -7,6 +8,7 @@ import { morph } from '../morph.js';
 import { SPEED_TITLE, buildSpeedChoices, describeSpeed } from '../speeds.js';
 
 const PHASE_TITLE = 'Step and Back move by one phase of a cycle';
+const HIDE_TITLE = 'Hide forecasts and what comes next. On the board, Step asks before each cycle';
 const HAS_LANES = Boolean(document.documentElement.dataset.timeline);
 const RUN_KEY = HAS_LANES ? 'Space' : '';
 const [AT_START, AT_FIRST, AT_END] = ['This is the start', 'Nothing came before this', 'Nothing is left to step'];
@@ -19,10 +21,18 @@ function labelButton(button, sign, text, key, obstacle) {
   setProps(button, { 'aria-keyshortcuts': key ? shortcut(key) : null, title, 'aria-disabled': obstacle ? 'true' : null });
 }
 
+/** A page without lanes shows a switch only while it is on. @param {HTMLInputElement} input @param {boolean} isOn */
+function showSwitch(input, isOn) {
+  input.checked = isOn;
+  input.parentElement?.toggleAttribute('hidden', !HAS_LANES && !isOn && input !== document.activeElement);
+}
+
 class RunControls extends HTMLElement {
   buttons = ['', '', ' button-primary', ''].map((look) => h('button', { class: `button${look}`, type: 'button' }));
   byPhase = h('input', { type: 'checkbox', role: 'switch' });
   phaseLabel = h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'By phase');
+  hidesAnswers = h('input', { type: 'checkbox', role: 'switch' });
+  hideLabel = h('label', { class: 'switch', title: HIDE_TITLE }, this.hidesAnswers, 'Hide answers');
   speeds = h('fieldset', { class: 'theme-choice run-speed', title: SPEED_TITLE });
   toEnd = h('button', { type: 'button' }, 'Run to the end');
   menu = h('details', { class: 'menu menu-right run-menu' });
@@ -38,6 +48,7 @@ class RunControls extends HTMLElement {
       };
     });
     this.byPhase.onchange = () => stepper.setByPhase(this.byPhase.checked);
+    this.hidesAnswers.onchange = () => stepper.setHidesAnswers(this.hidesAnswers.checked);
     this.speeds.onchange = (/** @type {any} */ { target }) => stepper.setPace(Number(target.value));
     this.toEnd.onclick = () => {
       this.menu.open = false;
@@ -46,30 +57,30 @@ class RunControls extends HTMLElement {
     };
     const summary = h('summary', { class: 'button', 'aria-label': 'Speed and more', title: 'Speed and more' }, icon('down'));
     this.menu.replaceChildren(summary, h('div', { class: 'menu-list' }, this.toEnd, h('hr'), this.speeds));
-    this.replaceChildren(h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons, this.menu), this.phaseLabel);
+    this.replaceChildren(h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons, this.menu), this.phaseLabel, this.hideLabel);
   }
 
   /** @param {any} state */
   update(state) {
-    const { cluster, past, byPhase } = state;
+    const { cluster, past, byPhase, hidesAnswers } = state;
     const isRunning = past ? state.isReplaying : runs(state);
     const isCurrent = !isRunning && state.status?.seq === cluster.seq && !state.upto;
     const { isAtStart, isFirst, isDone } = isCurrent ? state.status : { isAtStart: false, isFirst: false, isDone: false };
     const speed = describeSpeed(state);
-    const key = [isRunning, isAtStart, isFirst, isDone, past, byPhase, speed, cluster.can_write].join('|');
+    const key = [isRunning, isAtStart, isFirst, isDone, past, byPhase, hidesAnswers, speed, cluster.can_write].join('|');
     if (key === this.drawn) return;
     this.drawn = key;
     /** @param {string} command */
-    const findObstacle = (command) => (past ? '' : blocked(state, command) || (isDone ? AT_END : ''));
+    const findObstacle = (command) => (past ? '' : (!isSaved && blocked(state, command)) || (isDone ? AT_END : ''));
     const [restart, back, step, run] = this.buttons;
     labelButton(restart, 'undo', 'Restart', '⇧R', isAtStart ? AT_START : '');
     labelButton(back, 'back', 'Back', 'B', isFirst ? AT_FIRST : '');
     labelButton(step, 'step', 'Step', 'S', findObstacle('next'));
     labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', RUN_KEY, findObstacle('run'));
     this.toEnd.disabled = Boolean(findObstacle('run'));
-    this.byPhase.checked = byPhase;
-    this.phaseLabel.hidden = !HAS_LANES && !byPhase && !this.phaseLabel.contains(document.activeElement);
-    this.speeds.disabled = !past && Boolean(blocked(state, 'speed'));
+    showSwitch(this.byPhase, byPhase);
+    showSwitch(this.hidesAnswers, hidesAnswers);
+    this.speeds.disabled = !past && !isSaved && Boolean(blocked(state, 'speed'));
     morph(this.speeds, h('legend', {}, 'Speed'), ...buildSpeedChoices(this.group, speed));
     for (const choice of this.speeds.querySelectorAll('input')) choice.checked = choice.defaultChecked;
   }

@@ -1,8 +1,9 @@
 // @ts-check
-// The status line of a dashboard page. The server says what it shows, except for a refusal, a run under way, and the
-// board's sentence on a cycle, which comes with its picture.
+// The status line of a dashboard page. The server says what it shows, except for a refusal, a run under way, a guess,
+// and the board's sentence on a cycle, which comes with its picture.
 import { branch, isMirror, send } from '../commands.js';
 import { announce, h, sentence, setProps } from '../dom.js';
+import { describeQuestion, judgeGuess } from '../guess.js';
 import { morph } from '../morph.js';
 import { refreshPage } from '../page-refresh.js';
 import { getShownCycle } from '../shown-cycle.js';
@@ -56,6 +57,7 @@ class StatusLine extends StatusView {
   position = '';
   seq = 0;
   isLoading = false;
+  question = '';
   /** @type {Map<Element, {text: string, original: Node[]}>} the parts in which the page's own words stand */
   replaced = new Map();
 
@@ -86,10 +88,28 @@ class StatusLine extends StatusView {
     if (isStale && !command.pending) this.follow();
     setProps(this, { 'aria-busy': String(Boolean(isStale || isUnderWay)), 'data-running': isRunning(state) });
     this.showRefusal(command.error);
-    const [text, note] = isRunning(state) ? describeRun(state) : [this.chooseHeadline(state, isStale), null];
+    this.showWords(state);
+    const question = describeQuestion(state)?.join(' ').replaceAll('`', '') ?? '';
+    if (question && question !== this.question) announce(question);
+    this.question = question;
+  }
+
+  /** @param {any} state */
+  showWords(state) {
+    const [text, note] = this.chooseWords(state);
     const isPageBehind = state.isPageWaiting && isPlaying(state);
     this.replaceText(this.sentence, isPageBehind ? `${PAGE_WAITS} ${text ?? ''}`.trim() : text);
     this.replaceText(this.querySelector('#status-note'), note);
+  }
+
+  /** Return the sentence and the note. Null stands for the server's. @param {any} state @returns {(string | null)[]} */
+  chooseWords(state) {
+    if (isRunning(state)) return describeRun(state);
+    const headline = this.chooseHeadline(state, this.position !== identifyPosition(state));
+    if (!state.hidesAnswers) return [headline, null];
+    const { dataset } = this.line;
+    const note = judgeGuess(state, getShownCycle(state)) || (dataset.state === 'end' ? null : '');
+    return describeQuestion(state) ?? [headline ?? dataset.editTitle ?? null, note];
   }
 
   /** The markers stay, because the edits menu is not updated during a run. */
@@ -137,8 +157,9 @@ class StatusLine extends StatusView {
     this.isLoading = false;
     Object.assign(this, { position, seq: state.cluster.seq });
     const isFollowing = state.isReplaying || (!state.past && isMirror());
+    this.showWords(this.store.state);
     const text = this.readText();
-    const isNews = before ? before !== text : state.command.seq > 0;
+    const isNews = !this.question && (before ? before !== text : state.command.seq > 0);
     if (isNews && !isFollowing && !this.line.hasAttribute('aria-busy')) announce(text);
     this.publish();
   }
@@ -150,6 +171,7 @@ class StatusLine extends StatusView {
   /** @override @param {boolean} hasNewForecast */
   showChanged(hasNewForecast) {
     this.replaced.clear();
+    if (this.store.state.hidesAnswers) this.showWords(this.store.state);
     if (!this.isLoading) this.publish();
     if (!hasNewForecast) return;
     this.store.dispatchEvent(new Event('forecast'));

@@ -1,5 +1,6 @@
 // @ts-check
 // The line below a cycle's scores: what edited weights would do, with Try and Discard.
+import { isSaved } from '../address.js';
 import { isMirror, postPastEdit } from '../commands.js';
 import { announce, h, sentence } from '../dom.js';
 import { morph } from '../morph.js';
@@ -19,6 +20,7 @@ const needsBranch = (cycle) => isMirror() || cycle.popped_seq <= Number(dataset.
 /** Why this user cannot try the weights, or ''. @param {State} state @param {Draft['cycle']} cycle */
 function describeObstacle(state, cycle) {
   if (!getProfileWeights(state, cycle)) return describeProfileChange(cycle, null);
+  if (isSaved) return 'A saved run cannot try it.';
   if (!dataset.user) return 'Log in to try it.';
   if (!('mayEdit' in dataset)) return 'Try needs the “Can change cluster” permission.';
   return needsBranch(cycle) && !document.querySelector('[data-branch]') ? 'Try needs the “Can add cluster” permission.' : '';

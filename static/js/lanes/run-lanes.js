@@ -1,5 +1,6 @@
 // @ts-check
 // The lanes of the whole run, below the page. They follow the store, and selecting a moment goes there. See lanes/_run.html.
+import { isSaved, recallChoice, rememberChoice } from '../address.js';
 import { isMirror } from '../commands.js';
 import { setProps, setText } from '../dom.js';
 import { hasForecast } from '../forecast.js';
@@ -18,15 +19,18 @@ const [STRIP_PX, FULL_PX] = [36, 156];
 const RUN_MS = 500;
 const REST_FACTOR = 10; // during a run, lanes take at most a tenth of the time
 const RETRY_MS = 5000;
-const CHOICE = 'podium-lanes';
+const CHOICE = 'lanes';
 const FAILED = 'Not current: the server did not answer.';
+const HIDDEN = 'The rest is hidden.';
 const LEAST_HEIGHT = document.documentElement.dataset.page === 'queue' ? 1000 : 800; // the queue diagram cannot shrink
 const smallScreen = matchMedia(`(height < ${LEAST_HEIGHT}px), (max-width: 600px)`);
 
-/** @param {Run} run */
-function describeRun({ picture, is_whole: isWhole, is_undone: isUndone }) {
+/** @param {Run} run @param {boolean} hidesAnswers */
+function describeRun({ picture, is_whole: isWhole, is_undone: isUndone }, hidesAnswers) {
+  if (hidesAnswers && !isWhole) return HIDDEN;
   return [
     isMirror() && 'As observed; queues are inferred.',
+    isSaved && (isMirror() ? 'Saved read-only.' : 'Simulated by Podium, and saved read-only.'),
     isUndone && 'This run was undone.',
     !isWhole && 'Part of a long run: select either end for more.',
     !picture.lanes.length && 'Nothing has happened to a pod yet.',
@@ -52,7 +56,7 @@ class RunLanes extends HTMLElement {
   isLoading = false;
   hasFailed = false;
   restMs = RUN_MS;
-  choice = sessionStorage.getItem(CHOICE);
+  choice = recallChoice(CHOICE);
 
   get lanes() {
     return /** @type {import('./pod-lanes.js').PodLanes} */ (this.querySelector('pod-lanes'));
@@ -106,8 +110,10 @@ class RunLanes extends HTMLElement {
 
   draw() {
     const { run, forecast } = this;
+    const { hidesAnswers } = this.store.state;
     const picture = forecast ?? run?.picture;
-    const caption = run && !forecast ? describeRun(run) : '';
+    const caption = run && !forecast ? describeRun(run, hidesAnswers) : '';
+    this.lanes.toggleAttribute('data-answer', Boolean(picture?.has_future)); // until the hidden ones have arrived
     setText(this.querySelector('.run-toggle'), forecast ? 'Forecast' : 'The run');
     this.toggleAttribute('data-failed', this.hasFailed);
     setText(this.querySelector('.run-caption'), this.hasFailed ? FAILED : caption);
@@ -120,9 +126,10 @@ class RunLanes extends HTMLElement {
   }
 
   buildQuery() {
-    const { past, cluster } = this.store.state;
+    const { past, cluster, hidesAnswers } = this.store.state;
     const query = new URLSearchParams(this.isStrip ? { strip: '1' } : [...this.opened].map((fold) => ['open', fold]));
     if (past) query.set('at', cluster.seq);
+    if (past && hidesAnswers) query.set('hide', '1');
     return query;
   }
 
@@ -172,7 +179,7 @@ class RunLanes extends HTMLElement {
     if (fold && !this.opened.delete(fold)) this.opened.add(fold);
     if (button?.matches('.run-toggle')) {
       this.choice = this.isStrip ? 'lanes' : 'strip';
-      sessionStorage.setItem(CHOICE, this.choice);
+      rememberChoice(CHOICE, this.choice);
     }
     this.restMs = 0;
     this.update();

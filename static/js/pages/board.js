@@ -1,4 +1,5 @@
 // The board: the queues and the rows, kept live.
+import { getAddress, isSaved, replaceAddress } from '../address.js';
 import { locateMoment } from '../past.js';
 import { startTransport } from '../transport.js';
 import '../elements/queue-column.js';
@@ -13,11 +14,12 @@ import '../elements/pod-answers.js';
 const PANELS = 'node-rows, queue-column, cluster-overview, cycle-details, incoming-nodes, leaving-pods, weight-preview, pod-answers';
 
 const server = JSON.parse(document.getElementById('state').textContent);
-const picked = new URLSearchParams(location.search).get('pod')?.match(/^[a-z0-9-]+\/[a-z0-9][a-z0-9.-]*$/)?.[0];
+const picked = isSaved ? '' : getAddress().searchParams.get('pod')?.match(/^[a-z0-9-]+\/[a-z0-9][a-z0-9.-]*$/)?.[0];
 
 // A cycle's address becomes that of the board at its moment, which Step and Back then change.
 const { base, at } = document.documentElement.dataset;
-if (location.pathname !== base) history.replaceState(history.state, '', locateMoment(at ? Number(at) : null, '', base + location.search + location.hash));
+const { pathname, search, hash } = getAddress();
+if (pathname !== base) replaceAddress(locateMoment(at ? Number(at) : null, '', base + search + hash));
 
 startTransport(server, {
   ui: picked ? { picked } : {},

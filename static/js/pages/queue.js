@@ -1,5 +1,6 @@
 // @ts-check
 // The queue page: the diagram or the tables, and the selected pod's history.
+import { getAddress, isSaved } from '../address.js';
 import { h, setText } from '../dom.js';
 import { plural } from '../format.js';
 import { tell } from '../keys.js';
@@ -25,7 +26,7 @@ const { store, base = '' } = startTransport(server, {
 });
 const [stage, history] = ['.qd-stage', 'pod-moves'].map(find);
 const buttons = [...document.querySelectorAll('[data-queue-view]')];
-let described = store.state;
+let described = isSaved ? {} : store.state;
 
 /** @param {string | null} view */
 function showView(view) {
@@ -55,7 +56,7 @@ function selectPod(pod) {
 
 function describeQueues() {
   const { diagram, title, facts, cluster } = store.state;
-  find('#q-all').setAttribute('href', then(`${base}moves/`));
+  if (!isSaved) find('#q-all').setAttribute('href', then(`${base}moves/`));
   find('#q-foreign').hidden = !cluster.pods_foreign;
   setText(find('#q-foreign'), `Other schedulers: ${plural(cluster.pods_foreign, 'pod')}`);
   if (diagram === described.diagram) return;
@@ -75,7 +76,7 @@ stage.addEventListener('click', (event) => {
   const link = /** @type {Element} */ (event.target).closest('a');
   if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
   if (link.dataset.pod) selectPod(link.dataset.pod);
-  else if (link.hash) showTable(link.hash);
+  else if (link.hash) showTable(link.hash.slice(link.hash.lastIndexOf('#')));
   else return;
   event.preventDefault();
 });
@@ -90,9 +91,9 @@ find('[data-lane-filter]').addEventListener('input', ({ target }) => {
 });
 
 showView(store.state.ui.view);
-showTable(location.hash);
+showTable(getAddress().hash);
 startEarlyPop(find('#q-early'), store, base);
-startLaneChart(store, base);
+if (!isSaved) startLaneChart(store, base);
 store.addEventListener('painted', describeQueues);
 describeQueues();
 followQueues(store, base);

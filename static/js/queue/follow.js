@@ -2,6 +2,7 @@
 // Keeps the queue page's data current. The WebSocket says that the log has grown; each request then asks for the
 // moves since the diagram on the screen, so none is skipped however many messages were merged or lost.
 import { then } from '../past.js';
+import { read } from '../source.js';
 
 /** @import {Store} from '../store.js' */
 
@@ -16,7 +17,7 @@ export function followQueues(store, base) {
     if (isBusy || diagram.seq === cluster.seq || (!past && diagram.seq > cluster.seq)) return;
     isBusy = true;
     const after = diagram.seq < cluster.seq ? diagram.seq : 0;
-    const response = await fetch(then(`${base}queue/diagram.json?after=${after}`)).catch(() => null);
+    const response = await read(then(`${base}queue/diagram.json?after=${after}`)).catch(() => null);
     const part = response?.ok ? await response.json().catch(() => null) : null;
     if (part) {
       store.dispatch({ type: 'part', part });

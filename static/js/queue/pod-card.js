@@ -4,7 +4,7 @@ import { h, icon, meter } from '../dom.js';
 import { SECOND, age, count, splitKey } from '../format.js';
 import { backoffOf } from '../waiting.js';
 
-/** @typedef {{base: string, lane: string, nowUs: number, picked: string}} Context */
+/** @typedef {{base: string, lane: string, nowUs: number, picked: string, canPick: boolean}} Context */
 
 const TAIL = 6; // letters that tell generated names apart
 
@@ -44,7 +44,7 @@ export function drawPod(card, context) {
   const link = {
     class: 'pod-card',
     href: `${context.base}pods/${card.key}/`,
-    title: `${card.key}: click to check it against all nodes; click again to open it`,
+    title: context.canPick ? `${card.key}: click to check it against all nodes; click again to open it` : card.key,
     'data-key': card.key,
     'aria-current': context.picked === card.key && 'true',
   };

@@ -1,5 +1,5 @@
 // @ts-check
-// Makes a grid one stop of Tab: arrows move by cell, and Enter presses the cell.
+// Makes a grid one stop of Tab: arrows move by cell, and Enter presses the cell. Space chooses a guess, as it does a radio button.
 
 /** @type {Record<string, number[]>} */
 const MOVES = { ArrowLeft: [0, -1], ArrowRight: [0, 1], ArrowUp: [-1, 0], ArrowDown: [1, 0] };
@@ -48,10 +48,11 @@ export class GridCursor {
   /** @param {KeyboardEvent} event */
   handleKey(event) {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
-    if (event.key !== 'Enter' && !(event.key in MOVES)) return;
+    const isPress = event.key === 'Enter' || (event.key === ' ' && this.placeTabStop()?.dataset.action === 'guess');
+    if (!isPress && !(event.key in MOVES)) return;
     event.preventDefault();
     event.stopPropagation();
-    if (event.key === 'Enter') return this.placeTabStop()?.click();
+    if (isPress) return this.placeTabStop()?.click();
     const [[down, right], rows, cells] = [MOVES[event.key], this.body.children, this.getCells()];
     this.row = limitIndex(limitIndex(this.row, rows) + down, rows);
     if (right) this.column = limitIndex(limitIndex(this.column, cells) + right, cells);

@@ -2,6 +2,7 @@
 // The panel under the rows in which the selected cell opens its arithmetic.
 import { h, icon } from '../dom.js';
 import { ExplainCard } from '../elements/explain-card.js';
+import { read } from '../source.js';
 import { totalOf } from '../total.js';
 import { getReduceKey } from './parts.js';
 
@@ -53,7 +54,7 @@ export class ScoreDock {
   async load(url, asked, known) {
     const { selection } = this;
     this.card.update({ explained: { ...asked, ...known } });
-    const response = await fetch(`${url}&${new URLSearchParams(asked)}`).catch(() => null);
+    const response = await read(`${url}&${new URLSearchParams(asked)}`).catch(() => null);
     const body = (await response?.json().catch(() => null)) ?? { error: 'The server did not respond.' };
     if (this.selection === selection) this.card.update({ explained: { ...asked, ...body, ...known } });
   }

@@ -93,8 +93,13 @@ function buildResultHeadings({ view, layout }, buildWeight) {
   const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
   if (mode === 'forecast') return buildForecastHeadings();
   if (nodes[0]?.forecast) return [buildPlain('Difference', 'forecast')];
+  if (mode === 'compact' && view.question) return [buildHeading({ class: 'rows-guess' }, 'guess')];
   if (mode === 'compact' || mode === 'step') return [buildPlain('Result', scores && 'total')];
-  if (mode === 'paused') return [...view.resources.map((name) => buildHeading({ class: 'rows-free' }, `free ${name}`)), ...(hasColumn(layout, 'result') ? [buildPlain('Result')] : [])];
+  if (mode === 'paused') {
+    const free = view.resources.map((name) => buildHeading({ class: 'rows-free' }, `free ${name}`));
+    if (view.question) return [...free, buildHeading({ class: 'rows-guess' }, 'guess')];
+    return hasColumn(layout, 'result') ? [...free, buildPlain('Result')] : free;
+  }
   if (mode === 'no-fit') {
     const shared = findSharedRejection(view);
     const legend = nodes.some(({ verdict }) => verdict?.is_short) ? 'hatched: what is missing' : '';

@@ -18,7 +18,7 @@ const [MIN_ROW, MAX_ROW, GROUP_ROW, REDUCE_ROW, HEATMAP_ROW] = [36, 50, 24, 32, 
 const AROUND_ROWS = 272; // headings, reduce tasks, the tie-break and the foot
 const [MIN_BAR, FILTER, MAP, TOTAL, RULE] = [96, 52, 60, 90, 92];
 const [USUAL_SCORES, CLASSIC_SCORES] = [390, 516]; // kept free, so that the bars stay in place when scores come
-const [FREE, LEAST_PREEMPT] = [92, 150];
+const [FREE, GUESS, LEAST_PREEMPT] = [92, 56, 150];
 const [LETTER, SMALL_LETTER] = [7.4, 6];
 
 /** @param {number} least @param {number} value @param {number} most */
@@ -42,10 +42,10 @@ export function computeLayout(view, { width, height }, { hasAllScores = false, i
 export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => line.height)) - REDUCE_ROW + AROUND_ROWS <= height;
 
 /** @param {RowsView} view @param {number} width @param {boolean} isPaused @returns {Mode} */
-function chooseMode({ attempt, scores, differing_nodes: differing }, width, isPaused) {
+function chooseMode({ attempt, question, scores, differing_nodes: differing }, width, isPaused) {
   if (width < COMPACT_BELOW) return 'compact';
   if (differing !== undefined) return 'forecast';
-  if (!attempt) return isPaused ? 'paused' : 'step';
+  if (!attempt) return isPaused || question ? 'paused' : 'step';
   if (scores) return 'scores';
   return attempt.passed === 0 ? 'no-fit' : 'unscored';
 }
@@ -71,11 +71,12 @@ function computeWidths(view, mode, plugins, width) {
 }
 
 /** A wide bar. Words get a column only if the step did more than the bars show. @param {RowsView} view @param {number} leastName @param {number} width */
-function dividePaused({ nodes, changes, changed_nodes: changed = 0 }, leastName, width) {
+function dividePaused({ nodes, question, changes, changed_nodes: changed = 0 }, leastName, width) {
   const letters = Math.max(0, ...nodes.map(({ facts }) => facts.join(' · ').length));
   const name = clamp(leastName, letters * SMALL_LETTER + 8, width * 0.3);
   const rest = width - name - 2 * FREE;
   const free = { 'free 0': FREE, 'free 1': FREE };
+  if (question) return { name, bar: rest - GUESS, ...free, guess: GUESS };
   const hasWords = changes?.length || changed > nodes.filter(({ deleted }) => deleted).length;
   return hasWords ? { name, bar: rest * 0.45, ...free, result: rest * 0.55 } : { name, bar: rest, ...free };
 }
@@ -102,7 +103,7 @@ function divideNoFit(view, width) {
 }
 
 /** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {boolean} hasAllScores */
-function listLines({ nodes, groups, scores, is_grouped: isGrouped, is_pod_page: isPodPage }, mode, rowHeight, hasAllScores) {
+function listLines({ nodes, groups, question, scores, is_grouped: isGrouped, is_pod_page: isPodPage }, mode, rowHeight, hasAllScores) {
   /** @type {Line[]} */ const lines = [];
   let top = 0;
   const add = (/** @type {Content} */ content, /** @type {number} */ height) => {
@@ -119,5 +120,6 @@ function listLines({ nodes, groups, scores, is_grouped: isGrouped, is_pod_page: 
     for (const node of group.nodes) add({ kind: 'node', node }, rowHeight);
     if (group.nodes.length < group.count) add({ kind: 'more', group }, REDUCE_ROW);
   }
+  if (question) add({ kind: 'no-node' }, MIN_ROW);
   return lines;
 }

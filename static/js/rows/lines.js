@@ -1,5 +1,6 @@
 // @ts-check
 // The lines of the grid: a node from its name to its result, or a group of nodes.
+import { isSaved } from '../address.js';
 import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
@@ -21,14 +22,19 @@ const SIGNS = { passed: '✓', rejected: '✕', unexamined: '–' };
 
 /** @param {Scene} scene @param {import('./types.js').Line} line */
 export function buildLine(scene, line) {
-  const { view: { scores }, layout, chosen } = scene;
+  const { view: { scores }, layout, chosen, guess } = scene;
   const props = { role: 'row', class: 'rows-line', 'data-kind': line.kind, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
     const isOutlined = node.name === chosen || node.is_named || node.forecast?.is_edited || (layout.mode === 'paused' && node.change);
-    const state = scores?.leaders?.includes(node.name) ? 'preview' : Boolean(isOutlined) && 'win';
+    const outline = isOutlined ? 'win' : node.name === guess && 'guess';
+    const state = scores?.leaders?.includes(node.name) ? 'preview' : outline;
     const marks = { 'data-node': node.name, 'data-state': state, 'data-verdict': node.verdict?.state, 'data-starts-zone': line.startsZone };
     return h('div', { ...props, ...marks }, buildName(scene, node), buildBar(scene, node), buildResults(scene, node));
+  }
+  if (line.kind === 'no-node') {
+    const name = buildCell({ role: 'rowheader', style: `grid-column: 1 / ${layout.columns.length};`, 'aria-colspan': layout.columns.length - 1 }, 'No node');
+    return h('div', { ...props, 'data-state': guess === '' && 'guess', 'data-starts-zone': true }, name, buildGuess(scene, ''));
   }
   if (line.kind === 'reduce') {
     const about = scores?.algorithms.some((column) => column.normalizes) && `one task per ${scores.is_classic ? 'priority' : 'plugin'} →`;
@@ -49,8 +55,9 @@ export function buildLine(scene, line) {
 function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) {
   const { view: { scores, is_pod_page: isPodPage }, layout } = scene;
   const { mode } = layout;
-  const props = { 'data-action': 'group', 'data-group': key, 'aria-expanded': String(nodes.length > 0), title: text, ...span(layout, 'name', mode === 'compact' ? LAST : 'bar') };
-  const label = buildCell(props, icon(nodes.length ? 'down' : 'right', 'icon-s'), h('b', {}, count(size)), ' ', h('span', { class: 'clip' }, state === 'rejected' ? `rejected: ${text}` : text));
+  const toggle = !isSaved && { 'data-action': 'group', 'aria-expanded': String(nodes.length > 0) };
+  const props = { ...toggle, 'data-group': key, title: text, ...span(layout, 'name', mode === 'compact' ? LAST : 'bar') };
+  const label = buildCell(props, toggle && icon(nodes.length ? 'down' : 'right', 'icon-s'), h('b', {}, count(size)), ' ', h('span', { class: 'clip' }, state === 'rejected' ? `rejected: ${text}` : text));
   if (mode === 'compact' || !state) return [label];
   const buildNote = (/** @type {string} */ first) => buildCell({ class: 'rows-text', ...span(layout, first, LAST) }, h('span', { class: 'clip' }, sentence(note)));
   if (mode === 'no-fit') return [label, buildNote('filter')];
@@ -79,13 +86,16 @@ function computeOverflow(layout) {
 }
 
 /** @param {Scene} scene @param {NodeRow} node */
-function buildBar({ view, layout, chosen }, { name, bar, verdict, forecast, deleted = [], change = '' }) {
+function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, forecast, deleted = [], change = '' }) {
   if (forecast?.exists === false) return buildCell({ class: 'dim' }, 'no such node');
-  const { attempt, preemption } = view;
+  if (!bar.allocatable.length) return buildCell({ class: 'dim' }, isSaved ? 'not saved' : '');
+  const { attempt, preemption, question } = view;
   const isPlaced = name === chosen && !preemption && attempt?.phase === 'Bind';
+  const tried = isPlaced || verdict?.state === 'passed' || verdict?.is_short ? attempt?.pod : undefined;
   const options = {
     width: getWidth(layout, 'bar'),
-    incoming: isPlaced || verdict?.state === 'passed' || verdict?.is_short ? attempt?.pod : undefined,
+    incoming: question && name === guess ? question.pod : tried,
+    isGuess: Boolean(question),
     isPlaced,
     overflow: verdict?.is_short ? computeOverflow(layout) : 0,
     owner: attempt?.pod.owner,
@@ -107,12 +117,19 @@ function buildStepCells(layout, { change = '', free = [] }) {
   return [...cells, buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null, ...span(layout, 'result') }, change && h('span', {}, sentence(change)))];
 }
 
+/** @param {Scene} scene @param {string} node "" for no node */
+function buildGuess({ guess }, node) {
+  const label = `${node === guess ? 'Your guess:' : 'Guess'} ${node || 'no node'}`;
+  return buildCell({ class: 'rows-guess', 'data-action': 'guess', 'aria-label': label }, h('i', { 'data-checked': node === guess }));
+}
+
 /** @param {Scene} scene @param {NodeRow} node */
 function buildResults(scene, node) {
   const { view: { attempt, scores, preemption, is_pod_page: isPodPage }, layout, chosen } = scene;
   const { mode } = layout;
   const { verdict, name } = node;
   if (node.forecast) return buildForecastCells(layout, node.forecast);
+  if (scene.view.question) return [...(mode === 'compact' ? [] : buildStepCells(layout, node)), buildGuess(scene, name)];
   if (!attempt) return buildStepCells(layout, node);
   if (!verdict) return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];
   const isPassed = verdict.state === 'passed';

@@ -1,5 +1,6 @@
 // @ts-check
 // Fetches the rows that a page's state lacks, one request at a time: during a run, the moments in between are skipped.
+import { read } from '../source.js';
 
 export class RowsLoader {
   /** @type {{url: string, subject: string, view: import('./types.js').RowsView | null, hasFailed: boolean} | null} */ answer = null;
@@ -19,7 +20,7 @@ export class RowsLoader {
   /** @param {string} url @param {string} subject */
   async load(url, subject) {
     this.isLoading = true;
-    const view = await fetch(url).then((response) => (response.ok ? response.json() : undefined)).catch(() => undefined);
+    const view = await read(url).then((response) => (response.ok ? response.json() : undefined)).catch(() => undefined);
     this.isLoading = false;
     this.answer = { url, subject, view: view ?? null, hasFailed: view === undefined };
     this.onLoad();

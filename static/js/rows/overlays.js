@@ -42,5 +42,5 @@ export function overlayPreview(view, preview, isRanked) {
 /** @param {string} name @param {number} place @returns {NodeRow} */
 function createPlaceholder(name, place) {
   const verdict = { state: 'passed', text: 'passes', filter: '', is_short: false };
-  return { name, place, verdict, zone: '', facts: [], flags: [], taints: [], bar: { allocatable: [], usage: 'loading', pods: [] } };
+  return { name, place, verdict, zone: '', facts: [], flags: [], taints: [], bar: { allocatable: [], usage: '', pods: [] } };
 }

@@ -17,6 +17,7 @@ import { PlotLayer } from './plot-layer.js';
  * @typedef {object} Options
  * @property {(column: import('./types.js').Column) => Node} buildWeight
  * @property {boolean} isPassing whether the next view follows at once, so that Plotly is spared this one
+ * @property {string | null} [guess] the node that the user has guessed, or "" for no node
  * @property {boolean} [isPaused] whether the bars may widen between cycles
  * @property {(() => Parameters<typeof buildAllScoresFigure>[1]) | null} getAllScores
  */
@@ -61,11 +62,11 @@ export class RowsPicture {
   }
 
   /** @param {import('./types.js').RowsView} view @param {Set<string>} parts @param {Options} options */
-  draw(view, parts, { buildWeight, isPassing, isPaused, getAllScores }) {
+  draw(view, parts, { buildWeight, isPassing, isPaused, getAllScores, guess = null }) {
     const layout = computeLayout(view, this.room, { hasAllScores: Boolean(getAllScores), isPaused });
     this.mayScroll = !fitsHeight(layout, this.room.height);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
-    const scene = { view, layout, parts, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
+    const scene = { view, layout, parts, guess, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
     const focusedRow = this.body.querySelector(':scope > :focus-within');
     const focusedNode = focusedRow?.dataset.node;
     // Plotly goes first: it measures the page, which is cheap only before the rows change.

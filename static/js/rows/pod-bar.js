@@ -10,6 +10,7 @@ import { sum } from './columns.js';
  * @property {number} width of the bar in px, which decides on the names that fit
  * @property {BarPod} [incoming] a pod to draw where it would sit, with what it lacks hatched
  * @property {boolean} [isPlaced] whether it does sit there
+ * @property {boolean} [isGuess] whether the user has put it there, and it has a label
  * @property {number} [overflow] the px that the hatching may take beyond the bar
  * @property {string} [owner] mark this owner's pods
  * @property {boolean} [isMuted] colour no others
@@ -40,7 +41,8 @@ function buildTrack({ allocatable, pods }, resource, options) {
   /** @param {BarPod} pod @param {number} amount @param {string} state */
   const buildPiece = (pod, amount, state) => {
     const props = { 'data-pod': pod.key, 'data-state': state || null, 'data-marked': owner === pod.owner, title: `${pod.key}: ${describePod(pod)}`, 'data-colour': (!isMuted || owner === pod.owner) && pod.colour, style: amount ? `width:${(100 * amount) / scale}%` : null };
-    return h('i', props, resource === 0 && state !== 'incoming' && buildLabel(pod, (width * amount) / scale, options));
+    const label = resource === 0 && (state !== 'incoming' || options.isGuess) && buildLabel(pod, (width * amount) / scale, options);
+    return h('i', props, label);
   };
   const pieces = pods.filter(({ amounts }) => amounts[resource]).map((pod) => buildPiece(pod, pod.amounts[resource], pod.state));
   if (incoming?.amounts[resource]) {

@@ -15,15 +15,15 @@
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
  * @typedef {{title: string, is_grouped: boolean, prefix: string, suffix: string, resources: string[], version: string, is_classic: boolean,
- *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, scores?: Scores, preemption?: Preemption, changed_nodes?: number, differing_nodes?: number, is_pod_page?: boolean,
+ *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, differing_nodes?: number, is_pod_page?: boolean,
  *   changes?: {subject: string, text: string}[]}} RowsView
- * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, chosen: string}} Scene
- *   what is drawn: `parts` are those of the scores that have appeared, and `chosen` is the node to outline
+ * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, chosen: string, guess?: string | null}} Scene
+ *   what is drawn: `parts` are those of the scores that have appeared, `chosen` is the node to outline, and `guess` the user's
  */
 
 /**
  * The result of layout.js.
- * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'}
+ * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'} | {kind: 'no-node'}
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
  * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'paused' | 'forecast'} Mode

@@ -1,0 +1,40 @@
+"""The options of a saved run, which the page and the command check alike."""
+
+from typing import Any
+
+from django import forms
+
+from dashboard.saved_runs.document import FileOptions
+from dashboard.saved_runs.extent import Extent, choose_extent
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import strip_controls
+from scheduler.models import Cluster
+
+
+class SaveRunForm(forms.Form):
+    """If it is valid, it has an `extent` and `options`."""
+
+    title = forms.CharField(label="Title", max_length=120, required=False)
+    note = forms.CharField(label="Note", max_length=300, required=False)
+    first = forms.IntegerField(label="From event", required=False)
+    last = forms.IntegerField(label="To event", required=False)
+    hide_answers = forms.BooleanField(label="Open with answers hidden", required=False)
+    with_cluster = forms.BooleanField(label="Include the cluster, for another Podium to import", required=False)
+
+    extent: Extent
+    options: FileOptions
+
+    def __init__(self, cluster: Cluster, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self._cluster = cluster
+
+    def clean(self) -> None:
+        if self.errors:
+            return
+        given = self.cleaned_data
+        try:
+            self.extent = choose_extent(self._cluster, given["first"], given["last"])
+        except Invalid as error:
+            raise forms.ValidationError(str(error)) from None
+        title, note = (strip_controls(" ".join(given[name].split())) for name in ("title", "note"))
+        self.options = FileOptions(title or self._cluster.name, note, given["hide_answers"], given["with_cluster"])

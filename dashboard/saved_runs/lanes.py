@@ -1,0 +1,65 @@
+"""The lanes of a saved run at each event: whole, and as they were then, for when answers are hidden."""
+
+from collections.abc import Container, Sequence
+from typing import Any
+
+import msgspec
+
+from dashboard.board.changing import find_changing_nodes
+from dashboard.lanes.presenters.picture import load_affected_owners, present_lanes
+from dashboard.saved_runs.extent import Extent
+from scheduler import store
+from scheduler.analysis.lives.fold import Lives
+from scheduler.engine.objects import ObjectKey
+from scheduler.selectors.history import find_run
+
+_MAX_UNFOLDED_PODS = 100
+
+
+class _EveryFold:
+    def __contains__(self, fold: object) -> bool:
+        return True
+
+
+class SavedLanes:
+    """Folds lives of its own, so that no page waits for them, and none from outside the extent is drawn.
+
+    A run with few pods is stored with every lane open, and the file closes them. The lanes of other runs do not open.
+    """
+
+    def __init__(self, extent: Extent) -> None:
+        self._cluster = extent.cluster
+        self._run = find_run(self._cluster, self._cluster.seq)._replace(start_seq=extent.first_seq)
+        self._affected = load_affected_owners(self._cluster, self._run)
+        with store.reading(self._cluster.pk, extent.first_seq) as state:
+            self._whole, self._so_far = Lives(state), Lives(state)
+        self._extend(self._whole, self._cluster.seq)
+        groups = (group for family in self._whole.families.values() for group in family.groups.values())
+        self._can_unfold = sum(len(group.lives) for group in groups) <= _MAX_UNFOLDED_PODS
+
+    def draw(self, seq: int) -> dict[str, Any]:
+        """Return the four answers of `run.json` at an event, which must not precede that of the last call."""
+        self._extend(self._so_far, seq)
+        opened = _EveryFold() if self._can_unfold else ()
+        return {
+            "lanes": self._present(self._whole, seq, opened, self._affected),
+            "strip": self._present(self._whole, seq, None),
+            "hidden lanes": self._present(self._so_far, seq, opened),
+            "hidden strip": self._present(self._so_far, seq, None),
+        }
+
+    def find_changing_nodes(self, seq: int) -> object:
+        return {"workload": find_changing_nodes(self._whole, seq)}
+
+    def _extend(self, lives: Lives, seq: int) -> None:
+        for event in store.events_in(self._cluster.pk, store.clip_ranges(self._run.cut_at(seq).ranges, lives.seq)):
+            lives.observe(event)
+
+    def _present(
+        self, lives: Lives, seq: int, opened: Container[str] | None, affected: Sequence[ObjectKey] = ()
+    ) -> object:
+        answer = present_lanes(self._cluster, self._run._replace(seq=seq), lives, opened, affected)
+        for lane in answer["picture"].lanes:
+            lane.href = ""
+            lane.fold = lane.fold if self._can_unfold else ""
+        return msgspec.to_builtins(answer)

@@ -1,0 +1,43 @@
+// @ts-check
+// Hide answers: the question that Step stops to ask, the guess, and whether that was right. Pure.
+
+/** @typedef {{run_number: number, node: string}} Guess `node` is "" for no node */
+
+/** Return the rows that ask where the next pod will go, or null if the board does not ask now. @param {any} state */
+export function getAskingRows({ askingRows: rows, cluster, hidesAnswers }) {
+  return hidesAnswers && rows?.question.seq === cluster.seq ? rows : null;
+}
+
+/** Return the node that was guessed for this cycle, "" for no node, or null. @param {any} state @param {number | undefined} runNumber */
+export function getGuess({ guess, hidesAnswers }, runNumber) {
+  return hidesAnswers && guess && guess.run_number === runNumber ? guess.node : null;
+}
+
+/** @param {string} node */
+const nameGuess = (node) => (node ? `\`${node}\`` : 'no node');
+
+/** Return the sentence and the note of the question, or null. @param {any} state */
+export function describeQuestion(state) {
+  const question = getAskingRows(state)?.question;
+  if (!question) return null;
+  const guess = getGuess(state, question.run_number);
+  return [`Where will \`${question.pod.key}\` go?`, guess === null ? 'Guess, then Step to see.' : `Your guess is ${nameGuess(guess)}. Step to see.`];
+}
+
+/** Say how the guess for a cycle stands, or return "" if there is none. @param {any} state @param {any} cycle */
+export function judgeGuess(state, cycle) {
+  const guess = getGuess(state, cycle?.run_number);
+  if (guess === null) return '';
+  if (cycle.outcome === 'open') return `Your guess is ${nameGuess(guess)}.`;
+  const { attempt, preemption } = cycle.node_rows;
+  const answer = preemption?.nominated || (cycle.outcome === 'bound' ? attempt.winner : '');
+  if (guess === answer) return `Your guess, ${nameGuess(guess)}, is right.`;
+  if (answer && isTied(state.map, guess)) return `Your guess, ${nameGuess(guess)}, is right: it tied for the best score.`;
+  return `Your guess, ${nameGuess(guess)}, is wrong.`;
+}
+
+/** A cycle lists only some of its tied nodes, but the map marks all. @param {any} map @param {string} node */
+function isTied({ groups }, node) {
+  /** @type {{name: string, tie?: boolean}[]} */ const tiles = groups.flatMap((/** @type {any} */ zone) => zone.tiles);
+  return tiles.some(({ name, tie }) => name === node && tie);
+}

@@ -1,0 +1,130 @@
+// @ts-check
+// Answers the requests of the board and the Queue page from a saved run, as dashboard/saved_runs/recording.py stored it.
+
+/**
+ * @typedef {Record<string, number>} Answers the number of each answer's part
+ * @typedef {{seq: number, upto: string, isStep: boolean, us: number} & Record<string, any>} Position with its `Answers`
+ * @typedef {{positions: Position[], events: Record<string, Answers>, cycles: Record<string, Answers>, moves: Answers, cluster: string | null}} Index
+ * @typedef {import('../lanes/types.js').Lane} Lane
+ */
+
+const MAX_MOVES = 100; // a page of scheduler/selectors/moves.py
+const UNSAVED_ROW = { error: 'This file has no arithmetic for this node.' };
+
+export class Archive {
+  /** @param {Index} index @param {string[]} parts */
+  constructor(index, parts) {
+    this.index = index;
+    this.parts = parts;
+    /** @type {unknown[]} */ this.parsed = [];
+  }
+
+  /** A request that the file cannot answer is a fault, and is reported. @type {import('../source.js').Source} */
+  read = (url) => {
+    try {
+      const answer = this.answer(new URL(url, 'file:///'));
+      return Promise.resolve({ ok: true, status: 200, headers: new Headers(), json: () => Promise.resolve(answer), text: () => Promise.resolve(answer) });
+    } catch (cause) {
+      const error = new Error(`The saved run has no answer to ${url}`, { cause });
+      reportError(error);
+      return Promise.reject(error);
+    }
+  };
+
+  /** @param {URL} url @returns {any} */
+  answer({ pathname, searchParams: query }) {
+    const [, number, file] = pathname.match(/^\/cycles\/(\d+)\/(\w+)\.json$/) ?? [];
+    if (number) return this.describeCycle(this.index.cycles[number], file, query);
+    if (pathname === '/position.json') return this.findPosition(query);
+    const position = this.index.positions[this.locate(query)];
+    const event = this.index.events[position.seq];
+    if (pathname === '/state.json') return this.expand(position.state);
+    if (pathname === '/status/') return this.expand(position[query.get('by') === 'phase' ? 'phase status' : 'status']);
+    if (pathname === '/run.json') return this.drawLanes(event, query);
+    if (pathname === '/changing.json') return this.expand(event.changing);
+    if (pathname === '/queue/diagram.json') return this.drawQueues(event, query.get('after'));
+    if (pathname === '/moves.json') return this.listMoves(query.get('pod') ?? '', position.seq);
+    if (pathname === '/node-rows.json' && query.get('of') === 'question') return this.expand(event.question);
+    if (pathname === '/node-rows.json' && query.get('version') === 'today') return this.expand(position.today);
+    throw new RangeError('Unknown path');
+  }
+
+  /** Put a part together, as a copy that the caller may keep. See dashboard/saved_runs/parts.py. @param {number} number @returns {any} */
+  expand(number) {
+    const part = (this.parsed[number] ??= JSON.parse(this.parts[number]));
+    const resolve = (/** @type {unknown} */ child) => (Array.isArray(child) ? this.expand(child[0]) : child);
+    if (Array.isArray(part)) return part.map(resolve);
+    if (part === null || typeof part !== 'object') return part;
+    return Object.fromEntries(Object.entries(part).map(([key, child]) => [key, resolve(child)]));
+  }
+
+  /** Return the index of the position that has `?at=` and `?upto=`. The default is the last. @param {URLSearchParams} query */
+  locate(query) {
+    const { positions } = this.index;
+    const [at, upto] = [Number(query.get('at') || Infinity), query.get('upto') ?? ''];
+    const exact = positions.findIndex((position) => position.seq === at && position.upto === upto);
+    const index = exact < 0 ? positions.findIndex(({ seq }) => seq >= at) : exact;
+    return index < 0 ? positions.length - 1 : index;
+  }
+
+  /** As `find_position` in dashboard/board/steps.py. @param {URLSearchParams} query */
+  findPosition(query) {
+    const { positions } = this.index;
+    const here = this.locate(query);
+    const stops = [...positions.keys()].filter((index) => positions[index].isStep || query.get('by') === 'phase');
+    /** @type {Record<string, () => number | undefined>} */
+    const ways = {
+      restart: () => 0,
+      back: () => stops.findLast((index) => index < here),
+      end: () => stops.find((index) => index >= here),
+      forward: () => {
+        const later = stops.filter((index) => index > here);
+        const spanUs = 1000 * Number(query.get('span_ms'));
+        if (!spanUs) return later.slice(0, Number(query.get('steps') ?? 1)).at(-1);
+        return later.findLast((index) => positions[index].us <= positions[later[0]].us + spanUs);
+      },
+    };
+    const target = ways[query.get('to') ?? 'end']() ?? here;
+    const { seq, upto } = positions[target];
+    return { at: target === positions.length - 1 ? null : seq, upto, has_moved: target !== here };
+  }
+
+  /** Lanes are stored open. @param {Answers} event @param {URLSearchParams} query */
+  drawLanes(event, query) {
+    const run = this.expand(event[`${query.has('hide') ? 'hidden ' : ''}${query.has('strip') ? 'strip' : 'lanes'}`]);
+    /** @type {Lane[]} */ const lanes = [];
+    let closedDepth = Infinity;
+    for (const lane of run.picture.lanes) {
+      const depth = lane.depth ?? 0;
+      if (depth > closedDepth) continue;
+      lane.is_open = query.getAll('open').includes(lane.fold);
+      closedDepth = lane.fold && !lane.is_open ? depth : Infinity;
+      lanes.push(lane);
+    }
+    return { ...run, picture: { ...run.picture, lanes } };
+  }
+
+  /** After a jump, the diagram shows only the last move. @param {Answers} event @param {string | null} after */
+  drawQueues(event, after) {
+    const queues = this.expand(event.queues);
+    const following = event[`diagram after ${after}`];
+    return following === undefined ? queues : { ...queues, diagram: this.expand(following) };
+  }
+
+  /** @param {string} pod @param {number} seq */
+  listMoves(pod, seq) {
+    /** @type {{seq: number}[]} */ const moves = this.expand(this.index.moves[pod]);
+    return { moves: moves.filter((move) => move.seq <= seq).slice(0, MAX_MOVES) };
+  }
+
+  /** A weight's preview can bring up a node of a large cluster that had no row. @param {Answers} cycle @param {string} file @param {URLSearchParams} query */
+  describeCycle(cycle, file, query) {
+    if (file !== 'explain') return this.expand(cycle[file]);
+    const nodes = this.expand(cycle[query.get('version') === 'today' ? 'explain today' : 'explain']);
+    const node = query.get('node') ?? '';
+    if (!Object.hasOwn(nodes, node) && 'scores' in cycle) return UNSAVED_ROW;
+    const cell = nodes[node][query.get('algorithm') ?? ''];
+    if (!cell) throw new RangeError('Unknown cell');
+    return cell;
+  }
+}
