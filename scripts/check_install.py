@@ -82,7 +82,7 @@ def start_podium(podium: Path, env: dict[str, str]) -> Iterator[str]:
 
 
 def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None:
-    """Log in by link, step the tour, import a real dump, step a pod through Celery and see its heatmap."""
+    """Log in by link, step the tour, import a real dump, step a pod through Celery, and save a run."""
     with start_podium(podium, env) as link, browser.new_context(base_url=urljoin(link, "/")) as context:
         context.set_default_timeout(TIMEOUT_MS)
         page = context.new_page()
@@ -102,6 +102,12 @@ def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None
         for path in ("/learn/", "/patterns/", "/admin/"):
             assert page.request.get(path, max_redirects=0).status == 200, path
     assert list(Path(env["HOME"]).rglob("podium/podium.sqlite3")), "the data is not in the user's data directory"
+    run(podium, "save-run", "tour", "tour.html", cwd=Path(env["HOME"]), env=env)
+    with browser.new_context(offline=True) as context:
+        page = context.new_page()
+        page.goto(Path(env["HOME"], "tour.html").as_uri())
+        page.get_by_role("button", name="Step", exact=True).click()
+        expect(page.locator("#status-sentence")).to_contain_text("shop/checkout goes to node-a1", timeout=TIMEOUT_MS)
 
 
 def check_assistant(podium: Path, env: dict[str, str], dump: Path = DUMP) -> None:

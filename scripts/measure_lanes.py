@@ -20,7 +20,7 @@ from typing import Any, NamedTuple
 import psutil
 from measure_run import chromium, free_port, wait_for
 from measure_step import node_manifest, pod_manifest
-from playwright.sync_api import Page, sync_playwright
+from playwright.sync_api import Page, Playwright, sync_playwright
 from temporary import ROOT, temporary_site
 
 _CYCLES, _WORKLOADS = (300, 3_000), 10
@@ -59,21 +59,26 @@ def main() -> int:
     options = parser.parse_args()
     with temporary_site():
         for cycles in _CYCLES:
-            _create_cluster(cycles, options.nodes, is_bare=options.bare)
-        with _serve() as (address, server), sync_playwright() as playwright:
-            page = chromium(playwright).new_page(viewport={"width": 1440, "height": 900})
-            page.goto(f"{address}/login/")
-            page.fill("[name=username]", "admin")
-            page.fill("[name=password]", _PASSWORD)
-            with page.expect_navigation():
-                page.press("[name=password]", "Enter")
+            create_cluster(cycles, options.nodes, is_bare=options.bare)
+        with serve() as (address, server), sync_playwright() as playwright:
+            page = log_in(playwright, address)
             short, long = (_measure(page, f"{address}/c/after-{cycles}/", server) for cycles in _CYCLES)
     bytes_growth, cpu_growth = long[0] / short[0], long[1] / short[1]
     print(f"Growth: bytes {bytes_growth:.2f}, a Step's CPU {cpu_growth:.2f}")
     return int(max(bytes_growth, cpu_growth) > 2 or max(short[2], long[2]) > 1.1)
 
 
-def _create_cluster(cycles: int, nodes: int, *, is_bare: bool) -> None:
+def log_in(playwright: Playwright, address: str) -> Page:
+    page = chromium(playwright).new_context(viewport={"width": 1440, "height": 900}).new_page()
+    page.goto(f"{address}/login/")
+    page.fill("[name=username]", "admin")
+    page.fill("[name=password]", _PASSWORD)
+    with page.expect_navigation():
+        page.press("[name=password]", "Enter")
+    return page
+
+
+def create_cluster(cycles: int, nodes: int, *, is_bare: bool, name: str = "") -> None:
     from scheduler import services, store
     from scheduler.engine.commands import Schedule
 
@@ -83,7 +88,7 @@ def _create_cluster(cycles: int, nodes: int, *, is_bare: bool) -> None:
         manifests += map(pod_manifest, range(pods))
     else:
         manifests += (_build_deployment(f"app-{index}", pods // _WORKLOADS) for index in range(_WORKLOADS))
-    cluster = services.cluster_create(f"after-{cycles}", manifests)
+    cluster = services.cluster_create(name or f"after-{cycles}", manifests)
     while not store.state_at(cluster.pk).can_schedule:
         services.take_step(cluster.pk)
     services.execute(cluster.pk, *[Schedule()] * cycles)
@@ -96,9 +101,9 @@ def _build_deployment(name: str, replicas: int) -> dict[str, Any]:
 
 
 @contextmanager
-def _serve() -> Iterator[tuple[str, psutil.Process]]:
+def serve() -> Iterator[tuple[str, psutil.Process]]:
     port = free_port()
-    env = os.environ | {"HOST": "127.0.0.1", "PORT": str(port), "PODIUM_ADMIN_PASSWORD": _PASSWORD}
+    env = os.environ | {"HOST": "127.0.0.1", "PORT": str(port), "PODIUM_ADMINPASSWORD": _PASSWORD}
     with subprocess.Popen([sys.executable, "manage.py", "up"], cwd=ROOT, env=env, stdout=subprocess.DEVNULL) as podium:
         try:
             wait_for(f"http://127.0.0.1:{port}/healthz")

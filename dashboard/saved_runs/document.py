@@ -60,7 +60,7 @@ class _Encoder:
 
 
 def write_pieces(extent: Extent, options: FileOptions) -> Iterator[bytes]:
-    """Yield the file, with a `STEP_MARK` after each step. Whoever asks, it is made from the masked state."""
+    """Yield the file, made from the masked state whoever asks. Each piece takes little time, and may be empty."""
     pieces = _write_visible(extent, options)
     while True:
         with limit_values(lambda: False):  # anew for each piece, which another thread may ask for
@@ -74,11 +74,10 @@ def _write_visible(extent: Extent, options: FileOptions) -> Iterator[bytes]:
     head, tail = _render_pages(extent, options).split(_DATA)
     pool, encoder = PartPool(), _Encoder()
     recorder = Recorder(extent, pool, has_cluster=options.has_cluster)
-    recorder.record_step(Position(extent.first_seq))
     yield head.encode()
-    for step in extent.steps:
-        recorder.record_step(step)
-        yield encoder.encode(pool.take_lines()) + STEP_MARK
+    for end in (Position(extent.first_seq), *extent.steps):
+        yield from (b"" for _ in recorder.record_step(end))
+        yield encoder.encode(pool.take_lines()) + (STEP_MARK if end.seq > extent.first_seq else b"")
     last_line = {
         "modules": read_modules(),
         "plotly": read_plotly(),

@@ -1,6 +1,7 @@
 """Asks the dashboard's presenters at each position of a run. `static/js/saved/archive.js` answers from the result."""
 
 from collections import deque
+from collections.abc import Iterator
 from typing import Any
 
 from django.template.loader import render_to_string
@@ -37,11 +38,12 @@ class Recorder:
         self._last_seq = self._last_step_seq = 0
         self.index: dict[str, Any] = {"positions": [], "events": {}, "cycles": {}, "moves": {}}
 
-    def record_step(self, end: Position) -> None:
-        """Record the start, or the next step with its phases."""
+    def record_step(self, end: Position) -> Iterator[None]:
+        """Record the start, or the next step. Yield after each of its phases, so that other work can go first."""
         while self._phases and self._phases[0].order <= end.order:
             if (position := self._phases.popleft()) != end:
                 self._record_position(position, is_step=False)
+                yield
         self._record_position(end, is_step=True)
         self._last_step_seq = end.seq
         if end == self._extent.steps[-1]:

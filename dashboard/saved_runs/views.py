@@ -52,5 +52,5 @@ async def _give_way(pieces: Iterator[bytes]) -> AsyncIterator[bytes]:
         wait_for_others("", 0, 0)
         return next(pieces, None)
 
-    while piece := await database_sync_to_async(make_piece)():
+    while (piece := await database_sync_to_async(make_piece)()) is not None:
         yield piece

@@ -2,7 +2,7 @@
 
 Needs Debian's `firefox-esr`, `webkit2gtk-driver` and `xvfb`. Writes one picture for each page to DIR, with the browsers
 side by side, for you to compare. Exits with status 1 if a page never comes to rest or is wider than its window, or if
-a Step on the board fails.
+a Step fails on the board or in a saved run.
 """
 
 import argparse
@@ -48,6 +48,7 @@ PAGES = {
     "scenario": "/c/tour/scenario/",
     "branch": "/c/tour/branch/",
     "export": "/c/tour/export/",
+    "save-run": "/c/tour/save-run/",
     "learn": "/learn/",
     "lesson": "/learn/fragments/",
     "api": "/api/v1/docs",
@@ -104,14 +105,17 @@ def _check_step(browser: Browser, server: Server) -> Iterator[str]:
     tour = Board(server, "tour")
     branch = tour.send("branch", seq=tour.get("position.json", to="start").json()["at"])
     server.request("GET", "/")  # takes the branch's message, which the next browser would show
-    yield from _check_page(browser, server.site + branch["address"])
+    yield from _check_first_step(browser, server.site + branch["address"])
+
+
+def _check_first_step(browser: Browser, url: str) -> Iterator[str]:
+    yield from _check_page(browser, url)
     browser.evaluate("document.querySelector('.transport .button-primary').click()")
     if not _wait_for(browser, _HAS_STEPPED):
         yield "it draws no heatmap"
 
 
 def _save_pictures(folder: Path, pictures: dict[str, list[bytes]]) -> None:
-    folder.mkdir(parents=True, exist_ok=True)
     for page, shots in pictures.items():
         sheet = Image.new("RGB", (WIDTH * len(shots), HEIGHT), "white")
         for place, shot in enumerate(shots):
@@ -129,6 +133,9 @@ def main() -> int:
     faults: list[str] = []
     with run_server(Path(__file__).parents[2]) as server:
         _prepare_demos(server)
+        saved_run = options.folder.resolve() / "tour.html"
+        saved_run.parent.mkdir(parents=True, exist_ok=True)
+        saved_run.write_bytes(server.request("GET", "/c/tour/save-run/file/").content)
         for name in options.browser or BROWSERS:
             with BROWSERS[name]() as browser:
                 print(name, browser.version, flush=True)
@@ -137,6 +144,8 @@ def main() -> int:
                     faults += [f"{name}, {page}: {fault}" for fault in _check_page(browser, server.site + PAGES[page])]
                     pictures[page].append(browser.capture())
                 faults += [f"{name}, Step: {fault}" for fault in _check_step(browser, server)]
+                faults += [f"{name}, saved run: {fault}" for fault in _check_first_step(browser, saved_run.as_uri())]
+                pictures["saved-run"].append(browser.capture())
     _save_pictures(options.folder, pictures)
     print("\n".join(faults) or f"No fault found. Compare the pictures in {options.folder}.")
     return int(bool(faults))

@@ -1,0 +1,169 @@
+"""What a saved run holds, and what the command and the page refuse. tests/browser/test_saved_run.py opens it."""
+
+import json
+import random
+import re
+from functools import partial
+
+import pytest
+import yaml
+from django.core.management import CommandError
+
+from dashboard.saved_runs import document, extent
+from dashboard.saved_runs.parts import PartPool
+from scheduler import services
+from scheduler.models import Cluster, Event
+from scheduler.services.reruns import edit_at
+from scheduler.services.tokens import create_api_token
+from tests import sensitive
+from tests.dashboard.roles import create_user, log_in
+from tests.saved_runs import create_cluster, expand, play, save_run, unpack
+from tests.scheduler.builders import a_node, a_pod
+
+pytestmark = pytest.mark.django_db
+
+
+@pytest.fixture(autouse=True)
+def leave_out_plotly(monkeypatch):
+    monkeypatch.setattr(document, "read_plotly", str)
+
+
+@pytest.fixture
+def file(tmp_path):
+    return tmp_path / "run.html"
+
+
+@pytest.fixture
+def played():
+    return play(create_cluster(a_node("a"), *(a_pod(name) for name in ("first", "second", "third"))))
+
+
+def list_events(cluster, kind):
+    return list(Event.objects.filter(cluster=cluster, kind=kind).order_by("seq").values_list("seq", flat=True))
+
+
+def read_lines(file):
+    """Return the text of the status line after each step."""
+    parts, index = unpack(file.read_text())
+    lines = (expand(parts, position["status"]) for position in index["positions"] if position["isStep"])
+    return [" ".join(re.sub("<[^>]*>", "", line).split()) for line in lines]
+
+
+def test_a_pool_gives_every_value_back_and_stores_each_part_once():
+    draw = random.Random(1)
+
+    def make_value(depth):
+        children = [make_value(depth - 1) for _ in range(draw.randrange(3) if depth else 0)]
+        return draw.choice([children, dict(zip("ab", children, strict=False)), [0], 0, 0.5, "[0]\n", None, True])
+
+    pool, values = PartPool(), [make_value(4) for _ in range(300)]
+    numbers = list(map(pool.add, values))
+    parts = pool.take_lines().decode().splitlines()
+    assert json.dumps([expand(parts, number) for number in numbers]) == json.dumps(values)
+    assert len(set(parts)) == len(parts)
+
+
+@pytest.mark.slow
+def test_masked_values_tokens_and_users_are_absent_even_for_an_administrator():
+    user = create_user("ottilie", "admin")
+    token = create_api_token(user, "laptop")[1]
+    cluster = play(create_cluster(*sensitive.build_objects()), 3)
+    first_cycle = list_events(cluster, "CycleFinished")[0]
+    add_pod = partial(services.objects_apply, cluster.pk, [sensitive.build_pod("late")], "ottilie")
+    edit_at(cluster.pk, first_cycle + 1, cluster.seq, add_pod, "ottilie")
+    cluster = play(cluster, 4)
+    client = log_in(user)
+    response = client.get(f"/c/{cluster.name}/save-run/file/?with_cluster=on")
+    html = response.getvalue().decode()
+    parts, index = unpack(html)
+    everything = "\n".join([re.sub(r'id="saved-data">[^<]*', "", html), *parts, json.dumps(index)])
+    assert "Somebody went back" in everything
+    assert "PASSWORD" in index["cluster"]
+    csrf = client.cookies["csrftoken"].value if "csrftoken" in client.cookies else "csrfmiddlewaretoken"
+    for secret in (sensitive.CANARY, "ottilie", token, csrf, "testserver", "localhost", "127.0.0.1"):
+        assert secret not in everything
+    assert response["Content-Disposition"] == f'attachment; filename="{cluster.name}-run.html"'
+    assert html.count("\f") == int(response["X-Steps"])
+
+
+def test_the_cluster_is_left_out_unless_asked_for_and_is_that_of_the_start(played, file):
+    told = save_run(played, file)
+    assert "3 steps" in told
+    assert document.CONTENTS in told
+    assert document.CLUSTER_CONTENTS not in told
+    assert unpack(file.read_text())[1]["cluster"] is None
+    assert "Download the cluster" not in read_lines(file)[0]
+    assert document.CLUSTER_CONTENTS in save_run(played, file, "--force", "--with-cluster")
+    objects = yaml.safe_load(unpack(file.read_text())[1]["cluster"])["items"]
+    assert [pod["spec"].get("nodeName") for pod in objects if pod["kind"] == "Pod"] == [None] * 3
+    assert "Download the cluster" in read_lines(file)[0]
+    assert Cluster.objects.get(pk=played.pk).seq == played.seq
+
+
+def test_a_part_has_whole_steps_and_claims_no_end(played, file):
+    first, second, _ = list_events(played, "CycleStarted")
+    assert "1 step," in save_run(played, file, "--from", first, "--to", second)
+    before, last = read_lines(file)
+    assert before.startswith("default/first goes to a")
+    assert last.startswith("default/second goes to a")
+    assert "The saved part of the run ends here." in last
+    assert "has ended" not in last
+    assert "Next" not in last
+    assert "assigned default/third" not in "".join(unpack(file.read_text())[0])
+
+
+def test_an_edit_keeps_its_marker_after_later_steps(client, file):
+    cluster = create_cluster(a_node("a"), a_pod("web"))
+    play(cluster)
+    services.objects_apply(cluster.pk, [a_pod("huge", cpu="64")])
+    client.force_login(create_user("operator", "operator"))
+    client.get(f"/c/{cluster.name}/status/wait/")
+    save_run(play(cluster), file)
+    lines = read_lines(file)
+    assert [line.startswith("Fails") for line in lines] == [False, False, True, True]
+    assert "The run has ended. default/huge is Pending." in lines[-1]
+
+
+def test_a_cluster_that_has_only_been_edited_is_told_how_to_run(file):
+    client = log_in(create_user("reader"))
+    cluster = create_cluster(a_node("a"))
+    services.objects_apply(cluster.pk, [a_pod("web")])
+    with pytest.raises(CommandError, match=f"has not run. .* run {cluster.name}`"):
+        save_run(cluster, file)
+    assert not file.exists()
+    assert "has not run" in client.get(f"/c/{cluster.name}/save-run/").text
+    assert client.get(f"/c/{cluster.name}/save-run/file/").status_code == 400
+
+
+def test_a_long_run_is_refused_with_a_range_that_fits(played, file, monkeypatch):
+    monkeypatch.setattr(extent, "_MAX_STEPS", 2)
+    with pytest.raises(CommandError, match="at most 2 steps") as refusal:
+        save_run(played, file)
+    first, last = re.search(r"from event (\d+) to event (\d+)", str(refusal.value)).groups()
+    assert "2 steps" in save_run(played, file, "--from", first, "--to", last)
+
+
+def test_bad_options_are_refused_and_keep_the_old_file(played, file):
+    file.write_text("old")
+    first, second, _ = list_events(played, "CycleStarted")
+    for options, message in (
+        ((), "already exists"),
+        (("--force", "--to", 10**30), "not found"),
+        (("--force", "--from", 0), "not found"),
+        (("--force", "--from", second, "--to", first), "does not lead to"),
+        (("--force", "--from", first, "--to", first), "No step lies between"),
+        (("--force", "--title", "x" * 121), "--title: .* at most 120"),
+    ):
+        with pytest.raises(CommandError, match=message):
+            save_run(played, file, *options)
+    assert file.read_text() == "old"
+    assert list(file.parent.iterdir()) == [file]
+
+
+def test_undone_steps_are_left_out(played, file):
+    undone = list_events(played, "CycleStarted")[2]
+    services.cluster_reset(played.pk, undone - 1)
+    played.refresh_from_db()
+    assert "2 steps" in save_run(played, file)
+    with pytest.raises(CommandError, match="was undone"):
+        save_run(played, file, "--force", "--from", undone)
