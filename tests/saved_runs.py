@@ -10,10 +10,11 @@ from django.core.management import call_command
 
 from scheduler import services
 from scheduler.models import Cluster
+from tests.scheduler.builders import START_US
 
 
 def create_cluster(*manifests, name="run"):
-    return services.cluster_create(name, list(manifests))
+    return services.cluster_create(name, list(manifests), start_us=START_US)
 
 
 def play(cluster, steps=1_000):

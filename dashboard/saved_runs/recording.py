@@ -68,10 +68,12 @@ class Recorder:
             answers |= self._follow_cycle(snapshot.cycle, position)
         parts = self._add_all(answers)
         self.index["positions"].append({"seq": seq, "upto": phase, "isStep": is_step, "us": snapshot.now_us, **parts})
-        if seq == self._last_seq:
-            return
+        if seq != self._last_seq:
+            self._record_event(seq, is_step=is_step, is_large=snapshot.map["node_count"] > MAX_UNGROUPED)
+
+    def _record_event(self, seq: int, *, is_step: bool, is_large: bool) -> None:
         answers = {"question": load_question_rows(self._cluster, seq) if is_step else None, **self._lanes.draw(seq)}
-        if snapshot.map["node_count"] > MAX_UNGROUPED:
+        if is_large:
             answers["changing"] = self._lanes.find_changing_nodes(seq)
         self.index["events"][seq] = self._add_all(answers | self._draw_queues(seq))
         self._last_seq = seq

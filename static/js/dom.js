@@ -112,7 +112,9 @@ export const worded = (name) => name.split(/(?<=[a-z])(?=[A-Z])/).flatMap((word,
 export const reducedMotion = () => matchMedia('(prefers-reduced-motion: reduce)').matches;
 
 // A reader of screens is told what is added, so news that come at once do not push one another out.
-export function announce(text) {
+// Nothing is told of a `part` of the page that Hide answers hides.
+export function announce(text, part = null) {
+  if (part?.closest('[data-hides-answers] :is([data-answer], [data-answers])')) return;
   const line = h('p', {}, text);
   document.getElementById('live')?.append(line);
   setTimeout(() => line.remove(), ANNOUNCED_MS);

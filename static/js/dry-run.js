@@ -46,7 +46,7 @@ export function startDryRun(show, describe = () => '') {
     if (!banner || banner.hidden) return;
     if (banner.contains(document.activeElement)) document.getElementById('page')?.focus({ preventScroll: true });
     banner.hidden = true;
-    announce(`The page is up to date. ${describe()}`.trim());
+    announce(`The page is up to date. ${describe()}`.trim(), banner);
   }
 
   link?.addEventListener('click', (event) => {

@@ -8,7 +8,7 @@ const MAX_ATTEMPTS = 6;
  * Fetch, and wait as the server asks while it answers 429.
  * @param {string | URL} url
  * @param {RequestInit} [options]
- * @returns {Promise<import('./source.js').Answer>}
+ * @returns {Promise<Response>}
  */
 export async function fetchWithRetry(url, options) {
   for (let attempt = 1; ; attempt += 1) {

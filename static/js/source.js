@@ -1,8 +1,7 @@
 // @ts-check
 // Where panels read from: the server or, in a saved run, the file.
 
-/** @typedef {Pick<Response, 'ok' | 'status' | 'headers' | 'json' | 'text'>} Answer */
-/** @typedef {(url: string | URL, options?: RequestInit) => Promise<Answer>} Source */
+/** @typedef {(url: string | URL, options?: RequestInit) => Promise<Response>} Source */
 
 /** @type {Source} */
 let source = (url, options) => fetch(url, options);

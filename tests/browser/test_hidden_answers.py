@@ -49,7 +49,7 @@ def test_two_runs_that_differ_from_the_next_cycle_on_look_and_sound_alike(visit,
 
     def create(tier):
         Cluster.objects.filter(name="twin").delete()
-        cluster = services.cluster_create("twin", [a_node("a"), a_pod("first")])
+        cluster = create_cluster(a_node("a"), a_pod("first"), name="twin")
         play(cluster)
         affinity = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"tier": "x"}}}
         first = a_pod("other", nodeName="a")

@@ -77,7 +77,7 @@ class FixList extends HTMLElement {
     this.dataset.state = 'done';
     this.progress.classList.add('hide');
     this.words.replaceChildren(...drawn(summary(answer, this.found)));
-    if (this.dataset.pod) announce(this.words.textContent);
+    if (this.dataset.pod) announce(this.words.textContent, this);
   }
 
   fail({ error, status }) {

@@ -19,7 +19,7 @@ function show(page) {
   const { done, waiting } = showPage(page);
   waits = waiting.length > 0;
   showLiked();
-  if (done.includes('p-evidence')) announce(document.getElementById('p-sentence').textContent);
+  if (done.includes('p-evidence')) announce(document.getElementById('p-sentence').textContent, document.getElementById('p-sentence'));
 }
 
 const readResult = () => [...document.querySelectorAll('#p-sentence, #p-diagnosis dd')].map((one) => one.textContent).join(' ');

@@ -23,7 +23,8 @@ export class Archive {
   read = (url) => {
     try {
       const answer = this.answer(new URL(url, 'file:///'));
-      return Promise.resolve({ ok: true, status: 200, headers: new Headers(), json: () => Promise.resolve(answer), text: () => Promise.resolve(answer) });
+      const readBody = () => Promise.resolve(answer); // without encoding and decoding it
+      return Promise.resolve(Object.assign(new Response(), { json: readBody, text: readBody }));
     } catch (cause) {
       const error = new Error(`The saved run has no answer to ${url}`, { cause });
       reportError(error);
