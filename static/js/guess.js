@@ -1,16 +1,21 @@
 // @ts-check
 // Hide answers: the question that Step stops to ask, the guess, and whether that was right. Pure.
 
-/** @typedef {{run_number: number, node: string}} Guess `node` is "" for no node */
+/** @typedef {{question: {run_number: number, pod: {key: string}}, node: string}} Guess `node` is "" for no node */
 
 /** Return the rows that ask where the next pod will go, or null if the board does not ask now. @param {any} state */
 export function getAskingRows({ askingRows: rows, cluster, hidesAnswers }) {
   return hidesAnswers && rows?.question.seq === cluster.seq ? rows : null;
 }
 
-/** Return the node that was guessed for this cycle, "" for no node, or null. @param {any} state @param {number | undefined} runNumber */
-export function getGuess({ guess, hidesAnswers }, runNumber) {
-  return hidesAnswers && guess && guess.run_number === runNumber ? guess.node : null;
+/**
+ * Return the node that was guessed for a cycle, "" for no node, or null.
+ * @param {{guess?: Guess | null, hidesAnswers?: boolean}} state @param {Guess['question'] | undefined} cycle its rows' question or attempt
+ */
+export function getGuess({ guess, hidesAnswers }, cycle) {
+  if (!hidesAnswers || !guess || !cycle) return null;
+  const { run_number: number, pod } = guess.question;
+  return number === cycle.run_number && pod.key === cycle.pod.key ? guess.node : null;
 }
 
 /** @param {string} node */
@@ -20,13 +25,13 @@ const nameGuess = (node) => (node ? `\`${node}\`` : 'no node');
 export function describeQuestion(state) {
   const question = getAskingRows(state)?.question;
   if (!question) return null;
-  const guess = getGuess(state, question.run_number);
+  const guess = getGuess(state, question);
   return [`Where will \`${question.pod.key}\` go?`, guess === null ? 'Guess, then Step to see.' : `Your guess is ${nameGuess(guess)}. Step to see.`];
 }
 
 /** Say how the guess for a cycle stands, or return "" if there is none. @param {any} state @param {any} cycle */
 export function judgeGuess(state, cycle) {
-  const guess = getGuess(state, cycle?.run_number);
+  const guess = getGuess(state, cycle?.node_rows.attempt);
   if (guess === null) return '';
   if (cycle.outcome === 'open') return `Your guess is ${nameGuess(guess)}.`;
   const { attempt, preemption } = cycle.node_rows;

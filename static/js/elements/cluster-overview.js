@@ -51,7 +51,7 @@ class ClusterOverview extends HTMLElement {
     this.append(h('header', {}, this.heading, this.legend), this.field);
     this.field.addEventListener('choose', (/** @type {CustomEvent} */ { detail: name }) => {
       const question = getAskingRows(store.state)?.question;
-      if (question) store.dispatch({ type: 'part', part: { guess: { run_number: question.run_number, node: name } } });
+      if (question) store.dispatch({ type: 'part', part: { guess: { question, node: name } } });
       store.dispatch({ type: 'ui', ui: { find: name === store.state.ui.find && !question ? '' : name } });
     });
   }

@@ -155,7 +155,7 @@ export class NodeRows extends HTMLElement {
     const isPassing = cluster.wanted === 'running' || Boolean(isReplaying);
     this.scene = this.picture.draw(view, this.replay.advance([...new Set(parts)], this.isGradual && !isPassing), {
       isPassing,
-      guess: getGuess(this.state, (view.question ?? view.attempt)?.run_number),
+      guess: getGuess(this.state, view.question ?? view.attempt),
       isPaused: !isStreaming(this.state),
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
       getAllScores: isOwn && this.opened.group === 'passed' ? () => /** @type {any} */ (getDisplayedCycle(this.state)) : null,
@@ -213,7 +213,7 @@ export class NodeRows extends HTMLElement {
 
   /** @param {string} node "" for no node */
   guess(node) {
-    this.store?.dispatch({ type: 'part', part: { guess: { run_number: this.scene?.view.question?.run_number, node } } });
+    this.store?.dispatch({ type: 'part', part: { guess: { question: this.scene?.view.question, node } } });
   }
 
   /** @param {import('../rows/dock.js').Selection} selection */
