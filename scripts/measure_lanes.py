@@ -69,7 +69,7 @@ def main() -> int:
 
 
 def log_in(playwright: Playwright, address: str) -> Page:
-    page = chromium(playwright).new_context(viewport={"width": 1440, "height": 900}).new_page()
+    page = chromium(playwright).new_page(viewport={"width": 1440, "height": 900})
     page.goto(f"{address}/login/")
     page.fill("[name=username]", "admin")
     page.fill("[name=password]", _PASSWORD)

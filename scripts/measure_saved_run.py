@@ -14,6 +14,7 @@ from pathlib import Path
 from statistics import median
 
 from measure_lanes import create_cluster, log_in, serve
+from measure_run import chromium
 from playwright.sync_api import Page, sync_playwright
 from temporary import temporary_site
 
@@ -24,7 +25,10 @@ _STEP = """async () => {
   const seq = line.store.state.cluster.seq;
   const began = performance.now();
   document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 's', bubbles: true }));
-  while (line.store.state.cluster.seq === seq || line.seq === seq) await new Promise(requestAnimationFrame);
+  while (line.seq === seq) {
+    if (performance.now() - began > 30000) throw new Error('no step within 30 seconds');
+    await new Promise(requestAnimationFrame);
+  }
   const ms = performance.now() - began;
   await new Promise((done) => setTimeout(done, 400));
   return ms;
@@ -92,7 +96,8 @@ def _compare_steps(tour: Path) -> float:
     with serve() as (address, _), sync_playwright() as playwright:
         served = log_in(playwright, address)
         start = served.request.get(f"{address}/c/tour/position.json?to=restart").json()["at"]
-        pages = (_open(served.context.new_page(), tour.as_uri()), _open(served, f"{address}/c/tour/?at={start}"))
+        saved = chromium(playwright).new_page(viewport=served.viewport_size)  # a second tab would be throttled
+        pages = (_open(saved, tour.as_uri()), _open(served, f"{address}/c/tour/?at={start}"))
         turns = [[page.evaluate(_STEP) for page in pages] for _ in range(_TOUR_STEPS)]
         in_file, on_server = map(median, zip(*turns, strict=True))
         print(f"A Step: {in_file:.0f} ms in the file, {on_server:.0f} ms on the server: {in_file / on_server:.2f}")
@@ -101,7 +106,7 @@ def _compare_steps(tour: Path) -> float:
         served.evaluate(_SAVE)
         beside = median(served.evaluate(_STEP) for _ in range(15))
         print(f"A new Step: {alone:.0f} ms alone, {beside:.0f} ms while a run is saved: {beside / alone:.2f}")
-        served.context.close()
+        served.close()
     return float(in_file / on_server)
 
 

@@ -27,7 +27,7 @@ from scheduler.services.past import objects_at
 from scheduler.store.visibility import limit_values
 
 CONTENTS = (
-    "The file shows names, labels, taints, requests, scheduler messages and template hashes. "
+    "The file shows names, labels, images, taints, requests, messages and template hashes. "
     "A hash can reveal a weak password. Env values, commands, args and users' names are left out."
 )
 CLUSTER_CONTENTS = "It adds every object's manifest, with env values, commands and args masked."

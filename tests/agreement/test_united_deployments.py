@@ -60,6 +60,7 @@ COMMAND_LINES = [
     "scenario demo -f {scenario}",
     "step demo --by next",
     "run demo --until done",
+    "save-run demo {dump}.html --force",
     "rebuild demo --check",
     "undo demo",
 ]

@@ -84,7 +84,7 @@ def test_only_the_plot_module_touches_plotly():
 
 def test_templates_have_no_inline_code_or_style():
     for template in (ROOT / "templates").rglob("*.html"):
-        if "admin" in template.parts:
+        if "admin" in template.parts or template.match("saved_runs/file.html"):  # that file has a policy of its own
             continue
         text = template.read_text()
         if template.name == "report.html":  # a standalone file that the dashboard never serves

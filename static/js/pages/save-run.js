@@ -1,7 +1,7 @@
 // @ts-check
 // Downloads a saved run, and shows how many of its steps have arrived.
 import { h, setText } from '../dom.js';
-import { count } from '../format.js';
+import { plural } from '../format.js';
 
 const STEP_MARK = 12; // a form feed, as in dashboard/saved_runs/document.py
 const CUT_OFF = 'The file was not saved, because the server stopped sending it. Try again.';
@@ -14,7 +14,7 @@ const result = /** @type {HTMLElement} */ (form.querySelector('[role=status]'));
 /** @param {Response} response */
 function readFile(response) {
   Object.assign(bar, { max: Number(response.headers.get('x-steps')), value: 0 });
-  setText(result, `Saving ${count(bar.max)} steps…`);
+  setText(result, `Saving ${plural(bar.max, 'step')}…`);
   const counter = new TransformStream({
     transform(/** @type {Uint8Array} */ piece, controller) {
       bar.value += piece.filter((byte) => byte === STEP_MARK).length;

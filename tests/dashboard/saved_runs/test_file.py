@@ -71,7 +71,9 @@ def test_masked_values_tokens_and_users_are_absent_even_for_an_administrator():
     first_cycle = list_events(cluster, "CycleFinished")[0]
     add_pod = partial(services.objects_apply, cluster.pk, [sensitive.build_pod("late")], "ottilie")
     edit_at(cluster.pk, first_cycle + 1, cluster.seq, add_pod, "ottilie")
-    cluster = play(cluster, 4)
+    changed = json.dumps(sensitive.build_objects()[2:]).replace(sensitive.CANARY, f"{sensitive.CANARY}-new")
+    services.objects_apply(cluster.pk, json.loads(changed), "ottilie")
+    cluster = play(cluster, 6)
     client = log_in(user)
     response = client.get(f"/c/{cluster.name}/save-run/file/?with_cluster=on")
     html = response.getvalue().decode()
