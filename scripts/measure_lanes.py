@@ -103,7 +103,7 @@ def _build_deployment(name: str, replicas: int) -> dict[str, Any]:
 @contextmanager
 def serve() -> Iterator[tuple[str, psutil.Process]]:
     port = free_port()
-    env = os.environ | {"HOST": "127.0.0.1", "PORT": str(port), "PODIUM_ADMINPASSWORD": _PASSWORD}
+    env = os.environ | {"HOST": "127.0.0.1", "PORT": str(port), "PODIUM_ADMIN_PASSWORD": _PASSWORD}
     with subprocess.Popen([sys.executable, "manage.py", "up"], cwd=ROOT, env=env, stdout=subprocess.DEVNULL) as podium:
         try:
             wait_for(f"http://127.0.0.1:{port}/healthz")
