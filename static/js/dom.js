@@ -113,7 +113,7 @@ export const reducedMotion = () => matchMedia('(prefers-reduced-motion: reduce)'
 
 // A reader of screens is told what is added, so news that come at once do not push one another out.
 // Nothing is told of a `part` of the page that Hide answers hides.
-export function announce(text, part = null) {
+export function announce(text, part) {
   if (part?.closest('[data-hides-answers] :is([data-answer], [data-answers])')) return;
   const line = h('p', {}, text);
   document.getElementById('live')?.append(line);
