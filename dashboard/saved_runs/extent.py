@@ -18,11 +18,15 @@ _MAX_NODE_STEPS = 100_000
 
 
 class Extent(NamedTuple):
-    """`cluster` is as it was at the end of the last of the `steps`, which follow the event `first_seq`."""
+    """`cluster` is as it was at the end of the last of the `steps`, which follow the event `first_seq`.
+
+    The lanes begin at `lanes_seq`, which is earlier if edits made the start.
+    """
 
     cluster: Cluster
     first_seq: int
     steps: list[Position]
+    lanes_seq: int
 
     def iterate_phases(self) -> Iterator[Position]:
         history = History(self.cluster, Position(self.first_seq), by_phase=True)
@@ -49,7 +53,8 @@ def choose_extent(cluster: Cluster, first: int | None = None, last: int | None =
             f"A file holds at most {count(limit, 'step')} of this cluster. "
             f"Save a part, such as from event {first_seq} to event {steps[limit - 1].seq}."
         )
-    return Extent(ended, first_seq, steps)
+    is_whole = first is None and first_seq not in (cluster.start_seqs or ())
+    return Extent(ended, first_seq, steps, history.start.seq if is_whole else first_seq)
 
 
 def _find_step_end(cluster: Cluster, seq: int) -> int:

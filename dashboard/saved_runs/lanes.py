@@ -29,9 +29,9 @@ class SavedLanes:
 
     def __init__(self, extent: Extent) -> None:
         self._cluster = extent.cluster
-        self._run = find_run(self._cluster, self._cluster.seq)._replace(start_seq=extent.first_seq)
+        self._run = find_run(self._cluster, self._cluster.seq)._replace(start_seq=extent.lanes_seq)
         self._affected = load_affected_owners(self._cluster, self._run)
-        with store.reading(self._cluster.pk, extent.first_seq) as state:
+        with store.reading(self._cluster.pk, extent.lanes_seq) as state:
             self._whole, self._so_far = Lives(state), Lives(state)
         self._extend(self._whole, self._cluster.seq)
         groups = (group for family in self._whole.families.values() for group in family.groups.values())

@@ -126,6 +126,15 @@ def test_an_edit_keeps_its_marker_after_later_steps(client, file):
     assert "The run has ended. default/huge is Pending." in lines[-1]
 
 
+def test_the_lanes_keep_the_edits_that_made_the_start(file):
+    cluster = create_cluster(a_node("a"))
+    services.objects_apply(cluster.pk, [a_pod("web")])
+    assert "1 step," in save_run(play(cluster), file)
+    parts, index = unpack(file.read_text())
+    lanes = expand(parts, index["events"][str(index["positions"][0]["seq"])]["lanes"])
+    assert [flag["kind"] for flag in lanes["picture"]["flags"]] == ["edit"]
+
+
 def test_a_cluster_that_has_only_been_edited_is_told_how_to_run(file):
     client = log_in(create_user("reader"))
     cluster = create_cluster(a_node("a"))
