@@ -3,6 +3,7 @@
     python -m scripts.check_moments [MOMENTS] [--first SEED]
 
 A pod that gets a node must not have been told to change, and one that gets none must not have been called fine.
+A hedged answer may be wrong by chance: if the run ends otherwise with other ties, backoffs or orders of the queue.
 A release's first line must count the pods that the run adds, replaces and removes.
 """
 

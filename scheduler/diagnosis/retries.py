@@ -62,10 +62,8 @@ def _describe_queue(evidence: Evidence, queued: QueuedPod) -> str:
         return f"and waits for its backoff, at most {_format_delay(state, due_us)}"
     if queued.place != ACTIVE:
         return ""
-    retried = evidence.remember(
-        "retried", lambda: [other.pod.priority for other in state.queue.active if other.entry.attempts]
-    )
-    ahead = evidence.remember(("ahead", queued.pod.priority), lambda: sum(n > queued.pod.priority for n in retried))
+    priority, retried = queued.pod.priority, (other for other in state.queue.active if other.entry.attempts)
+    ahead = evidence.remember(("ahead", priority), lambda: sum(other.pod.priority > priority for other in retried))
     return f"and waits behind the retries of {count(ahead, 'pod')} of higher priority" if ahead else ""
 
 

@@ -28,7 +28,7 @@ from tests.agreement.moments import SeededRun, draw_update, draw_workload, itera
 from tests.what_if.asking import read
 
 _HORIZON = 900  # seconds: two periodic retries, and the longest rollout
-_VARIANTS = 30
+_VARIANTS = 100
 _HEDGE = re.compile(r"\b(probably|may|might|unknown)\b")
 
 
