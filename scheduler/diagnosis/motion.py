@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 from functools import partial
+from itertools import starmap
 
 from msgspec.structs import replace
 
@@ -14,11 +15,12 @@ from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.diagnosis.creation import trace_inaction
 from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.diagnosis.retries import has_recent_change
+from scheduler.diagnosis.rollouts import count_outdated
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.controllers.kubelet import mark_ready
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import DELETION_CAUSE, is_active, is_stopping
 from scheduler.engine.queue.entry import ACTIVE
@@ -110,10 +112,11 @@ def _is_behind(evidence: Evidence, summary: WorkloadSummary) -> bool:
 
 
 def _is_changing(evidence: Evidence, summary: WorkloadSummary, owners: set[ObjectKey]) -> bool:
-    """Return whether its pods come and go, or it is incomplete and has a new pod."""
+    """Return whether its pods come and go, or it is incomplete or rolling out, and has a new pod."""
     if summary.key in owners or _is_backing_off(summary):
         return True
-    if len(summary.pods) == summary.desired == summary.ready:
+    workloads = ((key, member) for key, member in summary.members.items() if isinstance(member, Workload))
+    if len(summary.pods) == summary.desired == summary.ready and not any(starmap(count_outdated, workloads)):
         return False
     pods = list(filter(is_from_cluster, summary.pods))
     ready = (pod for pod in pods if is_ready(evidence.state, pod))

@@ -46,6 +46,10 @@ def _stop_drains(state) -> None:
         state.handle(CancelScenario())
 
 
+def _redraw_fraction(text, chance: random.Random):
+    return text and to_rfc3339(parse_time(text) // SECOND_US * SECOND_US + chance.randrange(SECOND_US))
+
+
 def _redraw_hidden_state(state, chance: random.Random) -> None:
     """Change only what no dump shows: tie-breaks, the queue's order, backoffs, and the fractions of seconds."""
     state.seed += chance.randint(1, 10**6)
@@ -57,10 +61,12 @@ def _redraw_hidden_state(state, chance: random.Random) -> None:
         for key, due_us in times.items():
             timers.remove(key)
             timers.mark(key, max(due_us, state.now_us + 1))
-    for pod in [pod for pod in state.pods.values() if get_readiness(pod)]:  # these times decide which replica goes
+    for pod in [pod for pod in state.pods.values() if get_readiness(pod)]:  # these times decide which pod must go
         ready = get_ready_condition(pod)
-        at_us = parse_time(ready.last_transition_time) // SECOND_US * SECOND_US
-        patch(state, "Pod", pod, build_condition_patch(pod, replace(ready, last_transition_time=to_rfc3339(at_us))))
+        ready = replace(ready, last_transition_time=_redraw_fraction(ready.last_transition_time, chance))
+        fields = build_condition_patch(pod, ready)
+        fields["status"]["startTime"] = _redraw_fraction(pod.status.start_time, chance)
+        patch(state, "Pod", pod, fields)
     failures = chance.randint(1, 5)
     for queued in [queued for queued in state.queue if queued.entry.attempts and not queued.is_gated]:
         entry = replace(queued.entry, timestamp_us=state.now_us - chance.randint(1, SECOND_US), backoff_expiry_us=0)
@@ -162,7 +168,7 @@ def compare_release(run: SeededRun, folder: Path, result: Comparison) -> None:
         draw_workload(run.chance, "new", ["new"]) if is_new else draw_update(run.chance, run.chance.choice(candidates))
     )
     simulation, _ = run.read_dump(folder).prepare_simulation()
-    answer = Analysis(simulation, Question("apply", read([manifest]), seeds=1), suggests_fixes=False).answer()
+    answer = Analysis(simulation, Question("apply", read([manifest])), suggests_fixes=False).answer()
     if answer.verdict != "ok":
         return
     key, before, known = identify_manifest(manifest), _list_uids(run.state), len(run.events)

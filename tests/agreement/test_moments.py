@@ -6,7 +6,7 @@ from scheduler.diagnosis import problems
 from tests.agreement.moment_check import check_moment
 
 # Among them are backoffs, nominations, rollouts, drains and releases, each of which was once answered wrongly.
-SEEDS = [*range(12), 16, 30, 32, 36, 48, 55, 63, 87, 387, 413, 473, 485, 570, 837, 850, 5397, 5623, 5646]
+SEEDS = [*range(12), 16, 30, 32, 36, 48, 55, 63, 87, 387, 413, 473, 485, 570, 837, 850, 5397, 5623, 5646, 10326, 10527]
 
 
 @pytest.mark.sweep

@@ -8,6 +8,7 @@ from contextlib import suppress
 
 from scheduler.engine.objects import CLUSTER_SCOPED, copy_without_nulls, key_of
 from scheduler.engine.objects.patch import merge_patch
+from scheduler.engine.objects.pods import holds_spare_room
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.volumes.claims import SELECTED_NODE
 from scheduler.fixes.kubectl import write_commands
@@ -63,7 +64,8 @@ def check_fix(plane, case, kind):
         for pod in site.list("Pod"):
             assert pod["spec"]["containers"][0]["env"][0]["value"] == SECRET
         assert not any(one["spec"].get("unschedulable") for one in site.list("Node"))
-        harmed = site.restart_workloads(running)
+        spare = {pod.labels["app"] for pod in state.pods.values() if holds_spare_room(pod)}
+        harmed = [name for name in site.restart_workloads(running) if name not in spare]
         assert fix.risk >= Level.HIGH or not harmed, f"{harmed} lost pods at risk {fix.risk.name}"
         assert harmed or case not in HARMFUL, "the predicted harm did not happen"
         is_failing = any(one["status"].get("failed") for one in site.list("Job"))

@@ -5,14 +5,18 @@ from collections import Counter
 import pytest
 
 from scheduler.engine.objects import merge_patch
+from scheduler.engine.settings import set_version
 from scheduler.reports.what_if_answer import build_short_answer
+from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.over_time.exclusive import mention_exclusive_pods
+from scheduler.what_if.question import Question
 from scheduler.what_if.result import Side
-from tests.what_if.asking import ask
+from tests.what_if.asking import ask, load, read
 from tests.what_if.manifests import ZONE, deployment, node, pod, priority_class, quota, running, workload, zoned_nodes
 
 WEB = deployment("web", 3, "500m")
 DB = workload("StatefulSet", "db", 2, "500m") | {"apiVersion": "apps.kruise.io/v1beta1"}
+RECREATE = {"strategy": {"type": "Recreate"}}
 CLUSTER = [*zoned_nodes(), *running(WEB, "a1", "b1", "c1"), DB, pod("tool", "a1")]
 
 
@@ -37,6 +41,15 @@ def test_a_release_counts_the_pods_that_its_run_changed(release, effect):
 def test_a_release_without_workloads_counts_the_pods_that_it_lets_others_create():
     objects = [node("a"), quota({"pods": "1"}), deployment("web", 3)]
     assert ask(objects, "apply", [quota({"pods": "5"})]).summary == "The release fits, and adds 2 pods for default/web."
+
+
+@pytest.mark.parametrize(("cpu", "verdict"), [("3", "fails"), ("9", "ok")])
+def test_a_pod_that_has_long_been_pending_takes_the_room_of_a_replaced_one(cpu, verdict):
+    old, new = (deployment("web", 1, "3", image=image, fields=RECREATE) for image in ("app:1", "app:2"))
+    waiting = pod("waiting", cpu=cpu) | {"status": {"phase": "Pending", "qosClass": "Burstable"}}
+    state = load([node("a"), *running(old, "a"), waiting])
+    state.change_settings(set_version(state.settings, "1.31"))
+    assert Analysis(state, Question("apply", read([new]), seeds=1), suggests_fixes=False).answer().verdict == verdict
 
 
 def test_victims_of_a_release_are_counted_apart():

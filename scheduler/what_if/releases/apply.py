@@ -5,6 +5,7 @@ from collections.abc import Collection
 from contextlib import suppress
 
 from scheduler.analysis.caveats import Caveat
+from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.more_replicas import count_more_replicas, list_pod_makers
 from scheduler.analysis.subsets import list_parts
 from scheduler.engine.errors import Invalid
@@ -21,6 +22,7 @@ from scheduler.what_if.releases.installation import Installation
 from scheduler.what_if.releases.pod_changes import count_pod_changes, describe_pod_changes
 from scheduler.what_if.releases.rollouts import explain_self_blocking
 from scheduler.what_if.result import Result, WorkloadResult, merge_by_owner
+from scheduler.what_if.run import Run
 from scheduler.what_if.solver import Solver
 
 _SCALABLE = select_kinds(lambda kind: kind.scales and kind.is_simulated)
@@ -32,6 +34,7 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
     """Try the release once. `assumed` has the guesses that are taken to be right."""
     assert question.release is not None
     run = baseline.start_run("Rolling out", seed)
+    _await_backoffs(run)
     run.readiness = []
     assessment = Assessment(baseline, run, question.group_by)
     installation = Installation(assessment, question, assumed)
@@ -64,6 +67,14 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
     result.summary = _summarize(assessment, result)
     outcome.assessment = assessment if result.verdict == "fails" else None
     return outcome
+
+
+def _await_backoffs(run: Run) -> None:
+    """Let the backoffs end that the baseline gave a real cluster's Pending pods. They take freed room at once."""
+    queue = run.after.queue
+    expiries = [queued.entry.backoff_expiry_us for queued in queue if is_from_cluster(queued.pod)]
+    if any(expiries):
+        run.wait_until(queue.backoff.end_us(max(expiries)))
 
 
 def _count_more_replicas(state: Simulation, result: WorkloadResult) -> None:
