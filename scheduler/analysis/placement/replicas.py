@@ -15,7 +15,7 @@ from scheduler.engine.state.families import get_families
 
 def list_owned_pods(state: Simulation, key: ObjectKey) -> list[Pod]:
     """Return the active pods that an object owns, directly or not."""
-    family = get_families(state).find(key)
+    family = get_families(state).by_member.get(key)
     pods = filter(is_active, family.pods) if family else _list_active(state, key[1])
     return [pod for pod in pods if namespace_of(pod) == key[1] and key in list_owners(state, get_key("Pod", pod))]
 

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
-from itertools import compress
+from copy import copy
+from itertools import compress, filterfalse, islice
 from operator import is_not
 from typing import Any, NamedTuple, TypeAlias, TypeVar, cast
 
 from scheduler.engine.objects import KubernetesObject
 
 _T = TypeVar("_T")
-_Objects: TypeAlias = Mapping[str, KubernetesObject]
+_Objects: TypeAlias = dict[str, KubernetesObject]
 _MAX_ENTRIES = 1024
 
 
@@ -37,6 +38,9 @@ class _Version(NamedTuple):
 _NO_VERSION = _Version(0, {})
 
 
+_Entry: TypeAlias = tuple[dict[str, _Version], Any]
+
+
 class IncrementalCache:
     """The latest value under each name, with the objects that it follows from. A cluster shares it with all its forks.
 
@@ -45,35 +49,59 @@ class IncrementalCache:
     """
 
     def __init__(self) -> None:
-        self._entries: dict[Hashable, tuple[dict[str, _Version], Any]] = {}
+        self._entries: dict[Hashable, _Entry] = {}
+        self._own_entries: dict[Hashable, _Entry] = {}
         self._versions: dict[str, _Version] = {}
         self._differences: dict[str, Difference] = {}
 
+    def fork(self) -> IncrementalCache:
+        other = copy(self)
+        other._own_entries = dict(self._own_entries)
+        return other
+
     def derive(
-        self, name: Hashable, objects: Mapping[str, _Objects], numbers: Mapping[str, int], empty: _T, update: Update[_T]
+        self,
+        name: Hashable,
+        objects: Mapping[str, _Objects],
+        numbers: Mapping[str, int],
+        empty: _T,
+        update: Update[_T],
+        is_inherited: bool = False,
     ) -> _T:
-        """Return the value for the kinds in `numbers`, which has their versions. `empty` is that for no objects."""
-        earlier, value = self._entries.get(name, ({}, empty))
-        current = self._copy_versions(objects, numbers)
+        """Return the value for the kinds in `numbers`, which has their versions. `empty` is that for no objects.
+
+        If it `is_inherited`, only a fork's first value is shared, and each later one follows from the fork's own last.
+        That takes more memory, but a run's changes then spoil nothing for the next run.
+        """
+        own = self._own_entries.get(name)
+        earlier, value = own or self._entries.get(name, ({}, empty))
+        current = self._copy_versions(objects, numbers, earlier)
         differences = {
             kind: self._compare(kind, earlier.get(kind, _NO_VERSION).objects, current.get(kind, _NO_VERSION).objects)
             for kind in earlier | current
         }
         if any(difference.keys for difference in differences.values()):
             value = update(value, differences)
-        if len(self._entries) >= _MAX_ENTRIES and name not in self._entries:
-            self._entries = {}
-        self._entries[name] = current, value
+        if is_inherited:
+            self._own_entries[name] = current, value
+        if own is None:
+            if len(self._entries) >= _MAX_ENTRIES and name not in self._entries:
+                self._entries.clear()
+            self._entries[name] = current, value
         return cast("_T", value)
 
     def put(self, name: Hashable, objects: Mapping[str, _Objects], numbers: Mapping[str, int], value: object) -> None:
         """Store a value that the caller has kept up to date itself."""
-        self._entries[name] = self._copy_versions(objects, numbers), value
+        self._entries[name] = self._copy_versions(objects, numbers, {}), value
 
-    def _copy_versions(self, objects: Mapping[str, _Objects], numbers: Mapping[str, int]) -> dict[str, _Version]:
+    def _copy_versions(
+        self, objects: Mapping[str, _Objects], numbers: Mapping[str, int], earlier: Mapping[str, _Version]
+    ) -> dict[str, _Version]:
         versions = {}
         for kind, number in numbers.items():
-            version = self._versions.get(kind)
+            version = earlier.get(kind)
+            if version is None or version.number != number:
+                version = self._versions.get(kind)
             if version is None or version.number != number:
                 version = self._versions[kind] = _Version(number, dict(objects.get(kind, ())))
             versions[kind] = version
@@ -91,12 +119,12 @@ class IncrementalCache:
 
 
 def _list_changed_keys(old: _Objects, new: _Objects) -> list[str]:
-    keys = list(new)
-    if keys[: len(old)] == list(old):  # nothing was deleted, so no key has to be looked up
-        return [*compress(keys, map(is_not, new.values(), old.values())), *keys[len(old) :]]
-    keys = list(compress(new, map(is_not, new.values(), map(old.get, new))))
-    added = sum(key not in old for key in keys)
-    return keys if len(old) + added == len(new) else [*keys, *(old.keys() - new.keys())]
+    """Compare by position first, which needs no look-up, but flags all the objects that follow a deleted one."""
+    flags = list(map(is_not, old.values(), new.values()))
+    new_keys = [*compress(new, flags), *islice(reversed(new), len(new) - len(flags))]
+    old_keys = [*compress(old, flags), *islice(reversed(old), len(old) - len(flags))]
+    changed = compress(new_keys, map(is_not, map(new.get, new_keys), map(old.get, new_keys)))
+    return [*changed, *filterfalse(new.__contains__, old_keys)]
 
 
 def regroup_keys(

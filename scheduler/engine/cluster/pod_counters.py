@@ -6,7 +6,7 @@ use, because a large cluster has thousands of terms and a cycle reads few.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Mapping
+from collections.abc import Callable, Hashable, Iterable, Mapping
 from threading import RLock
 from typing import TypeAlias
 
@@ -62,6 +62,11 @@ class PodCounters:
         """Return the non-zero amounts that a pod adds to each counter, by counter key."""
         known = self._known.get(pod.kind)
         return known[1] if known is not None else self._compute_amounts(pod)
+
+    def sum_amounts(self, key: CounterKey, pods: Iterable[PodInfo], selector: Selector) -> int:
+        """Return what the pods add to one counter, which must be 0 for those outside the selector."""
+        known = self._known
+        return sum([self.of(pod).get(key, 0) for pod in pods if pod.kind in known or selector.matches(pod.labels)])
 
     def _compute_amounts(self, pod: PodInfo) -> Mapping[CounterKey, int]:
         with BUILD_LOCK:

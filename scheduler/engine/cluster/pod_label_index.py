@@ -61,9 +61,9 @@ class PodLabelIndex:
         It must be 0 for pods outside the selector.
         """
         names = find_candidates(selector, lambda label: self._update_index(columns, label, pods))
-        of, counted = columns.counters.of, np.zeros(columns.size, np.int64)
+        counted = np.zeros(columns.size, np.int64)
         for row in range(columns.size) if names is None else _find_rows(columns, names):
-            counted[row] = sum([amounts.get(key, 0) for pod in pods(row) if (amounts := of(pod))])
+            counted[row] = columns.counters.sum_amounts(key, pods(row), selector)
         return counted
 
     def hand_over(self, old: Columns, new: Columns) -> PodLabelIndex:

@@ -19,15 +19,15 @@ from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.dependents import DependentIndex
 from scheduler.engine.cluster.images import ImageStates
-from scheduler.engine.cluster.incremental import IncrementalCache, Update, regroup_keys
+from scheduler.engine.cluster.incremental import Difference, IncrementalCache, Update, regroup_keys
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import NodeTree
 from scheduler.engine.cluster.pod_info import PodInfo, intern_template
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.labels import Selector
 from scheduler.engine.labels.index import find_candidates
-from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, Node, Pod, PodDisruptionBudget
-from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, Node, ObjectKey, Pod, PodDisruptionBudget
+from scheduler.engine.objects.base import get_key, namespace_of
 
 _T = TypeVar("_T")
 _Object = TypeVar("_Object", bound=KubernetesObject)
@@ -46,6 +46,12 @@ def _arrange_columns(columns: Columns, rows: Sequence[NodeInfo], known: Containe
     for info in new:
         arranged.write_ports(arranged.row_of[info.name], len(info.ports))
     return arranged
+
+
+def _update_keys(earlier: Mapping[str, ObjectKey], differences: Mapping[str, Difference]) -> Mapping[str, ObjectKey]:
+    ((kind, (_, objects, changed)),) = differences.items()
+    keys = {**earlier, **{name: get_key(kind, objects[name]) for name in changed if name in objects}}
+    return dict(zip(objects, map(keys.__getitem__, objects), strict=True))
 
 
 @dataclass(frozen=True, slots=True)
@@ -206,9 +212,11 @@ class ClusterState:
         """Return a number that is equal in this cache and a fork only if their objects of this kind are the same."""
         return self._versions.get(kind, 0)
 
-    def derive(self, name: Hashable, kinds: Iterable[str], empty: _T, update: Update[_T]) -> _T:
+    def derive(
+        self, name: Hashable, kinds: Iterable[str], empty: _T, update: Update[_T], *, is_inherited: bool = False
+    ) -> _T:
         """Return a value that follows from the objects of these kinds; see `IncrementalCache`. Do not modify it."""
-        return self._derived.derive(name, self.objects, self._list_versions(kinds), empty, update)
+        return self._derived.derive(name, self.objects, self._list_versions(kinds), empty, update, is_inherited)
 
     def _list_versions(self, kinds: Iterable[str]) -> dict[str, int]:
         return {kind: self.get_version(kind) for kind in kinds}
@@ -225,6 +233,11 @@ class ClusterState:
         """Return the objects of a kind that meet a condition, which must suit `group_keys`, in insertion order."""
         objects = cast("Mapping[str, _Object]", self.objects.get(kind, {}))
         return [objects[key] for key in self.group_keys(kind, condition).get(True, ())]
+
+    def list_keys(self, kind: str) -> Sequence[ObjectKey]:
+        """Return the keys of a namespaced kind's objects, in insertion order."""
+        empty: Mapping[str, ObjectKey] = {}
+        return list(self.derive((kind, ObjectKey), [kind], empty, _update_keys).values())
 
     def select_by_labels(self, kind: str, selector: Selector) -> list[KubernetesObject]:
         """Return the objects of a kind that a selector matches, in all namespaces and in no particular order."""
@@ -451,7 +464,7 @@ class ClusterState:
         other.objects, other._own_kinds, other._versions = dict(self.objects), set(), dict(self._versions)
         other._touched, other._shared = set(self._touched), list(self._shared)
         other._glance, other._by_namespace = None, {}
-        other.dependents = self.dependents.fork()
+        other.dependents, other._derived = self.dependents.fork(), self._derived.fork()
         other._budgets = dict(self._budgets)
         other._shared_budgets = set(other._budgets)
         other._owns_images, other._epoch, other._cloned_position = False, self._epoch + 1, 0

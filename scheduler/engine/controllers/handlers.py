@@ -5,10 +5,11 @@ These functions run while log events are applied or replayed, so they must not m
 
 from __future__ import annotations
 
+from itertools import chain, filterfalse
+
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.kubelet import awaits_volume
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, UnitedDeployment, Workload
-from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active, is_stopping
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.queue.entry import UNSCHEDULABLE
@@ -30,8 +31,8 @@ def apply_controller_setting(state: SimulationState) -> None:
     elif state.owners is None:
         state.owners = Owners.from_cluster(state.cluster)
         due_us = state.owners.first_pass_us = state.now_us + max(state.settings.controller_us, 1)
-        keys = (get_key(kind, workload) for kind in MANAGED for workload in state.objects(kind))
-        state.work.reconciles.mark_all([key for key in keys if key not in state.ignored_workloads], due_us)
+        keys = chain.from_iterable(map(state.cluster.list_keys, MANAGED))
+        state.work.reconciles.mark_all(list(filterfalse(state.ignored_workloads.__contains__, keys)), due_us)
 
 
 def on_added(state: SimulationState, kind: str, new: KubernetesObject) -> None:

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import partial
 
 from scheduler.engine.controllers.daemons import list_eligible_nodes
+from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
 from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of
 from scheduler.engine.objects.pods import get_readiness
+from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.state.autoscalers import KIND as POD_AUTOSCALER
 from scheduler.engine.state.autoscalers import find_correction
 from scheduler.engine.state.families import Family, find_starting_owners, get_families
-from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.owners import OwnedPodCache, Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.in_place import is_updating_in_place
 
@@ -29,14 +32,31 @@ class RestingWorkloads:
 
     def __init__(self, state: SimulationState) -> None:
         self._state, self._families = state, get_families(state)
+        self._now_us = state.now_us
         self._awake = find_starting_owners(state)
         self._has_autoscalers = bool(state.cluster.objects.get(POD_AUTOSCALER))
 
     def is_resting(self, key: ObjectKey) -> bool:
-        rest = (records := self._find_records(key)) and records.get(key)
-        if not rest or self._state.now_us < rest[0] or rest[1] != self._read_inputs(key):
+        records = self._find_records(key)
+        if not records or key not in records:
+            return False
+        since_us, inputs = records[key]
+        if self._now_us < since_us or (key[0] not in _SELF_CONTAINED and inputs != self._read_inputs(key)):
             return False
         return not (self._has_autoscalers and find_correction(self._state, key))
+
+    def provide_pods(self, key: ObjectKey) -> None:
+        """Spare the controller of a DaemonSet the reading of pods that it has read in a related state."""
+        owners, family = self._state.owners, self._families.by_member.get(key)
+        if key[0] != "DaemonSet" or owners is None or owners.has_pod_cache(key):
+            return
+        if family is not None and self._find_records(key) is not None:
+            owners.inherit_pod_caches(key, family.recall(partial(self._read_pods, key), name=key))
+
+    def _read_pods(self, key: ObjectKey, family: Family) -> dict[str, OwnedPodCache]:
+        owners = Owners({"Pod": {pod.key: pod for pod in family.pods}})
+        owned_pods(self._state, key, owners=owners)
+        return {REVISION_HASH: owners.get_pod_cache(key, REVISION_HASH)}
 
     def follow_reconcile(self, key: ObjectKey, events: Iterable[Event]) -> None:
         """Take note of the events that followed a workload's `Reconciled` event."""
@@ -53,21 +73,21 @@ class RestingWorkloads:
 
     def _find_records(self, key: ObjectKey) -> dict[ObjectKey, tuple[float, object]] | None:
         """Return since when, and with which other inputs, each workload of this one's family is at rest."""
-        family = self._families.find(key) if key[0] in _KINDS else None
+        family = self._families.by_member.get(key) if key[0] in _KINDS else None
         return None if family is None or family.key in self._awake else family.recall(_start_records)
 
     def _wake_family(self, key: ObjectKey) -> None:
         versions = self._state.cluster.get(*key), self._families.get_object(key)
         for workload in (key, *(controller_of(version) for version in versions if version)):
-            if workload and (family := self._families.find(workload)):
+            if workload and (family := self._families.by_member.get(workload)):
                 self._awake.add(family.key)
 
     def _find_start_of_rest(self, key: ObjectKey) -> float:
         """Only `minReadySeconds` can make a workload that is at rest busy at an earlier time."""
-        family = self._families.find(key)
+        family = self._families.by_member.get(key)
         members = family.members.values() if family else ()
         waits = any(isinstance(member, Workload) and member.spec.min_ready_seconds for member in members)
-        return self._state.now_us if waits or key[0] == "AdvancedStatefulSet" else float("-inf")
+        return self._now_us if waits or key[0] == "AdvancedStatefulSet" else float("-inf")
 
     def _read_inputs(self, key: ObjectKey) -> object:
         """Return what the workload's reconcile reads outside its family."""
@@ -79,7 +99,7 @@ class RestingWorkloads:
 
     def _read_nodes(self, key: ObjectKey) -> object:
         """Return a DaemonSet's eligible nodes, and the others that have one of its pods."""
-        state, family = self._state, self._families.find(key)
+        state, family = self._state, self._families.by_member.get(key)
         workload = state.cluster.get(*key)
         assert family is not None
         assert isinstance(workload, Workload)
@@ -92,7 +112,8 @@ class RestingWorkloads:
 
 
 def _start_records(family: Family) -> dict[ObjectKey, tuple[float, object]] | None:
-    return {} if all(map(_is_steady, family.pods)) else None
+    has_subsets = any(SUBSET_LABEL in member.labels for member in family.members.values())  # which follow their parts
+    return {} if not has_subsets and all(map(_is_steady, family.pods)) else None
 
 
 def _is_steady(pod: Pod) -> bool:

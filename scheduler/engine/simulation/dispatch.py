@@ -92,12 +92,15 @@ def iterate_due(state: SimulationState) -> Iterator[ObjectKey]:
         namespaces.add(key[1])
         if resting is None and (is_first_pass or _is_unread_daemon_set(state, key)):
             resting = RestingWorkloads(state)
-        if resting is not None and resting.is_resting(key) and not _has_subset_parts(state, key):
+        if resting is None:
+            _reconcile_after_parts(state, key)
+        elif resting.is_resting(key):
             state.emit(Reconciled(*key))
             continue
-        seq = state.seq
-        _reconcile_after_parts(state, key)
-        if resting is not None:
+        else:
+            seq = state.seq
+            resting.provide_pods(key)
+            _reconcile_after_parts(state, key)
             resting.follow_reconcile(key, state.list_emitted_since(seq)[1:])
         yield key
     if namespaces and is_first_pass:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from itertools import chain
+from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar, cast
 
 from scheduler.engine.cluster.incremental import Difference, select_in_order
@@ -58,27 +59,24 @@ class Family:
 
 
 class _Families(NamedTuple):
-    """A state's families by top-level owner, and that owner for each workload, by kind and `namespace/name`.
+    """A state's families by top-level owner and by workload.
 
     They are in the order of their first workload, and the others follow in the order of their first active pod.
     """
 
     by_owner: Mapping[ObjectKey, Family] = {}
-    owners: Mapping[str, Mapping[str, ObjectKey]] = {}
+    by_member: Mapping[ObjectKey, Family] = {}
     objects: Mapping[str, Mapping[str, KubernetesObject]] = {}
 
     def get_object(self, key: ObjectKey) -> KubernetesObject | None:
         """Return an object as it was when the families were found."""
         return self.objects.get(key[0], {}).get(object_key(*key))
 
-    def find(self, workload: ObjectKey) -> Family | None:
-        owner = self.owners.get(workload[0], {}).get(f"{workload[1]}/{workload[2]}")
-        return owner and self.by_owner[owner]
-
 
 def get_families(state: SimulationState) -> _Families:
     """Return the state's families. Do not modify them."""
-    return state.cluster.derive(_Families, state.cluster.objects, _Families(), partial(_update_families, state))
+    cluster, update = state.cluster, partial(_update_families, state)
+    return cluster.derive(_Families, cluster.objects, _Families(), update, is_inherited=True)
 
 
 def find_pod_owners(state: SimulationState, pods: Iterable[Pod]) -> set[ObjectKey]:
@@ -99,17 +97,15 @@ def _update_families(state: SimulationState, earlier: _Families, differences: Ma
     if joined := (renewed.keys() & earlier.by_owner.keys()) - stale.keys():
         stale |= {key: earlier.by_owner[key] for key in joined}
         renewed = _regroup(state, stale.values(), differences)
-    families, owners = dict(earlier.by_owner), {kind: dict(earlier.owners.get(kind, ())) for kind in WORKLOAD_KINDS}
+    families, by_member = dict(earlier.by_owner), dict(earlier.by_member)
     for key, family in stale.items():
         del families[key]
         for member in family.members:
-            del owners[member[0]][object_key(*member)]
-    for key, family in renewed.items():
-        families[key] = family
-        for member in family.members:
-            owners[member[0]][object_key(*member)] = key
+            del by_member[member]
+    families |= renewed
+    by_member |= {member: family for family in renewed.values() for member in family.members}
     objects = {kind: difference.new for kind, difference in differences.items()}
-    return _Families(_sort_families(state, families, owners), owners, objects)
+    return _Families(_sort_families(state, families, by_member), by_member, objects)
 
 
 def _iterate_touched(differences: Mapping[str, Difference]) -> Iterator[ObjectKey]:
@@ -181,10 +177,10 @@ def _identify_chain(pod: Pod) -> str | tuple[str | None, OwnerReference]:
 
 
 def _sort_families(
-    state: SimulationState, families: dict[ObjectKey, Family], owners: Mapping[str, Mapping[str, ObjectKey]]
+    state: SimulationState, families: dict[ObjectKey, Family], by_member: Mapping[ObjectKey, Family]
 ) -> dict[ObjectKey, Family]:
-    objects = state.cluster.objects
-    order = dict.fromkeys(chain.from_iterable(map(owners[kind].__getitem__, objects.get(kind, ())) for kind in owners))
+    members = chain.from_iterable(state.cluster.list_keys(kind) for kind in WORKLOAD_KINDS)
+    order = dict.fromkeys(map(attrgetter("key"), map(by_member.__getitem__, members)))
     if len(order) < len(families):
         others = (family for family in families.values() if not family.members)
         first_pods = {family.recall(_find_first_pod): family.key for family in others}

@@ -135,7 +135,11 @@ class Owners:
         return pod_caches[label]
 
     def has_pod_cache(self, owner: ObjectKey) -> bool:
-        return owner in self._crews
+        return owner in self._crews or owner in self._inherited
+
+    def inherit_pod_caches(self, owner: ObjectKey, pod_caches: dict[str, OwnedPodCache]) -> None:
+        """Start a ReplicaSet's or a DaemonSet's caches, by revision label, as copies of these."""
+        self._inherited[owner] = pod_caches
 
     def copy(self) -> Owners:
         """Return a copy of the index. The original must not change while the copy is in use."""
@@ -204,7 +208,7 @@ class OwnedPodCache:
         self._reading = Lock()  # several threads may read the same unchanging state
 
     def copy(self, owner: ObjectKey) -> OwnedPodCache:
-        """Return a copy of a ReplicaSet's cache."""
+        """Return a copy of a ReplicaSet's or a DaemonSet's cache."""
         with self._reading:
             copied = OwnedPodCache(owner, self._changed)
             copied._pods = self._pods.copy()

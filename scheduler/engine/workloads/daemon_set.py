@@ -18,6 +18,11 @@ class DaemonPods(OwnedPods):
         self._by_node: dict[str, list[OwnedPod]] | None = {}
         super().__init__(pods)
 
+    def copy(self) -> DaemonPods:
+        other = self._copy_to(DaemonPods())
+        other._by_node = None
+        return other
+
     def put(self, pod: OwnedPod) -> None:
         """Add or replace a pod. If it shares a node or changes its node, the index by node is rebuilt on next use."""
         old = self.get(pod.name)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Iterable, Iterator, Mapping
 from operator import itemgetter
+from typing import TypeVar
 
 import msgspec
 
@@ -12,6 +13,7 @@ from scheduler.engine.clock import LATEST_US
 
 SECOND_US = 1_000_000
 _READY_SINCE = itemgetter(0)
+_Pods = TypeVar("_Pods", bound="OwnedPods")
 
 
 class OwnedPod(msgspec.Struct, frozen=True, gc=False):
@@ -84,7 +86,9 @@ class OwnedPods:
 
     def copy(self) -> OwnedPods:
         """Return a plain collection of the same pods."""
-        other = OwnedPods()
+        return self._copy_to(OwnedPods())
+
+    def _copy_to(self, other: _Pods) -> _Pods:
         other._pods, other.active, other._moments = dict(self._pods), dict(self.active), list(self._moments)
         other.revisions = {revision: msgspec.structs.replace(counts) for revision, counts in self.revisions.items()}
         other.updating_in_place = set(self.updating_in_place)

@@ -156,7 +156,8 @@ def _pair_sides(*runs: ForecastRun) -> dict[ObjectKey, list[_Side]]:
     names = sorted({name for run in runs for name in run.lives.by_name})
     lives = [[life for name in names for life in run.lives.track(name)] for run in runs]
     ends = [count_all_replicas(run.after, list_lost_nodes(run.after)) for run in runs]
-    keys = {key for end in ends for key in end} | {life.controller for side in lives for life in side}
+    keys = {key for key in ends[0] | ends[1] if ends[0].get(key) is not ends[1].get(key)}
+    keys.update(life.controller for side in lives for life in side)
     pairs: dict[ObjectKey, list[_Side]] = {key: [] for key in keys}
     for run, end, side in zip(runs, ends, lives, strict=True):
         launched = _list_launched(run)

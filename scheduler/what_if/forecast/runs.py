@@ -69,7 +69,8 @@ class ForecastRun(Run):
     def _record(self, events: Iterable[Event]) -> None:
         events = list(events)
         for event in events:
-            self.lives.observe(event)
+            if type(event.happening) is not Reconciled:  # each workload has one, when the controllers start
+                self.lives.observe(event)
         super()._record(events)
 
     def subtract(self, other: "ForecastRun", own_lives: Sequence[PodLife]) -> None:
