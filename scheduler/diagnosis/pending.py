@@ -1,7 +1,5 @@
 """Traces a pod that has no node to root causes in other objects, such as nodes, claims, rollouts and schedulers."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from dataclasses import replace
 from itertools import compress, islice
@@ -21,12 +19,17 @@ from scheduler.analysis.evidence import (
 )
 from scheduler.analysis.reasons import classify_event
 from scheduler.analysis.reported import Report
+from scheduler.diagnosis.components import find_running_pod
 from scheduler.diagnosis.custom_resources import QUEUE_LABEL, trace_holders
+from scheduler.diagnosis.nodes import trace_unavailable
 from scheduler.diagnosis.ranking import NODE_STATE_REASONS, find_lead, order_causes
+from scheduler.diagnosis.rollouts import count_outdated, trace_stale_pod
+from scheduler.diagnosis.volumes import advise_on_absent_class, explain_separated_volumes
 from scheduler.engine.admission.new_pods import LIMIT_RANGER
 from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.explain.pending.conflict import Conflict
+from scheduler.engine.explain.pending.diagnosis import find_failures, list_capacities, union_rows
 from scheduler.engine.formatting import join_words, list_names
 from scheduler.engine.framework.failures import Distance
 from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
@@ -41,16 +44,8 @@ from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.requests import is_extended_resource, pod_requests
 from scheduler.engine.values.taints import first_untolerated
-
-with defer_imports(globals()):
-    from scheduler.diagnosis.components import find_running_pod
-    from scheduler.diagnosis.nodes import trace_unavailable
-    from scheduler.diagnosis.rollouts import count_outdated, trace_stale_pod
-    from scheduler.diagnosis.volumes import advise_on_absent_class, explain_separated_volumes
-    from scheduler.engine.explain.pending.conflict import Conflict
-    from scheduler.engine.explain.pending.diagnosis import find_failures, list_capacities, union_rows
-    from scheduler.fixes.kubectl import format_kubectl
-    from scheduler.fixes.remedies import format_log_command
+from scheduler.fixes.kubectl import format_kubectl
+from scheduler.fixes.remedies import format_log_command
 
 _MAX_NODES = 5
 _MUCH = 1.5

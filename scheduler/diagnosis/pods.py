@@ -26,22 +26,6 @@ from scheduler.analysis.reported import (
 from scheduler.analysis.subsets import split_by_subset
 from scheduler.analysis.withdrawn_pods import list_withdrawn_pods, restore_withdrawn_pod, would_fit
 from scheduler.analysis.workloads import Obstacle, WorkloadSummary, find_obstacle
-from scheduler.diagnosis.absent_nodes import trace_absent_nodes, trace_empty_cluster
-from scheduler.diagnosis.creation import trace_missing, trace_scaled_down, trace_unexplained
-from scheduler.diagnosis.pending import (
-    choose_cause,
-    rank_causes,
-    trace_device_binding,
-    trace_device_claim,
-    trace_gates,
-    trace_refusal,
-    trace_report,
-    trace_unschedulable,
-    trace_untried,
-)
-from scheduler.diagnosis.priorities import trace_unset_priority
-from scheduler.diagnosis.provider_nodes import mention_made_node, qualify_outlook
-from scheduler.diagnosis.subsets import trace_reservation, trace_retry, trace_withdrawal
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cluster.pod_groups import get_group, has_group
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -64,7 +48,9 @@ from scheduler.engine.state.state import SimulationState
 
 with defer_imports(globals()):
     from scheduler.analysis.autoscaling.outlook import Outlook
+    from scheduler.diagnosis.absent_nodes import trace_absent_nodes, trace_empty_cluster
     from scheduler.diagnosis.containers import trace_assigned
+    from scheduler.diagnosis.creation import trace_missing, trace_scaled_down, trace_unexplained
     from scheduler.diagnosis.deletions import trace_deletion
     from scheduler.diagnosis.disputes import (
         confirms_simulation,
@@ -78,8 +64,22 @@ with defer_imports(globals()):
     from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
     from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
     from scheduler.diagnosis.objects import trace_object
+    from scheduler.diagnosis.pending import (
+        choose_cause,
+        rank_causes,
+        trace_device_binding,
+        trace_device_claim,
+        trace_gates,
+        trace_refusal,
+        trace_report,
+        trace_unschedulable,
+        trace_untried,
+    )
+    from scheduler.diagnosis.priorities import trace_unset_priority
+    from scheduler.diagnosis.provider_nodes import mention_made_node, qualify_outlook
     from scheduler.diagnosis.retries import is_report_outdated, trace_outdated_report, trace_queue, trace_starvation
     from scheduler.diagnosis.rollouts import add_restart_advice, add_rollback, trace_stale_pod
+    from scheduler.diagnosis.subsets import trace_reservation, trace_retry, trace_withdrawal
     from scheduler.diagnosis.volumes import trace_claims
     from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
     from scheduler.engine.explain.pending.text import describe_pending

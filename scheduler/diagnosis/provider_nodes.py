@@ -1,21 +1,16 @@
 """Adds to the diagnosis of an unschedulable pod that its provider might supply a node."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
+from scheduler.analysis.autoscaling.outlook import Outlook
+from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
 from scheduler.analysis.causes import RootCause
 from scheduler.analysis.caveats import MAX_DOUBT_CHECKS, Caveat
 from scheduler.analysis.evidence import Evidence
+from scheduler.diagnosis.autoscaler_events import find_newest_event
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Pod
-
-with defer_imports(globals()):
-    from scheduler.analysis.autoscaling.outlook import Outlook
-    from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
-    from scheduler.diagnosis.autoscaler_events import find_newest_event
 
 
 def qualify_outlook(evidence: Evidence, pod: Pod, outlook: Outlook | None) -> Outlook | None:

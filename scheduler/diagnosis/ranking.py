@@ -1,18 +1,13 @@
 """Orders the causes of a pod that has no node by the table of causes. Each exception to it is one function."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from operator import itemgetter
 
 from scheduler.analysis.cause_codes import Precedence, Trait
 from scheduler.analysis.causes import Progress, RootCause
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.state.work import AUTOSCALER
-
-with defer_imports(globals()):
-    from scheduler.engine.explain.pending.conflict import Conflict
 
 NODE_STATE_REASONS = (ReasonCode.UNTOLERATED_TAINT, ReasonCode.NODE_UNSCHEDULABLE)
 

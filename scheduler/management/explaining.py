@@ -24,7 +24,6 @@ from scheduler.analysis.workloads import (
     report_workloads,
     summarize_workloads,
 )
-from scheduler.diagnosis.disputes import describe_retry
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome
 from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -48,6 +47,7 @@ with defer_imports(globals()):
     from scheduler.analysis.placement.pods import PodPlacement, explain_placement
     from scheduler.analysis.placement.summaries import PatternSummary, summarize_patterns
     from scheduler.analysis.placement.workloads import WorkloadPlacement, explain_workload_placement
+    from scheduler.diagnosis.disputes import describe_retry
     from scheduler.diagnosis.disruptions import AbsentPod, describe_wait, explain_absent_pod
     from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
 

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from scheduler.engine.admission.rejections import Denied
-from scheduler.engine.autoscalers.node_starts import finish_start
 from scheduler.engine.clock import LATEST_US
 from scheduler.engine.controllers.creation import ReconcileFailed, record_event
 from scheduler.engine.controllers.daemons import reconcile_daemon_set
@@ -47,6 +46,7 @@ with defer_imports(globals()):
     from scheduler.engine.autoscalers.cluster_autoscaler.controller import run_scale_up
     from scheduler.engine.autoscalers.karpenter.lifecycle import advance_claim
     from scheduler.engine.autoscalers.karpenter.provisioner import provision_nodes
+    from scheduler.engine.autoscalers.node_starts import finish_start
     from scheduler.engine.controllers.united_deployments import reconcile_united_deployment
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
