@@ -18,6 +18,7 @@ from scripts.temporary import ROOT
 
 _Action = Callable[..., None]
 _NODES, _CYCLES = (100, 1_000), (300, 3_000)
+_AFTER_RUN = ", after Run"
 _FORECASTS = {
     "Forecast: cordon": Board.cordon_node,
     "Forecast: scale": Board.scale_up,
@@ -36,7 +37,7 @@ _MAX_GROWTH = {
         "UnitedDeployment": 3,
         "Findings, after their page": 3,
     }
-    | dict.fromkeys(_FORECASTS, 2.5),
+    | {label + suffix: 2.5 for label in _FORECASTS for suffix in ("", _AFTER_RUN)},
     "history": _LEVEL,
 }
 # The most that an action may cost at the larger size, as a multiple of a Step there.
@@ -99,7 +100,7 @@ def _play_to_end(measure: _Action) -> None:
     measure("Back after Run", Board.move, "back", times=7)
     measure("", Board.edit_node, "")
     measure("Forecast, first", Board.open, *(f"edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json")))
-    _measure_forecasts(measure, ", after Run")
+    _measure_forecasts(measure, _AFTER_RUN)
     measure("", Board.return_to_snapshot)
     _measure_forecasts(measure)
 
