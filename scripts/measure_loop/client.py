@@ -177,8 +177,10 @@ class Board:
 
     def open(self, *paths: str) -> None:
         self.at = None
+        has_room = (self.server.checkout / "dashboard/status").is_dir()  # an older baseline lacks that panel
         for path in paths:
-            self.get(path)
+            if has_room or not path.endswith("/room/"):
+                self.get(path)
 
     def post(self, path: str, **options: object) -> requests.Response:
         token = next(value for name, value in self.server.http.cookies.items() if "csrf" in name)

@@ -30,6 +30,7 @@ _ARRAYS = 64
 """The estimated size of one `get_row_results` cache entry, in per-node arrays."""
 
 MAX_CACHE_BYTES = 64 * 2**20
+_TRIAL_USES, _MAX_COUNTED_KEYS = 2, 20_000
 
 
 @dataclass(slots=True)
@@ -38,21 +39,14 @@ class _CacheEntry:
     position: int
 
 
-class Memo:
-    """An LRU cache of per-node arrays, limited to about `MAX_CACHE_BYTES`.
+class _Shelf:
+    """Values with their sizes in per-node arrays, the least recently used first."""
 
-    To update an entry, `take` it out and `put` it back. Threads that share a snapshot may compute the same entry twice,
-    with the same result.
-    """
-
-    def __init__(self, columns: Columns) -> None:
-        self._columns = weakref.proxy(columns)  # a cycle would keep replaced columns until the garbage collector runs
+    def __init__(self, limit: int) -> None:
         self._kept: dict[Hashable, tuple[Any, int]] = {}
-        self._arrays = 0
-        self._limit = max(64, MAX_CACHE_BYTES // (8 * max(1, columns.size)))
+        self._arrays, self._limit = 0, limit
 
     def take(self, key: Hashable) -> Any:
-        """Remove and return the cached value for a key, or return None if there is none."""
         found = self._kept.pop(key, None)
         if found is None:
             return None
@@ -60,11 +54,43 @@ class Memo:
         return found[0]
 
     def put(self, key: Hashable, value: Any, arrays: int) -> None:
-        """Cache a value whose size is `arrays` per-node arrays, and evict the oldest entries if the cache is full."""
         self._kept[key] = value, arrays
         self._arrays += arrays
         while self._arrays > self._limit and len(self._kept) > 1:
             self.take(next(iter(self._kept)))
+
+
+class Memo:
+    """An LRU cache of per-node arrays, limited to about `MAX_CACHE_BYTES`.
+
+    A key has only a sixteenth of that room until its third use, because filling memory with results for shapes that
+    never return is slower than computing a few again.
+
+    To update an entry, `take` it out and `put` it back. Threads that share a snapshot may compute the same entry twice,
+    with the same result.
+    """
+
+    def __init__(self, columns: Columns) -> None:
+        self._columns = weakref.proxy(columns)  # a cycle would keep replaced columns until the garbage collector runs
+        limit = MAX_CACHE_BYTES // (8 * max(1, columns.size))
+        self._proven, self._new = _Shelf(max(64, limit - limit // 16)), _Shelf(max(64, limit // 16))
+        self._uses: dict[Hashable, int] = {}
+
+    def take(self, key: Hashable) -> Any:
+        """Remove and return the cached value for a key, or return None if there is none."""
+        value = self._proven.take(key)
+        return self._new.take(key) if value is None else value
+
+    def put(self, key: Hashable, value: Any, arrays: int) -> None:
+        """Cache a value whose size is `arrays` per-node arrays, and evict the oldest entries if the cache is full."""
+        uses = self._uses.get(key, 0)
+        if uses >= _TRIAL_USES:
+            self._proven.put(key, value, arrays)
+            return
+        if len(self._uses) >= _MAX_COUNTED_KEYS:
+            self._uses.clear()
+        self._uses[key] = uses + 1
+        self._new.put(key, value, arrays)
 
     def get_or_compute(self, key: Hashable, reads: Reads, compute: Callable[[Nodes], NDArray[Any]]) -> NDArray[Any]:
         """Return `compute`'s result for all nodes, recomputing only changed rows.
