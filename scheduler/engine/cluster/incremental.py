@@ -36,8 +36,6 @@ class _Version(NamedTuple):
 
 
 _NO_VERSION = _Version(0, {})
-
-
 _Entry: TypeAlias = tuple[dict[str, _Version], Any]
 
 

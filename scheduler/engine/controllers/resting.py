@@ -84,9 +84,7 @@ class RestingWorkloads:
 
     def _find_start_of_rest(self, key: ObjectKey) -> float:
         """Only `minReadySeconds` can make a workload that is at rest busy at an earlier time."""
-        family = self._families.by_member.get(key)
-        members = family.members.values() if family else ()
-        waits = any(isinstance(member, Workload) and member.spec.min_ready_seconds for member in members)
+        waits = self._families.by_member[key].recall(_has_min_ready_seconds)
         return self._now_us if waits or key[0] == "AdvancedStatefulSet" else float("-inf")
 
     def _read_inputs(self, key: ObjectKey) -> object:
@@ -99,9 +97,8 @@ class RestingWorkloads:
 
     def _read_nodes(self, key: ObjectKey) -> object:
         """Return a DaemonSet's eligible nodes, and the others that have one of its pods."""
-        state, family = self._state, self._families.by_member.get(key)
+        state, family = self._state, self._families.by_member[key]
         workload = state.cluster.get(*key)
-        assert family is not None
         assert isinstance(workload, Workload)
         try:
             eligible = list_eligible_nodes(state, key, workload.spec.template or {})
@@ -114,6 +111,10 @@ class RestingWorkloads:
 def _start_records(family: Family) -> dict[ObjectKey, tuple[float, object]] | None:
     has_subsets = any(SUBSET_LABEL in member.labels for member in family.members.values())  # which follow their parts
     return {} if not has_subsets and all(map(_is_steady, family.pods)) else None
+
+
+def _has_min_ready_seconds(family: Family) -> bool:
+    return any(isinstance(member, Workload) and member.spec.min_ready_seconds for member in family.members.values())
 
 
 def _is_steady(pod: Pod) -> bool:

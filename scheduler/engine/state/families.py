@@ -61,7 +61,7 @@ class Family:
 class _Families(NamedTuple):
     """A state's families by top-level owner and by workload.
 
-    They are in the order of their first workload, and the others follow in the order of their first active pod.
+    Those with workloads are in the order of their first one, and the others follow by their first active pod.
     """
 
     by_owner: Mapping[ObjectKey, Family] = {}
