@@ -201,7 +201,7 @@ def summarize_workloads(state: SimulationState, namespace: str = "") -> dict[Obj
     if namespace:
         related = (family for family in families if family.key[1] in ("", namespace))
         families = [family if family.key[1] else _select_namespace(family, namespace) for family in related]
-    summaries = _recall_counts(state, families, _summarize_family, find_starting_owners(state))
+    summaries = _recall_counts(state, families, _summarize_family, find_starting_owners(state), "summary")
     return {summary.key: summary for summary in summaries if summary.members or summary.pods}
 
 
@@ -217,11 +217,11 @@ def _recall_counts(
     families: Iterable[Family],
     compute: Callable[[SimulationState, Family], _T],
     uncached: Container[ObjectKey],
-    name: Hashable = None,
+    name: Hashable,
 ) -> list[_T]:
     """Return the result for each family. It is reused unless its owner is in `uncached`, or nodes change its count."""
     nodes = state.cluster.get_version("Node"), state.ignored_workloads
-    bound, name = partial(compute, state), name or compute
+    bound = partial(compute, state)
     return [
         bound(family) if family.key in uncached else family.recall(bound, nodes if family.is_node_bound else None, name)
         for family in families
@@ -264,7 +264,7 @@ def count_all_replicas(state: SimulationState, lost: Collection[str] = ()) -> di
     if lost:  # they also count for a DaemonSet that has no pod there
         uncached.update(family.key for family in families if family.is_node_bound)
     by_first: defaultdict[str, dict[str, WorkloadSummary]] = defaultdict(dict)
-    for counts in _recall_counts(state, families, partial(_count_family, lost=lost), uncached, _count_family):
+    for counts in _recall_counts(state, families, partial(_count_family, lost=lost), uncached, "counts"):
         for kind, key, summary in counts:
             by_first[kind][key] = summary
     firsts = ((by_first[kind], state.cluster.objects[kind]) for kind in (*MANAGED, "Pod") if kind in by_first)

@@ -382,8 +382,8 @@ class Diagnoser:
         shape = identify_shape(pod)
         if shape not in self._by_shape:
             self._by_shape[shape] = self._diagnose_shape(pod, cycle)
-        reported = self.reports.list_for_pod(pod, has_node=self.reports.is_bound_by_cluster(pod))
-        found = replace(self._by_shape[shape], reported=tuple(reported)) if reported else self._by_shape[shape]
+        reported = tuple(self.reports.list_for_pod(pod, has_node=self.reports.is_bound_by_cluster(pod)))
+        found = replace(self._by_shape[shape], reported=reported) if reported else self._by_shape[shape]
         fits = found.outcome is Outcome.SCHEDULABLE or (cycle is not None and len(cycle.feasible))
         if fits and (has_described([pod]) or self._is_cluster_described):
             found = replace(DESCRIBED, reported=found.reported, warnings=found.warnings)

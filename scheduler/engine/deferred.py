@@ -4,10 +4,11 @@ import builtins
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import cache, partial
 from importlib import import_module
 from threading import Lock
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any, AnyStr, cast
 
 _lock = Lock()
 
@@ -35,23 +36,21 @@ def defer_imports(namespace: dict[str, Any]) -> Iterator[None]:
 
 
 def _build_stand_in(module: str, name: str) -> Callable[..., Any]:
-    imported = None
+    load = cache(partial(import_module, module))
 
     def call(*arguments: Any, **options: Any) -> Any:
-        nonlocal imported
-        imported = imported or import_module(module)
-        return getattr(imported, name)(*arguments, **options)
+        return getattr(load(), name)(*arguments, **options)
 
     return call
 
 
-def defer_pattern(pattern: str, flags: int = 0) -> re.Pattern[str]:
+def defer_pattern(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     """Return a stand-in with the attributes of `re.compile(pattern, flags)`. The functions of `re` do not take it."""
-    return cast("re.Pattern[str]", _DeferredPattern(pattern, flags))
+    return cast("re.Pattern[AnyStr]", _DeferredPattern(pattern, flags))
 
 
 class _DeferredPattern:
-    def __init__(self, pattern: str, flags: int) -> None:
+    def __init__(self, pattern: str | bytes, flags: int) -> None:
         self.pattern, self._flags = pattern, flags
 
     def __getattr__(self, name: str) -> Any:

@@ -52,9 +52,10 @@ class Family:
 
         Results are kept under `name`, or else under the function itself.
         """
-        answer = self._answers.get(name or compute)
+        question = compute if name is None else name
+        answer = self._answers.get(question)
         if answer is None or answer[0] != inputs:
-            answer = self._answers[name or compute] = inputs, compute(self)
+            answer = self._answers[question] = inputs, compute(self)
         return cast("_T", answer[1])
 
 
@@ -152,10 +153,10 @@ def _regroup(
             find_family(list_owners(state, key)).members[key] = workload
     by_chain: dict[Hashable, Family] = {}
     for pod in cast("list[Pod]", _list_loose(state, "Pod", loose["Pod"])):
-        if (family := by_chain.get(identity := _identify_chain(pod))) is None:
+        if (identity := _identify_chain(pod)) not in by_chain:
             owners = list_owners(state, get_key("Pod", pod))
-            family = by_chain[identity] = find_family(owners if isinstance(identity, str) else owners[1:])
-        family.pods.append(pod)
+            by_chain[identity] = find_family(owners if isinstance(identity, str) else owners[1:])
+        by_chain[identity].pods.append(pod)
     for key, family in families.items():
         family.links = tuple(set(map(_build_link, links[key])))
         has_daemon_set = any(api_kind(link[0]) == "DaemonSet" for link in family.links)
