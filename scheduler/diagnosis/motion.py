@@ -56,9 +56,9 @@ class Motion:
             state.handle(AdvanceClock(self.now_us))
         if self.changing:
             self._start_controllers(state)
-        for pod in self.stopping:
+        for pod in _list_remaining(state, self.stopping):
             objects.patch(state, "Pod", pod, {"metadata": {"annotations": {DELETION_CAUSE: ""}}})
-        for pod in self.starting:
+        for pod in _list_remaining(state, self.starting):
             objects.patch(state, "Pod", pod, _STARTED)
             if state.settings.controllers:
                 state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
@@ -79,6 +79,11 @@ class Motion:
         Preparation(state, partial(prepare_object, state), pods)
         for key in (key for summary in self.changing for key in summary.members if key[0] in MANAGED):
             state.work.reconciles.mark(key, state.now_us + state.settings.controller_us)
+
+
+def _list_remaining(state: Simulation, pods: list[Pod]) -> list[Pod]:
+    """Leave out the pods that a timer or a controller has deleted since the fork."""
+    return [pod for pod in pods if pod.key in state.pods]
 
 
 def find_motion(evidence: Evidence, state: Simulation, pending: list[Pod]) -> Motion | None:
