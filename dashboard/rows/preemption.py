@@ -52,6 +52,7 @@ def present_preemption(attempt: Attempt, record: Preemption) -> RowsPreemption:
     return {
         "summary": record.ineligible.removesuffix(".") or summary,
         "nominated": record.nominated,
+        "tied": list(record.tied),
         "rules": [_present_rule(attempt, record, index) for index in range(applied)],
         "ending": ending,
     }

@@ -82,6 +82,7 @@ class PreemptionRule(TypedDict):
 class RowsPreemption(TypedDict):
     summary: str
     nominated: str
+    tied: list[str]  # with the nominated node, on every rule
     rules: list[PreemptionRule]  # those that were applied
     ending: str  # why no further rule was
 

@@ -30,7 +30,9 @@ CONTENTS = (
     "The file shows names, labels, images, taints, requests, messages and template hashes. "
     "A hash can reveal a weak password. Env values, commands, args and users' names are left out."
 )
-CLUSTER_CONTENTS = "It adds every object's manifest, with env values, commands and args masked."
+CLUSTER_CONTENTS = (
+    "Download the cluster, in the file's status line, gives every manifest, with env values, commands and args masked."
+)
 STEP_MARK = b"\f"
 """Follows the data of each step, so that a reader can count them. Decoders of base64 skip it."""
 _DATA = "<!--data-->"

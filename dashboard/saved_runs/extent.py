@@ -42,7 +42,7 @@ def choose_extent(cluster: Cluster, first: int | None = None, last: int | None =
     if first is not None:
         first_seq = _find_step_end(cluster, first)
         if first_seq > last_seq or not is_in_lineage(history.run.ranges, first_seq):
-            raise Invalid(f"Event {first} does not lead to event {last_seq}: it is later, or was undone.")
+            raise Invalid(f"Event {first} does not lead to event {last or last_seq}: it is later, or was undone.")
     limit = _compute_step_limit(ended)
     later = History(ended, Position(first_seq)).iterate_next_steps()
     steps = [step.end for step in islice(later, limit + 1)]

@@ -34,15 +34,20 @@ export function judgeGuess(state, cycle) {
   const guess = getGuess(state, cycle?.node_rows.attempt);
   if (guess === null) return '';
   if (cycle.outcome === 'open') return `Your guess is ${nameGuess(guess)}.`;
-  const { attempt, preemption } = cycle.node_rows;
-  const answer = preemption?.nominated || (cycle.outcome === 'bound' ? attempt.winner : '');
-  if (guess === answer) return `Your guess, ${nameGuess(guess)}, is right.`;
-  if (answer && isTied(state.map, guess)) return `Your guess, ${nameGuess(guess)}, is right: it tied for the best score.`;
-  return `Your guess, ${nameGuess(guess)}, is wrong.`;
+  return `Your guess, ${nameGuess(guess)}, ${chooseVerdict(guess, cycle, state.map)}.`;
 }
 
-/** A cycle lists only some of its tied nodes, but the map marks all. @param {any} map @param {string} node */
-function isTied({ groups }, node) {
-  /** @type {{name: string, tie?: boolean}[]} */ const tiles = groups.flatMap((/** @type {any} */ zone) => zone.tiles);
-  return tiles.some(({ name, tie }) => name === node && tie);
+/** A cycle lists only some of its nodes, but the map marks all. @param {string} guess @param {any} cycle @param {any} map */
+function chooseVerdict(guess, { outcome, node_rows: { attempt, preemption } }, map) {
+  const answer = preemption?.nominated || (outcome === 'bound' ? attempt.winner : '');
+  if (guess === answer) return 'is right';
+  if (preemption?.nominated) {
+    if (preemption.tied.includes(guess)) return 'is right: it tied';
+    return `is wrong: the pod is nominated for \`${answer}\``;
+  }
+  /** @type {{name: string, tie?: boolean, verdict?: string}[]} */ const tiles = map.groups.flatMap((/** @type {any} */ zone) => zone.tiles);
+  const [guessed, chosen] = [guess, answer].map((node) => tiles.find(({ name }) => name === node));
+  if (!guessed || chosen?.verdict === undefined) return 'is wrong';
+  if (guessed.tie) return 'is right: it tied for the best score';
+  return guessed.verdict === undefined ? 'was not examined' : 'is wrong';
 }

@@ -10,7 +10,7 @@ import { AT_ONCE, REAL_TIME, encodePace, savePace } from './speeds.js';
 
 /** @typedef {{at: number | null, upto?: string, has_moved?: boolean}} Position */
 
-const [BY_PHASE, HIDE_ANSWERS] = ['by-phase', 'hide-answers'];
+const [BY_PHASE, HIDE_ANSWERS, ASKED] = ['by-phase', 'hide-answers', 'asked'];
 const FRAME_MS = 250;
 const LONGEST_FRAME_MS = 1000;
 const NEWS_MS = 1500; // a short run may end before anybody hears that it began
@@ -37,7 +37,9 @@ export class Stepper {
     this.store = store;
     this.live = live;
     if (store.state.past) this.enqueue(() => this.leavePastIfLatest());
-    if (store.state.hidesAnswers) this.setHidesAnswers(true);
+    if (!store.state.hidesAnswers) return;
+    this.setHidesAnswers(true);
+    if (recallChoice(ASKED) === this.identifyQuestion()) this.enqueue(() => this.ask());
   }
 
   /** A link to the moment at which the cluster still stands opens the present. */
@@ -80,10 +82,16 @@ export class Stepper {
     const rows = await this.fetchJson('node-rows.json', { of: 'question', ...(past && { at: cluster.seq }) });
     if (!rows || rows.question.seq === askingRows?.question.seq) return false;
     this.store.dispatch({ type: 'part', part: { askingRows: rows, guess: null } });
+    rememberChoice(ASKED, this.identifyQuestion());
     return true;
   }
 
+  identifyQuestion() {
+    return `${this.live.base}${this.store.state.cluster.seq}`;
+  }
+
   dropQuestion() {
+    rememberChoice(ASKED, '');
     this.store.dispatch({ type: 'part', part: { askingRows: null } });
   }
 

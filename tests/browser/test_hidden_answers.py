@@ -106,6 +106,8 @@ def test_a_reader_guesses_a_played_run_and_changes_nothing(visit):
     press_and_wait(page, "s", "b")
     expect(page.locator("#status-sentence")).to_contain_text("default/tied goes to")
     press_and_wait(page, "s")
+    page.reload()
+    expect(page.locator("#status-sentence")).to_have_text("Where will default/rest go?")
     assert guess_and_step(page, winner) == f"Your guess, {winner}, is wrong."
     press_and_wait(page, "s")
     assert guess_and_step(page, "no node") == "Your guess, no node, is right."
@@ -136,4 +138,5 @@ def test_step_asks_before_it_runs_a_new_cycle_and_a_forecast_returns_with_the_sw
     expect(page.locator("#status-note")).to_have_text("Your guess is b.")
     page.get_by_role("switch", name="By phase").first.uncheck()
     press_and_wait(page, "s")
-    expect(page.locator("#status-note")).to_have_text("Your guess, b, is right.")
+    expect(page.locator("#status-note")).to_have_text("Your guess, b, is right. The run has ended.")
+    expect(page.locator("#status-sentence")).to_contain_text("default/web goes to b")

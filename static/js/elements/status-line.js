@@ -108,8 +108,9 @@ class StatusLine extends StatusView {
     const headline = this.chooseHeadline(state, this.position !== identifyPosition(state));
     if (!state.hidesAnswers) return [headline, null];
     const { dataset } = this.line;
-    const note = judgeGuess(state, getShownCycle(state)) || (dataset.state === 'end' ? null : '');
-    return describeQuestion(state) ?? [headline ?? dataset.editTitle ?? null, note];
+    const [verdict, hasEnded] = [judgeGuess(state, getShownCycle(state)), dataset.state === 'end'];
+    if (verdict && hasEnded) return [getHeadline(state), `${verdict} The run has ended.`];
+    return describeQuestion(state) ?? [headline ?? dataset.editTitle ?? null, verdict || (hasEnded ? null : '')];
   }
 
   /** The markers stay, because the edits menu is not updated during a run. */

@@ -1,6 +1,6 @@
 // @ts-check
 // Downloads a saved run, and shows how many of its steps have arrived.
-import { h, setText } from '../dom.js';
+import { h, setProps, setText } from '../dom.js';
 import { plural } from '../format.js';
 
 const STEP_MARK = 12; // a form feed, as in dashboard/saved_runs/document.py
@@ -27,12 +27,16 @@ function readFile(response) {
 async function download() {
   const response = await fetch(`${form.action}?${new URLSearchParams(/** @type {any} */ (new FormData(form)))}`);
   if (!response.headers.has('x-steps')) return form.submit(); // shows what is wrong
+  for (const error of form.querySelectorAll('[role=alert]')) error.remove();
+  for (const field of form.querySelectorAll('[aria-invalid]')) setProps(field, { 'aria-invalid': null, 'aria-describedby': null });
   const file = await readFile(response);
   if (!(await file.slice(-20).text()).includes('</html>')) return setText(result, CUT_OFF);
   const name = form.dataset.file;
   h('a', { href: URL.createObjectURL(file), download: name }).click();
   setText(result, `Saved ${name}, ${(file.size / 1e6).toFixed(1)} MB.`);
 }
+
+if (!location.search) form.hide_answers.checked = document.documentElement.hasAttribute('data-hides-answers');
 
 form.addEventListener('submit', async (event) => {
   event.preventDefault();

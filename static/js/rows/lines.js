@@ -85,6 +85,11 @@ function computeOverflow(layout) {
   return layout.mode === 'compact' ? 6 : 16;
 }
 
+/** Return whether the pod that is being guessed has a higher priority than one in the rows. @param {Scene['view']} view */
+function outranksAny({ question, nodes }) {
+  return question !== undefined && nodes.some(({ bar }) => bar.pods.some(({ priority }) => priority < question.pod.priority));
+}
+
 /** @param {Scene} scene @param {NodeRow} node */
 function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, forecast, deleted = [], change = '' }) {
   if (forecast?.exists === false) return buildCell({ class: 'dim' }, 'no such node');
@@ -100,7 +105,7 @@ function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, forecas
     overflow: verdict?.is_short ? computeOverflow(layout) : 0,
     owner: attempt?.pod.owner,
     isMuted: view.is_grouped && Boolean(attempt),
-    showsPriority: Boolean(preemption?.nominated),
+    showsPriority: Boolean(preemption?.nominated) || outranksAny(view),
     showsRequest: layout.mode === 'paused',
   };
   const running = bar.pods.filter(({ state }) => state !== 'nominated');
