@@ -58,7 +58,7 @@ def test_waiting_pods_say_why_in_place_of_empty_columns(browser):
     for _ in range(2):
         services.cycle_step(pk)
     waits, all_of_them = page(browser, "?status=Pending"), page(browser)
-    assert '<td class="pod-why soft hide-s">Insufficient cpu (no node is large enough)</td>' in waits
+    assert '<td class="pod-why soft hide-s" data-answer>Insufficient cpu (no node is large enough)</td>' in waits
     assert ("nominated node</th>" in waits, ">reason</th>" in waits, ">reason</th>" in all_of_them) == (
         False,
         True,
