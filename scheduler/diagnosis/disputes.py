@@ -110,8 +110,11 @@ def name_extenders(evidence: Evidence, pod: Pod) -> dict[str, list[str]]:
 
 
 def describe_retry(evidence: Evidence, report: Report) -> str:
+    """Return "" for a foreign reason: a pod that an extender refuses may return without any event."""
     if report.reason == "SchedulerError":
         return "After an error, the pod is retried as soon as its backoff ends."
+    if has_foreign_reason(decode_fit_error(report.message)):
+        return ""
     wait_us = evidence.state.settings.max_unschedulable_us
     wait = age(wait_us) if wait_us % MINUTE_US else count(wait_us // MINUTE_US, "minute")
     return f"The pod is retried on a cluster event, or about {wait} after its last attempt."

@@ -199,3 +199,10 @@ def test_a_simulated_queue_shows_the_retries_ahead_of_a_pod():
     state.handle(Schedule())
     state.handle(ActivatePods(("default/big",)))
     assert describe_wait(state) == "It can get a node now, and waits behind the retries of 1 pod of higher priority."
+
+
+def test_no_time_is_given_for_the_retry_of_a_pod_that_an_extender_refuses(diagnose):
+    findings = diagnose([N1, *list_ahead(1, REFUSED)])
+    assert [finding["next"] for finding in findings.values()] == [
+        "To name it, pass the scheduler's configuration with --config."
+    ]
