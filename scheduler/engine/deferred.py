@@ -6,11 +6,17 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cache, partial
 from importlib import import_module
-from threading import Lock
+from threading import Event, Lock
 from types import SimpleNamespace
 from typing import Any, AnyStr, cast
 
 _lock = Lock()
+_is_deferring = Event()
+
+
+def start_deferring() -> None:
+    """Turn `defer_imports` on, for a short command. A server, or a program that imports Podium, gets no stand-ins."""
+    _is_deferring.set()
 
 
 @contextmanager
@@ -19,6 +25,9 @@ def defer_imports(namespace: dict[str, Any]) -> Iterator[None]:
 
     A stand-in can only be called, so a class is good for no more than its constructor and postponed annotations.
     """
+    if not _is_deferring.is_set():
+        yield
+        return
 
     def import_or_defer(*arguments: Any, **options: Any) -> object:
         if len(arguments) < 4 or arguments[1] is not namespace:  # another thread's import

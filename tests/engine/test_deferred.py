@@ -6,8 +6,11 @@ import subprocess
 import sys
 from importlib import import_module
 from pathlib import Path
+from threading import Event
 
 import pytest
+
+from scheduler.engine import deferred
 
 ROOT = Path(__file__).parents[2]
 USERS = [path for path in sorted(ROOT.glob("scheduler/**/*.py")) if "with defer_imports(" in path.read_text()]
@@ -22,12 +25,18 @@ run_command(["podium", *sys.argv[1:]])
 def test_a_module_is_imported_at_the_first_call(tmp_path, monkeypatch):
     (tmp_path / "deferred_sum.py").write_text("def add(first, *, second): return first + second")
     monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setattr(deferred, "_is_deferring", Event())
+    deferred.start_deferring()
     scope = {}
     header = "from scheduler.engine.deferred import defer_imports\nwith defer_imports(globals()):\n"
     exec(f"{header}    from deferred_sum import add\nfrom math import pi", scope)
     assert "deferred_sum" not in sys.modules
     assert (scope["add"](1, second=2), round(scope["pi"])) == (3, 3)
     del sys.modules["deferred_sum"]
+
+
+def test_a_program_that_imports_podium_gets_no_stand_ins():
+    assert inspect.isclass(import_module("scheduler.diagnosis.pods").Conflict)
 
 
 def iterate_evaluated_names(tree):
