@@ -13,6 +13,7 @@ from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run, written
 
 FULL, REFUSED = "0/1 nodes are available: 1 Insufficient cpu.", "0/1 nodes are available: 1 no licence."
+PARTLY_REFUSED = "0/2 nodes are available: 1 no allocation yet, 1 node(s) were unschedulable."
 N1 = node()
 
 
@@ -130,6 +131,7 @@ def test_a_message_that_a_change_has_outdated_does_not_override_the_simulation(d
         (list_ahead(2, age=100), "starved"),
         (list_ahead(5), "no-scheduler"),
         (list_ahead(1, REFUSED), "no-scheduler"),
+        (list_ahead(3, PARTLY_REFUSED), "no-scheduler"),
         (list_ahead(3, REFUSED, schedulerName="other"), "no-scheduler"),
         ([*list_ahead(3, REFUSED), rejected("later", cpu="9", age=100)], "no-scheduler"),
     ],
@@ -201,8 +203,8 @@ def test_a_simulated_queue_shows_the_retries_ahead_of_a_pod():
     assert describe_wait(state) == "It can get a node now, and waits behind the retries of 1 pod of higher priority."
 
 
-def test_no_time_is_given_for_the_retry_of_a_pod_that_an_extender_refuses(diagnose):
-    findings = diagnose([N1, *list_ahead(1, REFUSED)])
-    assert [finding["next"] for finding in findings.values()] == [
-        "To name it, pass the scheduler's configuration with --config."
-    ]
+@pytest.mark.parametrize(("message", "waits"), [(REFUSED, False), (PARTLY_REFUSED, True)])
+def test_a_pod_waits_for_the_flush_only_if_a_plugin_rejects_it_too(diagnose, message, waits):
+    (finding,) = diagnose([N1, *list_ahead(1, message)]).values()
+    assert finding["code"] == "extender"
+    assert ("about 5 minutes" in finding["next"]) == waits
