@@ -50,19 +50,9 @@ def contradicts_simulation(reported: FitError, simulated: FitError, deciding: It
 
 
 def has_foreign_reason(error: FitError) -> bool:
-    """Return whether no built-in filter words a node's reason like that."""
-    return any(_is_foreign(reason) for reason, _ in error.reasons)
-
-
-def _is_foreign(reason: Reason) -> bool:
-    is_unknown = reason.code is ReasonCode.OTHER or " " in reason.resource  # no resource has a space in its name
-    return is_unknown and not _RETIRED_REASON.fullmatch(reason.message)
-
-
-def is_retried_at_once(report: Report) -> bool:
-    """Return whether the pod comes back after its backoff, as after an error, or if only an extender refuses it."""
-    reasons = [reason for reason, _ in decode_fit_error(report.message).reasons]
-    return report.reason == "SchedulerError" or (bool(reasons) and all(map(_is_foreign, reasons)))
+    """Return whether no built-in filter words a node's reason like that. No resource has a space in its name."""
+    reasons = (reason for reason, _ in error.reasons if not _RETIRED_REASON.fullmatch(reason.message))
+    return any(reason.code is ReasonCode.OTHER or " " in reason.resource for reason in reasons)
 
 
 def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str) -> RootCause:
@@ -75,7 +65,7 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
     cause = replace(cause, source="reported", title=f"{owner} is Pending for a reason that the simulation lacks")
     if extenders := name_extenders(evidence, pod):
         hosts = join_words([f"`{host}`" for host in extenders], "or")
-        advice = join_sentences("Read the extender's log. A change inside it is no cluster event.", retry)
+        advice = f"Read the extender's log. A change inside it is no cluster event. {retry}"
         if not is_foreign:
             return replace(cause, text=f"{message} Extender {hosts} may be the cause.", advice=advice)
         managed = list_names(name for names in extenders.values() for name in names)
@@ -90,7 +80,7 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
             cause, code="extender", subject=("Scheduler", "", pod.spec.scheduler_name or "default-scheduler")
         )
         title = "An extender or a plugin that is not simulated refuses pods"
-        return replace(cause, text=message, title=title, advice=join_sentences(step, retry), variant=reading.cause)
+        return replace(cause, text=message, title=title, advice=f"{step} {retry}", variant=reading.cause)
     if sign := _find_stale_cache(report, error):
         remedy = Remedy("Restart kube-scheduler, which rebuilds its cache. If this recurs, install its latest patch")
         return replace(
@@ -122,8 +112,6 @@ def name_extenders(evidence: Evidence, pod: Pod) -> dict[str, list[str]]:
 def describe_retry(evidence: Evidence, report: Report) -> str:
     if report.reason == "SchedulerError":
         return "After an error, the pod is retried as soon as its backoff ends."
-    if is_retried_at_once(report):  # unless the foreign reason is a plugin's
-        return ""
     wait_us = evidence.state.settings.max_unschedulable_us
     wait = age(wait_us) if wait_us % MINUTE_US else count(wait_us // MINUTE_US, "minute")
     return f"The pod is retried on a cluster event, or about {wait} after its last attempt."

@@ -9,7 +9,7 @@ from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause, format_key
 from scheduler.analysis.evidence import REACTION_US, Evidence, find_condition, get_created_us
 from scheduler.analysis.reported import Report, find_binding_us
-from scheduler.diagnosis.disputes import has_foreign_reason, is_retried_at_once, list_reasons
+from scheduler.diagnosis.disputes import has_foreign_reason, list_reasons
 from scheduler.diagnosis.disruptions import list_preemptions
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.pending.conflict import Conflict
@@ -75,7 +75,7 @@ def trace_outdated_report(
     evidence: Evidence, pod: Pod, report: Report, nodes: Collection[str], *, needs_preemption: bool
 ) -> RootCause | None:
     """Return what a pod that fits on `nodes` waits for, if the input shows a change that its report may predate."""
-    if _is_beyond_simulation(report):
+    if _is_retried_freely(report):
         return None
     if needs_preemption and (victims := list_awaited_pods(evidence.state, pod)):
         causes = [evidence.follow(get_key("Pod", victim)) for victim in victims]
@@ -94,7 +94,7 @@ def trace_outdated_report(
 
 def is_report_outdated(evidence: Evidence, pod: Pod, report: Report, conflict: Conflict) -> bool:
     """Return whether a change explains why the report has other reasons than the pod's conflict. No cordon is dated."""
-    if _is_beyond_simulation(report):
+    if _is_retried_freely(report):
         return False
     is_cordoned = conflict.blocker.reason.code is ReasonCode.NODE_UNSCHEDULABLE
     has_leavers = _blames(report, _CROWDING_PLUGINS) and any(
@@ -203,7 +203,7 @@ def trace_starvation(evidence: Evidence, pod: Pod, untried: RootCause) -> RootCa
     key = "starved", pod.spec.scheduler_name, pod.priority
     ahead, last_us, passed_us = evidence.remember(key, lambda: _survey_queue(evidence, pod))
     since_us = (get_created_us(pod) or 0) + _ROUNDING_US
-    is_endless = sum(map(is_retried_at_once, ahead)) * _SLOW_ATTEMPT_US > evidence.state.queue.backoff.max_us
+    is_endless = sum(map(_is_retried_freely, ahead)) * _SLOW_ATTEMPT_US > evidence.state.queue.backoff.max_us
     if passed_us > since_us or not (is_endless or (len(ahead) > 1 and last_us > since_us)):
         return None
     text = (
@@ -231,6 +231,6 @@ def _survey_queue(evidence: Evidence, pod: Pod) -> tuple[list[Report], int, int]
     return ahead, last_us, passed_us
 
 
-def _is_beyond_simulation(report: Report) -> bool:
-    """Return whether it has an error or an extender's refusal, which no change in the input outdates."""
+def _is_retried_freely(report: Report) -> bool:
+    """Return whether no queueing hint holds the pod back, as after an error or an extender's refusal."""
     return report.reason == "SchedulerError" or has_foreign_reason(decode_fit_error(report.message))

@@ -13,7 +13,6 @@ from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run, written
 
 FULL, REFUSED = "0/1 nodes are available: 1 Insufficient cpu.", "0/1 nodes are available: 1 no licence."
-PARTLY_REFUSED = "0/2 nodes are available: 1 no allocation yet, 1 node(s) were unschedulable."
 N1 = node()
 
 
@@ -131,7 +130,6 @@ def test_a_message_that_a_change_has_outdated_does_not_override_the_simulation(d
         (list_ahead(2, age=100), "starved"),
         (list_ahead(5), "no-scheduler"),
         (list_ahead(1, REFUSED), "no-scheduler"),
-        (list_ahead(3, PARTLY_REFUSED), "no-scheduler"),
         (list_ahead(3, REFUSED, schedulerName="other"), "no-scheduler"),
         ([*list_ahead(3, REFUSED), rejected("later", cpu="9", age=100)], "no-scheduler"),
     ],
@@ -201,10 +199,3 @@ def test_a_simulated_queue_shows_the_retries_ahead_of_a_pod():
     state.handle(Schedule())
     state.handle(ActivatePods(("default/big",)))
     assert describe_wait(state) == "It can get a node now, and waits behind the retries of 1 pod of higher priority."
-
-
-@pytest.mark.parametrize(("message", "waits"), [(REFUSED, False), (PARTLY_REFUSED, True)])
-def test_a_pod_waits_for_the_flush_only_if_a_plugin_rejects_it_too(diagnose, message, waits):
-    (finding,) = diagnose([N1, *list_ahead(1, message)]).values()
-    assert finding["code"] == "extender"
-    assert ("about 5 minutes" in finding["next"]) == waits
