@@ -196,7 +196,7 @@ def test_helms_dry_run_is_judged_as_helm_applies_it(plane, capsys, tmp_path, is_
     del web["spec"]["replicas"]
     verdict, output = ask(plane, capsys, upgrade("--dry-run=server --hide-secret", web, secret))
     assert (verdict, "Helm hid them" in output) == ("ok", True), output
-    assert (f"updates default/{name}" in output) is not is_server_side  # a three-way merge resets the replicas
+    assert ("removes 4 pods" in output) is not is_server_side  # a three-way merge resets the replicas
     web["spec"]["zzz"] = 1
     text = upgrade("--dry-run=server", web, secret | {"immutable": True, "zzz": 1})
     assert ask(plane, capsys, text)[0] == ("fails" if is_server_side else "ok")
