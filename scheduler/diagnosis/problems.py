@@ -26,6 +26,7 @@ from scheduler.analysis.workloads import (
     WORKLOAD_KINDS,
     WorkloadSummary,
     find_top_owner,
+    list_pending_pods,
     reports_failure,
     summarize_workloads,
 )
@@ -37,7 +38,6 @@ from scheduler.engine.deferred import defer_imports
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify_manifest
-from scheduler.engine.objects.pods import is_active, is_unassigned
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import find_pod_owners
@@ -135,7 +135,7 @@ class ProblemFinder:
 
     @cached_property
     def _motion(self) -> Motion | None:
-        pending = list(filter(is_active, self.simulation.cluster.select("Pod", is_unassigned)))
+        pending = list_pending_pods(self.simulation)
         return find_motion(self.evidence, self.simulation, pending) if pending else None
 
     def _build_stop(self) -> Callable[[DryRun], bool] | None:

@@ -34,7 +34,6 @@ from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
 from scheduler.engine.volumes.affinity import VolumeAccess
-from scheduler.engine.volumes.claims import claims_of, is_bound, persistent_volume
 from scheduler.engine.volumes.parties import find_binding_parties, name_immediate_class
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.fixes.kubectl import format_kubectl
@@ -147,11 +146,11 @@ def advise_on_absent_class(state: SimulationState, cause: RootCause) -> RootCaus
 def explain_separated_volumes(state: SimulationState, pod: Pod, cause: RootCause) -> RootCause:
     """Add the binding mode to a conflict, if it has put the pod's volumes where no node can access them all."""
     snapshot = state.cluster.peek_snapshot()
-    bound = [use.found for use in claims_of(pod, snapshot) if use.found and is_bound(use.found)]
+    bound = [use.found for use in claims.claims_of(pod, snapshot) if use.found and claims.is_bound(use.found)]
     if len(bound) < 2 or not (classes := sorted({name_immediate_class(snapshot, claim) for claim in bound} - {""})):
         return cause
     access = VolumeAccess(snapshot.columns.all_nodes)
-    volumes = (persistent_volume(snapshot, claim.spec.volume_name or "") for claim in bound)
+    volumes = (claims.persistent_volume(snapshot, claim.spec.volume_name or "") for claim in bound)
     reach = [access.of(volume) for volume in volumes if volume]
     if not all(nodes.any() for nodes in reach) or np.logical_and.reduce(reach).any():
         return cause

@@ -11,15 +11,14 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.ignored_fields import describe_ignored_fields
-from scheduler.analysis.workloads import find_top_owner
+from scheduler.analysis.workloads import list_pending_pods
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import count, join_sentences, join_words, list_some
 from scheduler.engine.objects import Node, decode
-from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.providers import AUTO_MODE, FARGATE, identify_provider
 from scheduler.engine.simulation.driver import Decide
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.families import find_pod_owners
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.values.requests import CPU, node_allocatable
 from scheduler.engine.versions import describe_unsupported
@@ -92,8 +91,7 @@ def run_trial(baseline: Baseline, question: Question, task: Task, decide: Decide
 
 
 def _list_waiting(state: Simulation) -> list[ObjectProblem]:
-    pending = (pod for pod in state.pods.values() if not pod.node_name and is_active(pod))
-    owners = {find_top_owner(state, get_key("Pod", pod)) for pod in pending}
+    owners = find_pod_owners(state, list_pending_pods(state))
     return [ObjectProblem(*owner, "It ends with a Pending pod.") for owner in sorted(owners)]
 
 
