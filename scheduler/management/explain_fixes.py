@@ -42,7 +42,7 @@ class Fixes:
         Raises `Refused` or `PluginError`.
         """
         if self.awaits_node:
-            raise Refused("No fix is needed: room for the pod is on its way.")
+            raise Refused("No fix was simulated: the pod waits for a new node, or for other pods to make room.")
         if self._doubt:
             raise Refused(f"No fix was simulated: {self._doubt}.")
         search = self._searches.get(key) or Search(self.simulation, key)
