@@ -4,13 +4,17 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+import msgspec
+
 from dashboard.kube.completion.conditions import find_condition
 from dashboard.kube.selection import dig, read_event_source
 from scheduler.engine.clock import parse_time
 from scheduler.engine.formatting import age
+from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.nodes import list_roles
+from scheduler.engine.objects.pod_status import format_status
 from scheduler.engine.objects.storage import IS_DEFAULT
-from scheduler.services.projection.columns import ROLE_PREFIX
 
 Cell = Callable[[Manifest], Any]
 NONE, UNKNOWN = "<none>", "<unknown>"
@@ -80,23 +84,7 @@ def _list_statuses(pod: Manifest) -> list[Manifest]:
 
 
 def _format_pod_status(pod: Manifest) -> str:
-    status = pod["status"]
-    if dig(pod, "metadata.deletionTimestamp") and status["phase"] not in ("Succeeded", "Failed"):
-        return "Terminating"
-    if find_condition(pod, "PodScheduled").get("reason") == "SchedulingGated":
-        return "SchedulingGated"
-    initializers = status.get("initContainerStatuses", ())
-    for index, item in enumerate(initializers if status["phase"] == "Pending" else ()):
-        if dig(item, "state.terminated.exitCode") != 0 and not item["ready"]:
-            reason = _read_container_reason(item)
-            is_starting = reason in ("", "PodInitializing", "ContainerCreating")
-            return f"Init:{index}/{len(initializers)}" if is_starting else f"Init:{reason}"
-    reasons = filter(None, map(_read_container_reason, status.get("containerStatuses", ())))
-    return str(next(reasons, status.get("reason") or status["phase"]))
-
-
-def _read_container_reason(container: Manifest) -> str:
-    return str(dig(container, "state.waiting.reason", "") or dig(container, "state.terminated.reason", ""))
+    return format_status(msgspec.convert(pod, Pod))
 
 
 def _count_readiness_gates(pod: Manifest) -> str:
@@ -109,11 +97,8 @@ def _format_node_status(node: Manifest) -> str:
     return f"{readiness},SchedulingDisabled" if dig(node, "spec.unschedulable") else readiness
 
 
-def _list_roles(node: Manifest) -> str:
-    labels = dig(node, "metadata.labels", {})
-    roles = {key.removeprefix(ROLE_PREFIX) for key in labels if key.startswith(ROLE_PREFIX)}
-    roles.add(labels.get("kubernetes.io/role"))
-    return ",".join(sorted(filter(None, roles))) or NONE
+def _format_roles(node: Manifest) -> str:
+    return ",".join(list_roles(dig(node, "metadata.labels", {}))) or NONE
 
 
 def _read_address(kind: str) -> Cell:
@@ -279,7 +264,7 @@ _COLUMNS: dict[str, dict[str, Cell]] = {
     "MutatingWebhookConfiguration": {"Webhooks": _count("webhooks"), **_AGE},
     "Namespace": {"Status": _read("status.phase"), **_AGE},
     "Node": {
-        "Status": _format_node_status, "Roles": _list_roles, **_AGE,
+        "Status": _format_node_status, "Roles": _format_roles, **_AGE,
         "Version": _read("status.nodeInfo.kubeletVersion", ""), "+Internal-IP": _read_address("InternalIP"),
         "+External-IP": _read_address("ExternalIP"), "+OS-Image": _read("status.nodeInfo.osImage", UNKNOWN),
         "+Kernel-Version": _read("status.nodeInfo.kernelVersion", UNKNOWN),

@@ -13,11 +13,11 @@ from dashboard.pods.presenters.requests import break_down_requests
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.schemas import PodBar
 from scheduler.engine.admission.admission import admit_all
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.objects import Node, Pod, decode
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.requests import PODS, host_ports, node_allocatable, pod_requests
+from scheduler.engine.volumes.zones import get_zone
 
 FEW_PODS = 20
 WELL_KNOWN = ("kubernetes.io/", "topology.kubernetes.io/", "node.kubernetes.io/", "failure-domain.beta.kubernetes.io/")
@@ -91,7 +91,7 @@ def build_initial_state(lesson: Lesson) -> tuple[list[Tile], list[Waiting], list
 
 def _build_tile(node: Node, pods: list[Pod], matters: _Matters, bar: PodBar) -> Tile:
     labels = {key: value for key, value in (node.labels or {}).items() if not key.startswith(WELL_KNOWN)}
-    zone = zone_of(node)
+    zone = get_zone(node)
     chips = [f"zone {zone}"] if zone else []
     chips += [f"{key}={value}" for key, value in labels.items()]
     taints = [f"{taint.key}={taint.value or ''}:{taint.effect}".replace("=:", ":") for taint in node.spec.taints or []]

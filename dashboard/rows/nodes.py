@@ -8,7 +8,6 @@ from dashboard.cycles.schemas import RowsView
 from dashboard.rows.bars import Resources, describe_amount, shorten_key
 from dashboard.rows.schemas import NodeRow, PodBar, RowGroup
 from scheduler.engine.cluster.node_info import NodeInfo
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.formatting import count, format_memory
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_controller
@@ -16,6 +15,7 @@ from scheduler.engine.objects.nodes import is_down, list_avoided_controllers
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
 from scheduler.engine.values.taints import format_taint
 from scheduler.engine.versions import Behavior
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.reports.short_names import common_prefix, common_suffix
 
 MAX_UNGROUPED = 24  # nodes
@@ -55,7 +55,7 @@ class Selection(NamedTuple):
 
 
 def sort_by_zone(nodes: Sequence[NodeInfo]) -> list[int]:
-    zones = [zone_of(info.node) if info.node else "" for info in nodes]
+    zones = [get_zone(info.node) if info.node else "" for info in nodes]
     return sorted(range(len(nodes)), key=lambda row: (not zones[row], zones[row], nodes[row].name))
 
 
@@ -68,7 +68,7 @@ def select_first(order: Sequence[int], size: int = LEADING_ROWS) -> Selection:
 def select_rows(nodes: Sequence[NodeInfo], query: RowQuery, select_leading: Callable[[], Selection]) -> Selection:
     """Choose every node of a small cluster, and else those that `query` or `select_leading` asks for."""
     if len(nodes) <= MAX_UNGROUPED:
-        zones = {zone_of(info.node) if info.node else "" for info in nodes}
+        zones = {get_zone(info.node) if info.node else "" for info in nodes}
         where = f" in {len(zones)} zones" if len(zones) > 1 and all(zones) else ""
         return Selection(count(len(nodes), "node") + where, sort_by_zone(nodes))
     if not query.search:
@@ -132,7 +132,7 @@ def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_clas
     node = info.node or Node()
     return {
         "name": info.name,
-        "zone": zone_of(node),
+        "zone": get_zone(node),
         "facts": _list_facts(node, _list_label_keys(pod) if pod else []),
         "flags": list_flags(node) + (["avoid pod"] if is_classic and pod and _is_avoided(node, pod) else []),
         "taints": list(map(format_taint, node.taints)),
@@ -168,7 +168,7 @@ def _list_label_keys(pod: Pod) -> list[str]:
 
 
 def _list_facts(node: Node, keys: Sequence[str]) -> list[str]:
-    zone = zone_of(node)
+    zone = get_zone(node)
     if keys:
         facts = [_format_label(key, node.labels) for key in keys if key in node.labels and shorten_key(key) != "zone"]
         facts.append(zone)

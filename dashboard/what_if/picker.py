@@ -5,11 +5,11 @@ from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 from scheduler.analysis.node_tiles import list_tiles
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.pool_labels import get_pool_name, list_pool_labels
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.reports.node_map import arrange_maps
 
 
@@ -41,7 +41,7 @@ def build_picker(simulation: Simulation, kind: str) -> dict[str, Any]:
         nodes = list_nodes(simulation) if choice.node_field == "selector" else []
         context["map"] = arrange_maps(list_tiles(simulation))[0]
         context["map_selectors"] = {
-            "zones": _find_selectors(nodes, zone_of, _list_zone_labels),
+            "zones": _find_selectors(nodes, get_zone, _list_zone_labels),
             "pools": _find_selectors(nodes, get_pool_name, lambda node: list_pool_labels(node.labels)),
         }
     return context

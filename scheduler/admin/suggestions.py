@@ -10,7 +10,7 @@ from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.volumes.zones import ZONE
+from scheduler.engine.volumes.zones import get_zone
 
 
 class _Suggestion(NamedTuple):
@@ -23,7 +23,7 @@ def list_suggestions(state: SimulationState, namespace: str) -> dict[str, list[_
     """Return the keys of each source that a column's `suggests` can name. Keys with several values come first."""
     nodes = [(node, bool(node.spec.unschedulable)) for node in list_nodes(state)]
     taints = (({(taint.key, taint.value or "") for taint in node.taints}, cordon) for node, cordon in nodes)
-    zones = (([(node.labels[ZONE], "")], cordon) for node, cordon in nodes if node.labels.get(ZONE))
+    zones = (([(zone, "")], cordon) for node, cordon in nodes if (zone := get_zone(node)))
     classes = (item for item in state.objects("PriorityClass") if isinstance(item, PriorityClass))
     return {
         "node": _count_pairs("node", ((node.labels.items(), cordon) for node, cordon in nodes)),

@@ -6,13 +6,13 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from scheduler.analysis.workloads import WorkloadSummary, find_pod_controller
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects import Node, ObjectKey, Pod, PodDisruptionBudget
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.disruption import PodIndex, compute_status, is_ready
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.volumes.zones import get_zone
 
 
 @dataclass(frozen=True)
@@ -63,7 +63,7 @@ class Availability:
 def find_zone(state: SimulationState, node_name: str) -> str:
     """Return the node's zone, or "" if it has none or is not in the state."""
     node = state.cluster.get("Node", "", node_name)
-    return zone_of(node) if isinstance(node, Node) else ""
+    return get_zone(node) if isinstance(node, Node) else ""
 
 
 def assess_availability(state: SimulationState, workload: WorkloadSummary) -> Availability:
@@ -72,11 +72,11 @@ def assess_availability(state: SimulationState, workload: WorkloadSummary) -> Av
     for pod in ready:  # spare replicas of one of an operator's workloads do not make up for another
         parts[find_pod_controller(state, pod)].append(pod)
 
-    def get_zone(pod: Pod) -> str:
+    def find_pod_zone(pod: Pod) -> str:
         return find_zone(state, pod.node_name)
 
-    node, zone = (_find_worst_loss(parts, budgets, locate) for locate in (lambda pod: pod.node_name, get_zone))
-    return Availability(budgets, node, zone, sum(not get_zone(pod) for pod in ready))
+    node, zone = (_find_worst_loss(parts, budgets, locate) for locate in (lambda pod: pod.node_name, find_pod_zone))
+    return Availability(budgets, node, zone, sum(not find_pod_zone(pod) for pod in ready))
 
 
 def _find_budgets(state: SimulationState, pods: list[Pod]) -> list[CoveringBudget]:

@@ -5,7 +5,6 @@ from typing import Literal, get_args
 
 from msgspec import Struct
 
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.formatting import compute_percent
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
@@ -14,6 +13,7 @@ from scheduler.engine.state.node_copies import STARTING
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY
+from scheduler.engine.volumes.zones import get_zone
 
 TileState = Literal[
     "", "not-ready", "cordoned", "problem", "blocked", "lost", "removed", "added", "source", "receiver", "replaced"
@@ -80,7 +80,7 @@ def list_tiles(state: SimulationState, names: Collection[str] | None = None) -> 
         row = columns.row_of[node.name]
         cpu, memory = (compute_percent(used[row], total[row]) for used, total in amounts.values())
         are_bound = [is_node_bound(info.pod) for info in state.cluster.pods_on(node.name)]
-        tile = NodeTile(node.name, zone_of(node), get_pool_name(node), cpu, memory, are_bound.count(False))
+        tile = NodeTile(node.name, get_zone(node), get_pool_name(node), cpu, memory, are_bound.count(False))
         tile.node_bound_pods = are_bound.count(True)
         if is_down(node):
             tile.state, tile.note = "not-ready", "NotReady"

@@ -14,7 +14,7 @@ from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.node_conditions import OUT_OF_SERVICE, UNREADY_TAINTS
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.volumes.zones import ZONE
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.fixes.kubectl import format_kubectl
 
 _TAINTS = ("spec", "taints")
@@ -47,7 +47,7 @@ def suggest_node_remedies(state: SimulationState, node: Node) -> tuple[Remedy, .
     )
     bare = [pod.key for pod in pods if get_controller(pod) is None and not is_node_bound(pod)]
     losses = [f"No controller recreates {list_names(bare)}."] if bare else []
-    place = f" in zone `{zone}`" if (zone := node.labels.get(ZONE)) else ""
+    place = f" in zone `{zone}`" if (zone := get_zone(node)) else ""
     replace = Remedy(
         f"If the machine no longer exists, delete its Node object, which releases its pods, "
         f"and add a node like it{place}",

@@ -9,7 +9,6 @@ from typing import Any
 
 from scheduler.analysis.agreement import select_node
 from scheduler.analysis.preview import preview_filters
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.score_errors import ScoreErrors
@@ -19,6 +18,7 @@ from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Int64Array, Plugin
 from scheduler.engine.framework.reasons import GANG_SCHEDULING, ReasonCode, decode_reason
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.selectors.cycles import CycleRecord
 
 FIRST_SHOWN = PHASES.index("Pop")
@@ -68,7 +68,7 @@ class Attempt:
 
     def zone(self, at: int) -> str:
         """Return the zone of the feasible node at index `at`. It is looked up on demand, as few nodes are displayed."""
-        return zone_of(self.cycle.snapshot.columns.nodes[self.cycle.feasible[at]])
+        return get_zone(self.cycle.snapshot.columns.nodes[self.cycle.feasible[at]])
 
     @cached_property
     def trace(self) -> Trace:

@@ -210,6 +210,6 @@ def test_the_checkpoint_format_rises_with_the_typed_fields():
                 unvisited.append(field.type)
     assert "NodeSpec.unschedulable" in fields
     digest = hashlib.sha256(" ".join(sorted(fields)).encode()).hexdigest()[:12]
-    assert (CHECKPOINT_FORMAT, digest) == (15, "3187724c3be7"), (
+    assert (CHECKPOINT_FORMAT, digest) == (16, "3c2f048fec14"), (
         "Raise CHECKPOINT_FORMAT, unless that one is unreleased."
     )

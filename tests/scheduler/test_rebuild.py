@@ -147,3 +147,14 @@ def test_migrate_fills_a_new_column_of_a_derived_table(model, zone):
     migration.operations = [migrations.AddField(model, "zone", models.TextField())]
     emit_post_migrate_signal(0, False, "default", plan=[(migration, False)])
     assert Node.objects.get().zone == zone
+
+
+def test_a_migration_can_ask_for_a_rebuild_which_one_damaged_log_does_not_stop(caplog):
+    damaged, sound = a_cluster(nodes=1, name="a"), a_cluster(nodes=1, name="b")
+    Event._base_manager.filter(cluster=damaged, kind="ObjectAdded").update(payload={})
+    Node._base_manager.update(zone="")
+    migration = migrations.Migration("next", "scheduler")
+    migration.rebuilds_rows = True
+    emit_post_migrate_signal(0, False, "default", plan=[(migration, False)])
+    assert Node.objects.get(cluster=sound).zone == "zone-0"
+    assert "The rows of a are out of date" in caplog.text

@@ -5,11 +5,11 @@ from typing import Any
 
 from dashboard.cycles.presenters.filters import name_filter
 from dashboard.cycles.schemas import Failure, RefusedNode, RefusedNodes
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.framework import Status
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.pool_labels import INSTANCE_TYPE
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.selectors.attempts import Attempt
 
 
@@ -51,7 +51,7 @@ def list_node_results(made: Attempt) -> list[dict[str, Any]]:
     nodes, totals, refused = cycle.snapshot.columns.nodes, _get_totals(made), made.trace.first_failures
     listed = []
     for row, name in enumerate(made.trace.names):
-        entry: dict[str, Any] = {"node": name, "zone": zone_of(nodes[row]), "verdict": "not_reached"}
+        entry: dict[str, Any] = {"node": name, "zone": get_zone(nodes[row]), "verdict": "not_reached"}
         if row in totals:
             entry["verdict"], entry["total"] = "feasible", totals[row]
         elif row in refused:
@@ -93,7 +93,7 @@ def list_rejected_nodes(
 
 
 def _matches_search(search: str, name: str, node: Node, failures: Sequence[Status]) -> bool:
-    texts = [name, zone_of(node), node.labels.get(INSTANCE_TYPE, "")]
+    texts = [name, get_zone(node), node.labels.get(INSTANCE_TYPE, "")]
     texts += [text for status in failures for text in (status.plugin, *status.reasons)]
     return any(search in text.casefold() for text in texts)
 
@@ -102,7 +102,7 @@ def _present_rejected_node(made: Attempt, row: int, failures: Sequence[Status]) 
     node = made.cycle.snapshot.columns.nodes[row]
     rejected: RefusedNode = {
         "node": made.trace.names[row],
-        "zone": zone_of(node),
+        "zone": get_zone(node),
         "failures": [format_failures(made, row, one) for one in failures],
     }
     if instance_type := node.labels.get(INSTANCE_TYPE):

@@ -2,17 +2,21 @@
 
 import zlib
 
+import msgspec
+
 from dashboard.kube.completion.conditions import build_condition, find_condition
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
+from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.node_conditions import DEFAULT_TOLERATION_SECONDS, UNREADY_TAINTS
-from scheduler.engine.values.quantity import sign
+from scheduler.engine.values.requests import compute_qos_class
 
 JOB_UID_LABELS = ("batch.kubernetes.io/controller-uid", "controller-uid")
 _GATED = "Scheduling is blocked due to non-empty scheduling gates"
-_ENDINGS = {"Succeeded": {"exitCode": 0, "reason": "Completed"}, "Failed": {"exitCode": 1, "reason": "Error"}}
+_COMPLETED = {"exitCode": 0, "reason": "Completed"}
+_UNEXPLAINED_PHASES = ("Failed", "Unknown")  # they do not imply the states of the containers
 
 
 def list_pod_labels(pod: Manifest) -> dict[str, str]:
@@ -31,10 +35,11 @@ def complete_pod(pod: Manifest, moment: Moment) -> None:
     spec.setdefault("preemptionPolicy", "PreemptLowerPriority")
     _add_default_tolerations(spec)
     status.setdefault("phase", "Running" if spec.get("nodeName") else "Pending")
-    status.setdefault("qosClass", _classify_qos(spec))
+    if "qosClass" not in status:
+        status["qosClass"] = compute_qos_class(msgspec.convert(pod, Pod))
     if not spec.get("nodeName"):
         _add_scheduling_failure(pod, moment)
-    elif "containerStatuses" not in status:
+    elif "containerStatuses" not in status and status["phase"] not in _UNEXPLAINED_PHASES:
         _add_kubelet_status(pod, moment)
 
 
@@ -46,18 +51,6 @@ def _add_default_tolerations(spec: Manifest) -> None:
         for key in UNREADY_TAINTS.values()
         if stated.isdisjoint((key, ""))
     ]
-
-
-def _classify_qos(spec: Manifest) -> str:
-    holders = [spec] if spec.get("resources") else [*spec["containers"], *spec.get("initContainers", ())]
-    pairs = [
-        [dig(holder, f"resources.{side}.{name}", "0") for side in ("requests", "limits")]
-        for holder in holders
-        for name in ("cpu", "memory")
-    ]
-    if not any(sign(amount) for pair in pairs for amount in pair):
-        return "BestEffort"
-    return "Guaranteed" if all(request == limit and sign(limit) for request, limit in pairs) else "Burstable"
 
 
 def _get_key(pod: Manifest) -> str:
@@ -78,22 +71,25 @@ def _add_scheduling_failure(pod: Manifest, moment: Moment) -> None:
 
 def _add_kubelet_status(pod: Manifest, moment: Moment) -> None:
     status, readiness = pod["status"], find_condition(pod, "Ready")
-    ending = _ENDINGS.get(status["phase"])
+    ending = _COMPLETED if status["phase"] == "Succeeded" else None
     has_started = bool(ending) or _has_started(pod, readiness, moment)
     is_up = has_started and not ending and readiness.get("status", "True") == "True"
     started = readiness.get("lastTransitionTime") or status.get("startTime", "")
     state: Manifest = {"terminated": ending} if ending else {"running": {"startedAt": started} if started else {}}
+    initializers = pod["spec"].get("initContainers")
     if has_started:
         address = "10.244.{}.{}".format(*zlib.crc32(pod["metadata"].get("uid", "").encode()).to_bytes(4))
         status.setdefault("podIPs", [{"ip": status.setdefault("podIP", address)}])
     else:
-        status["phase"], state = "Pending", {"waiting": {"reason": "ContainerCreating"}}
-    holds = {"Initialized": True, "Ready": is_up, "ContainersReady": is_up, "PodScheduled": True}
+        status["phase"] = "Pending"
+        state = {"waiting": {"reason": "PodInitializing" if initializers else "ContainerCreating"}}
+    is_initialized = has_started or not initializers
+    holds = {"Initialized": is_initialized, "Ready": is_up, "ContainersReady": is_up, "PodScheduled": True}
     derived = {name: build_condition(name, value, since=started) for name, value in holds.items()}
     status["conditions"] = list((derived | {item["type"]: item for item in status.get("conditions", ())}).values())
     status["containerStatuses"] = [_describe_container(item, state, is_up) for item in pod["spec"]["containers"]]
-    if initializers := pod["spec"].get("initContainers"):
-        finished = {"terminated": _ENDINGS["Succeeded"]} if has_started else state
+    if initializers and "initContainerStatuses" not in status:
+        finished = {"terminated": _COMPLETED} if has_started else state
         status["initContainerStatuses"] = [
             _describe_container(item, state if item.get("restartPolicy") == "Always" else finished, has_started)
             for item in initializers

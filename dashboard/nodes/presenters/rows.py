@@ -9,9 +9,9 @@ from numpy.typing import NDArray
 
 from dashboard.common.colours import OwnerStyles
 from scheduler.engine.cluster.node_info import NodeInfo
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.reports.short_names import common_prefix, common_suffix
 from scheduler.store.cache import LRUCache
 
@@ -75,7 +75,7 @@ def _build_facts(node: Node | None, known: Facts | None) -> Facts:
         return known
     taints = node.taints if node else ()
     words = [f"{one.key}{'=' + one.value if one.value else ''}:{one.effect}" for one in taints]
-    return Facts(node, zone_of(node) if node else "", _get_state(node), node is not None and is_down(node), words)
+    return Facts(node, get_zone(node) if node else "", _get_state(node), node is not None and is_down(node), words)
 
 
 def _get_state(node: Node | None) -> State:

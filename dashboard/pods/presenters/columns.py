@@ -5,12 +5,12 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.explain.pending.diagnosis import list_capacities
 from scheduler.engine.explain.pending.nodes import NodeDistances, find_reservations, measure_distances
 from scheduler.engine.framework import Int64Array
 from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.engine.values.requests import PODS
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.selectors.attempts import Attempt
 
 FEASIBLE, REFUSED, NOT_REACHED = 0, 1, 2
@@ -57,7 +57,7 @@ def build_columns(made: Attempt) -> Columns:
     verdicts, totals, near = _compute_verdicts(made, len(of)), _get_totals(made), measure_distances(made.cycle)
     return Columns(
         snapshot.names,
-        [zone_of(node) for node in nodes],
+        [get_zone(node) for node in nodes],
         [node.labels.get(INSTANCE_TYPE, "") for node in nodes],
         verdicts,
         totals,

@@ -216,10 +216,12 @@ class PendingCounts(NamedTuple):
 def count_pending(rows: Any, schedulers: set[str]) -> PendingCounts:
     """Count the Pending pods in `rows` by category. `schedulers` holds the names of the cluster's profiles."""
     queues = count_by_field(rows, "queue")
-    outside = rows.filter(status="Pending", queue="")
-    unplaced = count_by_field(outside.filter(node_name=""), "scheduler_name")
+    unplaced = count_by_field(rows.filter(status="Pending", queue="", node_name=""), "scheduler_name")
     foreign = sum(number for name, number in unplaced.items() if name not in schedulers)
-    return PendingCounts(queues.total() - queues[""], queues[GATED], foreign, outside.count() - unplaced.total())
+    pending = rows.filter(phase="Pending", queue="")
+    starting = count_by_field(pending, "status") - count_by_field(pending.filter(node_name=""), "status")
+    placed = starting.total() - starting["Terminating"]
+    return PendingCounts(queues.total() - queues[""], queues[GATED], foreign, placed)
 
 
 def _load_scheduler_names(cluster: Cluster) -> set[str]:

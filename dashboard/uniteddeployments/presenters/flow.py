@@ -9,12 +9,12 @@ from typing import Any
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
 from dashboard.uniteddeployments.presenters.labels import shorten_names, subset_colour
 from scheduler.analysis.rollout import RolloutPreview
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.engine.workloads.owned import OwnedPod
 
 NODES, SUBSETS = 4, 10  # the most nodes in a lane, and the most subsets with a lane of their own
@@ -57,7 +57,7 @@ def _list_placements(simulation: Simulation, subsets: Sequence[Iterable[str]]) -
     for index, nodes in enumerate(subsets):
         for node in nodes:
             info = simulation.cluster.infos.get(node) if node else None
-            zone = zone_of(info.node) if info is not None and info.node is not None else ""
+            zone = get_zone(info.node) if info is not None and info.node is not None else ""
             if node:
                 node_state = _describe_node(info.node if info is not None else None)
                 found.append(PodPlacement(index, zone or NO_ZONE, node, node_state=node_state))

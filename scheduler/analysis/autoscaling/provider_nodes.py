@@ -19,7 +19,6 @@ from scheduler.engine.autoscalers.cluster_autoscaler.templates import list_templ
 from scheduler.engine.autoscalers.karpenter.labels import is_well_known
 from scheduler.engine.autoscalers.karpenter.ports import list_ports
 from scheduler.engine.autoscalers.presence import is_unavailable
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.framework import Code, Status
 from scheduler.engine.objects import Node, Pod
@@ -30,6 +29,7 @@ from scheduler.engine.objects.providers import Provider, identify_provider
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import is_extended_resource
+from scheduler.engine.volumes.zones import get_zone
 
 _TOPOLOGY_FILTERS = ("PodTopologySpread", "InterPodAffinity")
 _REGION_ZONES = 3
@@ -114,7 +114,7 @@ class ProviderNodes:
         for key in selector.keys() - tolerated - {key for node in nodes for key in node.labels}:
             if not (is_well_known(key) or key.startswith(provider.label_prefixes)):
                 return False
-        has_every_zone = len(set(map(zone_of, nodes))) >= _REGION_ZONES
+        has_every_zone = len(set(map(get_zone, nodes))) >= _REGION_ZONES
         sizeless = replace(pod, spec=replace(pod.spec, containers=(), init_containers=None, resources=None))
         helps = (
             status.plugin not in _TOPOLOGY_FILTERS or (status.code is Code.UNSCHEDULABLE and not has_every_zone)

@@ -35,7 +35,6 @@ from scheduler.engine.plugins.pod_topology_spread import PodTopologySpread
 from scheduler.engine.plugins.pod_topology_spread.constraints import (
     HARD,
     SOFT,
-    ZONE,
     Constraint,
     counted_rows,
     counter_of,
@@ -43,6 +42,7 @@ from scheduler.engine.plugins.pod_topology_spread.constraints import (
 )
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import decode_manifest
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.engine.workloads.daemon_template import pod_template
 
 _MAX_LISTED = 8
@@ -140,10 +140,10 @@ def format_counts(counts: dict[str, int]) -> str:
 def _describe_spread(state: Simulation, pods: list[Pod], by_node: dict[str, int], cycle: Cycle | None) -> Iterator[str]:
     snapshot = state.cluster.peek_snapshot()
     nodes = snapshot.columns.nodes
-    zones = dict.fromkeys(sorted({node.labels[ZONE] for node in nodes if ZONE in node.labels}), 0)
+    zones = dict.fromkeys(sorted(set(map(get_zone, nodes)) - {""}), 0)
     for node in nodes:
-        if ZONE in node.labels:
-            zones[node.labels[ZONE]] += by_node.get(node.name, 0)
+        if zone := get_zone(node):
+            zones[zone] += by_node.get(node.name, 0)
     if len(zones) > 1:
         yield f"Pods by zone: {list_some((f'{number} in `{zone}`' for zone, number in zones.items()), _MAX_LISTED)}."
     if len(pods) < 2 or cycle is None or cycle.error:

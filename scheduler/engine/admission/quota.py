@@ -12,7 +12,7 @@ from scheduler.engine.objects.admission_policies import ResourceQuota, ResourceQ
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.storage import CLASS
 from scheduler.engine.values.quantity import canonical, parse, read_quantities, subtract
-from scheduler.engine.values.requests import add_requests, is_extended_resource
+from scheduler.engine.values.requests import add_requests, compute_qos_class, is_extended_resource
 
 Consumer: TypeAlias = Pod | PersistentVolumeClaim
 _SIDES: tuple[Side, ...] = ("requests", "limits")
@@ -138,8 +138,7 @@ def _matches_scope(scope: ScopeRequirement, consumer: Consumer) -> bool:
         case "Terminating" | "NotTerminating":
             return (consumer.spec.active_deadline_seconds is not None) == (scope.scope_name == "Terminating")
         case "BestEffort" | "NotBestEffort":
-            has_compute = any(parse(sum_resources(consumer, side).get(name)) for side in _SIDES for name in _COMPUTE)
-            return has_compute == (scope.scope_name == "NotBestEffort")
+            return (compute_qos_class(consumer) == "BestEffort") == (scope.scope_name == "BestEffort")
         case "PriorityClass":
             return _matches_value(scope, consumer.spec.priority_class_name)
         case "CrossNamespacePodAffinity":

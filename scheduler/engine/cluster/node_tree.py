@@ -27,7 +27,7 @@ def zone_key(node: Node) -> str:
 
 
 def zone_of(node: Node) -> str:
-    """Return a node's zone label for display, or "" if it has none."""
+    """Return a node's zone as the scheduler reads it, with the beta label first. Pages and answers use `get_zone`."""
     return _first_label(node.labels, _ZONE)
 
 

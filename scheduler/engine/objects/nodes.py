@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 import msgspec
@@ -9,6 +10,8 @@ import msgspec
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 
 PREFER_AVOID_PODS = "scheduler.alpha.kubernetes.io/preferAvoidPods"
+ROLE_PREFIX = "node-role.kubernetes.io/"
+_OLD_ROLE = "kubernetes.io/role"
 
 
 class Taint(Value, frozen=True):
@@ -78,6 +81,13 @@ def get_readiness(node: Node) -> str:
 
 def is_down(node: Node) -> bool:
     return get_readiness(node) != "True"
+
+
+def list_roles(labels: Mapping[str, str]) -> list[str]:
+    """Return the roles that a node's labels give it, as in the ROLES column of `kubectl get nodes`."""
+    roles = {key.removeprefix(ROLE_PREFIX) for key in labels if key.startswith(ROLE_PREFIX)}
+    roles.add(labels.get(_OLD_ROLE, ""))
+    return sorted(roles - {""})
 
 
 def list_avoided_controllers(node: Node) -> list[tuple[str, str]]:

@@ -134,6 +134,7 @@ class ContainerExit(Value, frozen=True):
     reason: Any = None
     finished_at: Any = None
     message: Any = None
+    signal: Any = None
 
 
 class ContainerState(Value, frozen=True):
@@ -149,6 +150,8 @@ class ContainerStatus(Value, frozen=True):
     state: ContainerState | list[Any] | str | int | float | bool | None = None
     last_state: ContainerState | list[Any] | str | int | float | bool | None = None
     restart_count: Any = None
+    ready: Any = None
+    started: Any = None
 
 
 class PodStatus(Value, frozen=True):

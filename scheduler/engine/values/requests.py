@@ -11,6 +11,7 @@ from functools import lru_cache
 from typing import NamedTuple, TypeAlias
 
 from scheduler.engine.objects import Container, ContainerStatus, Node, Pod, Quantity, ResourceList
+from scheduler.engine.objects.pods import ResourceRequirements
 from scheduler.engine.values import quantity, syntax
 from scheduler.engine.values.quantity import read_quantities
 
@@ -208,6 +209,27 @@ def _sum_requests(shape: _Shape, missing: Mapping[str, Quantity]) -> ResourceLis
     )
     total.update((name, amount) for name, amount in shape.pod_level if is_pod_level_resource(name))
     return add_requests(total, dict(shape.overhead))
+
+
+def compute_qos_class(pod: Pod) -> str:
+    """Return Guaranteed, Burstable or BestEffort, from the spec of a pod that has its default requests.
+
+    Source: v1.34.3 pkg/apis/core/v1/helper/qos.
+    """
+    spec = pod.spec
+    if spec.resources is not None:
+        stated = [spec.resources]
+    else:
+        containers = (*(spec.containers or ()), *(spec.init_containers or ()))
+        stated = [container.resources or ResourceRequirements() for container in containers]
+    amounts = [
+        (quantity.parse((resources.requests or {}).get(name)), quantity.parse((resources.limits or {}).get(name)))
+        for resources in stated
+        for name in (CPU, MEMORY)
+    ]
+    if not any(request or limit for request, limit in amounts):
+        return "BestEffort"
+    return "Guaranteed" if all(0 < limit == request for request, limit in amounts) else "Burstable"
 
 
 def node_allocatable(node: Node) -> Mapping[str, int]:

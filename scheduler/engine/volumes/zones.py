@@ -1,4 +1,4 @@
-"""Reads zones and regions from the labels of PersistentVolumes.
+"""Reads zones and regions from the labels of nodes and PersistentVolumes.
 
 Source: v1.34.1 plugins/volumezone and cloud-provider volume helpers.
 """
@@ -29,4 +29,5 @@ def topology(volume: PersistentVolume) -> list[tuple[str, frozenset[str]]]:
 
 
 def get_zone(node: Node) -> str:
+    """Return a node's zone from the current label, or else from the beta label, or ""."""
     return node.labels.get(ZONE) or node.labels.get(OLD_ZONE) or ""

@@ -80,7 +80,7 @@ PLAIN = _words("""
     completionMode deletionGracePeriodSeconds timeAdded restartCount exitCode finishedAt qosClass attached
     averageUtilization desiredReplicas lastPodEventTime unschedulableLastSeconds gracePeriodSeconds
     privileged allowPrivilegeEscalation runAsNonRoot runAsUser procMount hostProcess hostPID hostIPC
-    whenDeleted whenScaled persistentVolumeReclaimPolicy
+    whenDeleted whenScaled persistentVolumeReclaimPolicy ready started signal
 """)
 """Fields that are copied unchanged, because they hold numbers, timestamps or Kubernetes enum values."""
 

@@ -5,15 +5,14 @@ from typing import Any
 from scheduler.engine import objects
 from scheduler.engine.clock import parse_time
 from scheduler.engine.objects.base import get_controller
-from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.nodes import is_down, list_roles
+from scheduler.engine.objects.pod_status import format_status, get_phase
 from scheduler.engine.values import quantity
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import format_taint
+from scheduler.engine.volumes.zones import get_zone
 
-ZONE_LABELS = ("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone")
-ROLE_PREFIX = "node-role.kubernetes.io/"
 OWNER_LENGTH = 320
-FINISHED = {"Succeeded": "Completed", "Failed": "Failed"}
 
 
 def created_us(metadata: objects.ObjectMeta, otherwise: int) -> int:
@@ -34,10 +33,10 @@ def taint_text(taints: list[objects.Taint]) -> str:
 
 def build_node_columns(node: objects.Node, manifest: dict[str, Any]) -> dict[str, Any]:
     """Return the column values of a node's row. CPU is in millicores and memory in bytes."""
-    labels, allocatable = node.labels, node.allocatable
+    allocatable = node.allocatable
     return {
-        "zone": next((labels[key] for key in ZONE_LABELS if labels.get(key)), ""),
-        "roles": ",".join(sorted(key.removeprefix(ROLE_PREFIX) for key in labels if key.startswith(ROLE_PREFIX))),
+        "zone": get_zone(node),
+        "roles": ",".join(list_roles(node.labels)),
         "version": kubelet_version(manifest),
         "ready": not is_down(node),
         "unschedulable": bool(node.spec.unschedulable),
@@ -71,29 +70,12 @@ def build_pod_columns(pod: objects.Pod) -> dict[str, Any]:
 
 def build_scheduling_columns(pod: objects.Pod) -> dict[str, Any]:
     """Return the pod's columns that scheduling changes: node, nominated node, phase and status."""
-    phase = phase_of(pod)
     return {
         "node_name": pod.node_name,
         "nominated_node_name": pod.nominated_node_name,
-        "phase": phase,
-        "status": status_of(pod, phase),
+        "phase": get_phase(pod),
+        "status": format_status(pod),
     }
-
-
-def phase_of(pod: objects.Pod) -> str:
-    """Return the pod's phase. If its manifest has none, a bound pod counts as Running, as no kubelet is simulated."""
-    return (pod.status.phase if pod.status else None) or ("Running" if pod.node_name else "Pending")
-
-
-def status_of(pod: objects.Pod, phase: str) -> str:
-    """Return the pod's STATUS as `kubectl get pods` would show it, without the container
-    states that a kubelet reports.
-    """
-    if pod.is_terminating:
-        return "Terminating"
-    if pod.spec.scheduling_gates and not pod.node_name:
-        return "SchedulingGated"
-    return FINISHED.get(phase, phase)
 
 
 def owner_of(metadata: objects.ObjectMeta) -> str:

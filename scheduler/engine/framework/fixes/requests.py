@@ -12,7 +12,14 @@ from scheduler.engine.framework.fixes.change import Path, Put
 from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.engine.objects import Container, Pod, ResourceRequirements
 from scheduler.engine.values import quantity
-from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, is_pod_level_resource, pod_requests
+from scheduler.engine.values.requests import (
+    CPU,
+    EPHEMERAL_STORAGE,
+    MEMORY,
+    compute_qos_class,
+    is_pod_level_resource,
+    pod_requests,
+)
 
 _MEBI = 2**20
 
@@ -108,13 +115,7 @@ def list_containers(pod: Pod) -> list[tuple[Path, Container]]:
 
 def is_guaranteed(pod: Pod) -> bool:
     """Return whether the pod's QoS class is Guaranteed."""
-    stated = [pod.spec.resources] if pod.spec.resources else [item.resources for _, item in list_containers(pod)]
-    sides = [(resources.requests or {}, resources.limits or {}) if resources else ({}, {}) for resources in stated]
-    return all(
-        0 < amount_of(limits.get(name), name) == amount_of(requests.get(name), name)
-        for requests, limits in sides
-        for name in (CPU, MEMORY)
-    )
+    return compute_qos_class(pod) == "Guaranteed"
 
 
 def get_request(container: Container, resource: str) -> int:

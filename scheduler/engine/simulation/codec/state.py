@@ -25,10 +25,10 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 15
+CHECKPOINT_FORMAT = 16
 """The version of the checkpoint format.
 
-Formats 4, 5, 11, 12, 13 and 14 have the same layout with fewer fields, so the store replays the log instead.
+Formats 4, 5 and 11 to 15 have the same layout with fewer fields, so the store replays the log instead.
 """
 
 
@@ -156,7 +156,7 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
 
 def restore(data: Checkpoint) -> Simulation:
     """Rebuild a simulation from a checkpoint. Raises ValueError for an unsupported format."""
-    if data.format not in (4, 5, 11, 12, 13, 14, CHECKPOINT_FORMAT):
+    if data.format not in (4, 5, 11, 12, 13, 14, 15, CHECKPOINT_FORMAT):
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us

@@ -17,7 +17,7 @@ from scheduler.engine.objects import Node, PersistentVolume
 from scheduler.engine.volumes.affinity import get_required_affinity, list_hosts, list_lost_hosts
 from scheduler.engine.volumes.claims import claims_of, persistent_volume
 from scheduler.engine.volumes.fixes.claims import replace_with_empty_claim, seems_unused
-from scheduler.engine.volumes.zones import OLD_REGION, OLD_ZONE, REGION, RENAMED, ZONE, topology, zones
+from scheduler.engine.volumes.zones import OLD_REGION, OLD_ZONE, REGION, RENAMED, ZONE, get_zone, topology, zones
 
 VOLUME_TOPOLOGY_PLUGINS = ("VolumeBinding", "VolumeZone")
 _TOPOLOGY_LABELS = (OLD_ZONE, OLD_REGION, ZONE, REGION)
@@ -152,10 +152,8 @@ def _suggest_new_node(cycle: CycleContext, node: Node, away: list[PersistentVolu
 
 
 def _suggest_restoring_volumes(node: Node, away: list[PersistentVolume]) -> Iterator[Fix]:
-    zone, is_local = (
-        node.labels.get(ZONE) or node.labels.get(OLD_ZONE),
-        any(map(list_hosts, away)),
-    )
+    zone = get_zone(node)
+    is_local = any(map(list_hosts, away))
     if not zone and not is_local:
         return
     edits: list[Edit] = [Patch(("PersistentVolume", "", one.name), tuple(_move_volume(one, node))) for one in away]

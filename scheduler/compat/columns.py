@@ -1,0 +1,12 @@
+"""Earlier names for the values of a pod's and a node's row."""
+
+from scheduler.engine.objects import Pod
+from scheduler.engine.objects.pod_status import format_status
+from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
+
+ZONE_LABELS = (ZONE, OLD_ZONE)
+FINISHED = {"Succeeded": "Completed", "Failed": "Failed"}
+
+
+def status_of(pod: Pod, phase: str) -> str:
+    return format_status(pod)
