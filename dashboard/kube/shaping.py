@@ -9,6 +9,7 @@ from dashboard.kube.schema import Field, Struct, find_struct
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.validation.equivalence import list_defaults
+from scheduler.engine.values.defaults import fill_spec_defaults
 from scheduler.engine.values.quantity import string_form
 
 _PYTHON_TYPES: dict[str, tuple[type, ...]] = {
@@ -20,37 +21,23 @@ _PYTHON_TYPES: dict[str, tuple[type, ...]] = {
     "": (dict,),
 }
 _ZEROS = {"string": "", "bool": False, "int32": 0, "int64": 0, "amount": 0, "quantity": "0"}
-_ROLLING = {"type": "RollingUpdate"}
 _DEFAULTS: dict[str, Manifest] = {
-    "CronJobSpec": {
-        "concurrencyPolicy": "Allow", "suspend": False, "successfulJobsHistoryLimit": 3, "failedJobsHistoryLimit": 1,
-    },
-    "DaemonSetSpec": {"revisionHistoryLimit": 10},
-    "DaemonSetUpdateStrategy": _ROLLING,
-    "DeploymentSpec": {"replicas": 1, "revisionHistoryLimit": 10, "progressDeadlineSeconds": 600},
-    "DeploymentStrategy": _ROLLING,
-    "HorizontalPodAutoscalerSpec": {"minReplicas": 1},
-    "NamespaceSpec": {"finalizers": ["kubernetes"]},
     "NamespaceStatus": {"phase": "Active"},
     "PodSpec": {"securityContext": {}},
     "PriorityClass": {"preemptionPolicy": "PreemptLowerPriority"},
-    "ReplicaSetSpec": {"replicas": 1},
-    "ReplicationControllerSpec": {"replicas": 1},
-    "RollingUpdateDaemonSet": {"maxSurge": 0, "maxUnavailable": 1},
-    "RollingUpdateDeployment": {"maxSurge": "25%", "maxUnavailable": "25%"},
-    "RollingUpdateStatefulSetStrategy": {"partition": 0},
-    "ServiceSpec": {"type": "ClusterIP", "sessionAffinity": "None"},
-    "StatefulSetPersistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain", "whenScaled": "Retain"},
-    "StatefulSetSpec": {"replicas": 1, "revisionHistoryLimit": 10, "persistentVolumeClaimRetentionPolicy": {}},
-    "StatefulSetUpdateStrategy": _ROLLING,
-}  # fmt: skip
-"""Those that `list_defaults` lacks, by struct."""
+}
+"""Those that `fill_spec_defaults` and `list_defaults` lack, by struct."""
 
 
 def shape_manifest(manifest: Manifest) -> Manifest:
     """Return a copy. It lacks the values of a wrong type, which a lenient import may have stored."""
     struct = find_struct(manifest["apiVersion"], manifest["kind"])
-    return _shape_struct(manifest, struct, "") if struct else deepcopy(manifest)
+    if struct is None:
+        return deepcopy(manifest)
+    shaped = _shape_struct(manifest, struct, "")
+    if "spec" in struct.by_name:
+        shaped["spec"] = fill_spec_defaults(manifest["kind"], shaped["spec"])
+    return shaped
 
 
 def has_type(value: Any, member: Field) -> bool:
@@ -61,10 +48,9 @@ def has_type(value: Any, member: Field) -> bool:
 def _shape_struct(value: Manifest, struct: Struct, field_name: str) -> Manifest:
     implied = {name: default for name, default in list_defaults(value, field_name).items() if default}
     given = {name: default for name, default in implied.items() if name in struct.by_name}
+    given.pop("completionMode", None)  # a CronJob's template does not get it, and a Job gets it with its other defaults
     given |= _DEFAULTS.get(struct.name, {})
     given |= {name: content for name, content in value.items() if content is not None}
-    if given.get("type") == "RollingUpdate" and "rollingUpdate" in struct.by_name:
-        given.setdefault("rollingUpdate", {})
     shaped = {}
     for name, content in given.items():
         member = struct.by_name.get(name)

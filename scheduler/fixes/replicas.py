@@ -18,6 +18,7 @@ from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.plugins.node_resources_fit.fixes import suggest_requests
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.values.defaults import DEFAULT_ROLLING_UPDATES
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
 from scheduler.fixes.execution import get_daemon_node
 from scheduler.fixes.patches import get_path
@@ -57,7 +58,8 @@ def change_strategy(state: Simulation, key: ObjectKey, *, is_own: bool = False, 
     path = (*strategy, "rollingUpdate", "maxUnavailable")
     needed = 1
     for summary in deployments:
-        allowed = resolve_int_or_percent(get_path(manifest, path), summary.desired, up=False, absent="25%")
+        default = DEFAULT_ROLLING_UPDATES["Deployment"]["maxUnavailable"]
+        allowed = resolve_int_or_percent(get_path(manifest, path), summary.desired, up=False, absent=default)
         needed = max(needed, allowed + 1, 0 if by_one else summary.desired - summary.ready + 1)
     title = f"Set maxUnavailable of {key[0]} `{key[2]}` to **{needed}**"
     outage = "No replica is available during a rollout."

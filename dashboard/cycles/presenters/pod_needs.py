@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dashboard.cycles.schemas import PodNeed
 from scheduler.engine.formatting import format_compared
 from scheduler.engine.objects import LabelSelectorRequirement, NodeSelectorTerm, Pod, PodAffinityTerm
+from scheduler.engine.values.defaults import DEFAULT_TOLERATED_KEYS, DEFAULT_TOLERATION_SECONDS
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import format_condition
 
@@ -13,8 +14,7 @@ _Needs = Iterator[tuple[str, str]]
 _STANDARD_PREFIX = re.compile(r"^(topology\.|node\.|failure-domain\.beta\.)?kubernetes\.io/")
 _LABELS = ("requests", "priority", "requires", "host port", "volume", "device claim", "prefers", "tolerates")
 _FORMS = {"In": "{}={}", "NotIn": "{}≠{}", "Exists": "{}", "DoesNotExist": "no {}", "Gt": "{}>{}", "Lt": "{}<{}"}
-# The API server gives these tolerations to every pod.
-_DEFAULT_TOLERATIONS = {(f"node.kubernetes.io/{name}", "NoExecute", 300) for name in ("not-ready", "unreachable")}
+_DEFAULT_TOLERATIONS = {(key, "NoExecute", DEFAULT_TOLERATION_SECONDS) for key in DEFAULT_TOLERATED_KEYS}
 
 
 def list_pod_needs(pod: Pod) -> list[PodNeed]:

@@ -33,7 +33,6 @@ def complete_service(service: Manifest, moment: Moment) -> None:
         spec.setdefault("clusterIPs", [spec.setdefault("clusterIP", "10.96.{}.{}".format(*checksum.to_bytes(4)))])
         spec |= {"ipFamilies": ["IPv4"], "ipFamilyPolicy": "SingleStack", "internalTrafficPolicy": "Cluster"} | spec
     for port in spec.get("ports", ()):
-        port.setdefault("targetPort", port["port"])
         if spec["type"] in ("NodePort", "LoadBalancer"):
             port.setdefault("nodePort", _NODE_PORTS[(checksum + port["port"]) % len(_NODE_PORTS)])
 

@@ -10,7 +10,7 @@ from dashboard.kube.selection import dig
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.node_conditions import DEFAULT_TOLERATION_SECONDS, UNREADY_TAINTS
+from scheduler.engine.values.defaults import add_default_tolerations
 from scheduler.engine.values.requests import compute_qos_class
 
 JOB_UID_LABELS = ("batch.kubernetes.io/controller-uid", "controller-uid")
@@ -31,9 +31,8 @@ def complete_pod(pod: Manifest, moment: Moment) -> None:
     spec, status = pod["spec"], pod["status"]
     if labels := list_pod_labels(pod):
         pod["metadata"]["labels"] = labels
-    spec.setdefault("enableServiceLinks", True)
     spec.setdefault("preemptionPolicy", "PreemptLowerPriority")
-    _add_default_tolerations(spec)
+    add_default_tolerations(spec)
     status.setdefault("phase", "Running" if spec.get("nodeName") else "Pending")
     if "qosClass" not in status:
         status["qosClass"] = compute_qos_class(msgspec.convert(pod, Pod))
@@ -41,16 +40,6 @@ def complete_pod(pod: Manifest, moment: Moment) -> None:
         _add_scheduling_failure(pod, moment)
     elif "containerStatuses" not in status and status["phase"] not in _UNEXPLAINED_PHASES:
         _add_kubelet_status(pod, moment)
-
-
-def _add_default_tolerations(spec: Manifest) -> None:
-    tolerations = spec.setdefault("tolerations", [])
-    stated = {item.get("key", "") for item in tolerations if item.get("effect", "NoExecute") == "NoExecute"}
-    tolerations += [
-        {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": DEFAULT_TOLERATION_SECONDS}
-        for key in UNREADY_TAINTS.values()
-        if stated.isdisjoint((key, ""))
-    ]
 
 
 def _get_key(pod: Manifest) -> str:

@@ -16,7 +16,6 @@ from scheduler.engine.workloads.deployment import resolve_rollout_limits
 from scheduler.selectors.revisions import complete_controller_revision
 
 _OWN_ANNOTATIONS = ("deployment.kubernetes.io/", "kubectl.kubernetes.io/", "kubernetes.io/change-cause", "podium.dev/")
-_JOB_DEFAULTS = {"parallelism": 1, "backoffLimit": 6, "suspend": False, "manualSelector": False}
 _COMPLETED = "CompletionsReached", "Reached expected number of succeeded pods"
 
 
@@ -83,9 +82,6 @@ def complete_deployment(workload: Manifest, moment: Moment) -> None:
 
 def complete_job(job: Manifest, moment: Moment) -> None:
     metadata, spec, status = job["metadata"], job["spec"], job["status"]
-    if "parallelism" not in spec:
-        spec.setdefault("completions", 1)
-    spec |= _JOB_DEFAULTS | spec
     if "selector" not in spec and "uid" in metadata:
         labels = dict.fromkeys(JOB_UID_LABELS, metadata["uid"]) | dict.fromkeys(JOB_NAME_LABELS, metadata["name"])
         spec["selector"] = {"matchLabels": {JOB_UID_LABELS[0]: metadata["uid"]}}

@@ -13,6 +13,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.validation.equivalence import FREE_MAPS, QUANTITY_MAPS, list_defaults
+from scheduler.engine.values.defaults import add_default_tolerations, fill_absent_fields, fill_spec_defaults
 from scheduler.engine.values.quantity import canonical_form, parse, read
 
 UNSURE = "\0unsure"
@@ -47,49 +48,23 @@ def _mark_unsure(names: str) -> Manifest:
 
 
 _SPECS: dict[str, Manifest] = {
-    "Pod": {
-        "serviceAccountName": "default",
-        "enableServiceLinks": True,
-        **_mark_unsure("priority preemptionPolicy imagePullSecrets"),
-    },
-    "Deployment": {"replicas": 1, "revisionHistoryLimit": 10, "progressDeadlineSeconds": 600},
-    "ReplicaSet": {"replicas": 1},
-    "DaemonSet": {"revisionHistoryLimit": 10},
-    "StatefulSet": {
-        "replicas": 1,
-        "revisionHistoryLimit": 10,
-        "podManagementPolicy": "OrderedReady",
-        "serviceName": "",
-        "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain", "whenScaled": "Retain"},
-    },
+    **{kind: {} for kind in ("CronJob", "DaemonSet", "Deployment", "PodDisruptionBudget", "ReplicaSet")},
+    "Pod": {"serviceAccountName": "default", **_mark_unsure("priority preemptionPolicy imagePullSecrets")},
+    "StatefulSet": {"serviceName": ""},
     "Job": {
-        "parallelism": 1,
-        "suspend": False,
-        "completionMode": "NonIndexed",
         "template": {"metadata": {"labels": {UNSURE: UNSURE}}},
-        **_mark_unsure("completions backoffLimit selector manualSelector podReplacementPolicy"),
-    },
-    "CronJob": {
-        "concurrencyPolicy": "Allow",
-        "suspend": False,
-        "successfulJobsHistoryLimit": 3,
-        "failedJobsHistoryLimit": 1,
+        **_mark_unsure("selector manualSelector podReplacementPolicy"),
     },
     "Service": {
-        "type": "ClusterIP",
-        "sessionAffinity": "None",
         **_mark_unsure("clusterIP clusterIPs ipFamilies ipFamilyPolicy sessionAffinityConfig healthCheckNodePort"),
         **_mark_unsure("internalTrafficPolicy externalTrafficPolicy allocateLoadBalancerNodePorts"),
     },
-    "PersistentVolumeClaim": {"volumeMode": "Filesystem", **_mark_unsure("storageClassName dataSource dataSourceRef")},
-    "PodDisruptionBudget": {},
+    "PersistentVolumeClaim": _mark_unsure("storageClassName dataSource dataSourceRef"),
 }
-"""The defaults of each kind's spec. Of any other kind, what is absent or empty outside the metadata is unsure."""
-_STRATEGIES = {
-    "Deployment": ("strategy", {"maxSurge": "25%", "maxUnavailable": "25%"}),
-    "DaemonSet": ("updateStrategy", {"maxSurge": 0, "maxUnavailable": 1}),
-    "StatefulSet": ("updateStrategy", {"partition": 0, "maxUnavailable": UNSURE}),
-}
+"""What each kind's spec gets before its defaults, because that depends on the server or is no default.
+
+Of any other kind, what is absent or empty outside the metadata is unsure.
+"""
 _TOKEN_PREFIX = "kube-api-access-"
 _TOKEN_MOUNT = {"name": UNSURE, "readOnly": True, "mountPath": "/var/run/secrets/kubernetes.io/serviceaccount"}
 
@@ -107,18 +82,13 @@ def decode_object(manifest: Manifest, *, is_new: bool) -> Manifest:
     )
     if kind not in _SPECS or "." in given["apiVersion"]:
         return {**_open_maps(given), "metadata": metadata, "status": UNSURE}
-    spec = _fill(_decode(given.get("spec", {}), "spec", kind), _SPECS[kind])
-    if kind in _STRATEGIES:
-        name, rolling = _STRATEGIES[kind]
-        is_left = kind == "StatefulSet" and spec.get(name, {}).keys() == {"type"}
-        if spec.setdefault(name, {}).setdefault("type", "RollingUpdate") == "RollingUpdate" and not is_left:
-            spec[name] = _fill(spec[name], {"rollingUpdate": rolling})
-    if kind == "Service":
-        spec |= (
-            {"ports": [{"targetPort": port.get("port"), "nodePort": UNSURE} | port for port in spec["ports"]]}
-            if "ports" in spec
-            else {}
-        )
+    stated = _decode(given.get("spec", {}), "spec", kind)
+    spec = fill_spec_defaults(kind, fill_absent_fields(stated, _SPECS[kind]))
+    if kind == "StatefulSet" and "rollingUpdate" in spec["updateStrategy"]:
+        spec["updateStrategy"]["rollingUpdate"].setdefault("maxUnavailable", UNSURE)  # it has a feature gate
+    elif kind == "Service":
+        for port in spec.get("ports", ()):
+            port.setdefault("nodePort", UNSURE)
     elif kind == "Pod":
         _admit_pod(spec)
     if is_new and given["apiVersion"] != "v1":
@@ -148,17 +118,11 @@ def _decode(value: Any, field: str, parent: str) -> Any:
     has_none = parent == "sources" and field != "serviceAccountToken"
     has_none |= (field == "volumes" and len(struct) > 1) or (field == "spec" and "containers" not in struct)
     defaults = {} if has_none else {key: item for key, item in list_defaults(struct, field).items() if item != 0}
-    return _fill(struct, defaults | _STRUCTS.get(field, {}))
+    return fill_absent_fields(struct, defaults | _STRUCTS.get(field, {}))
 
 
 def _is_map(field: str, parent: str) -> bool:
     return (field in FREE_MAPS and parent != "dnsConfig") or (field, parent) == ("selector", "Service")
-
-
-def _fill(struct: Any, defaults: Any) -> Any:
-    if not (isinstance(struct, dict) and isinstance(defaults, dict)):
-        return struct
-    return struct | {key: _fill(struct.get(key, default), default) for key, default in defaults.items()}
 
 
 def _spell_quantity(amount: Any) -> str:
@@ -187,10 +151,7 @@ def _admit_pod(spec: Manifest) -> None:
     spec["serviceAccount"], has_token = spec["serviceAccountName"], spec.get("automountServiceAccountToken", True)
     if any(volume.get("name", "").startswith(_TOKEN_PREFIX) for volume in spec.get("volumes", ())):
         has_token = False  # a real API server has added it already
-    for name in ("not-ready", "unreachable"):
-        key, given = f"node.kubernetes.io/{name}", spec.setdefault("tolerations", [])
-        if not any(found.get("key", key) == key and found.get("effect", "NoExecute") == "NoExecute" for found in given):
-            given.append({"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300})
+    add_default_tolerations(spec)
     if has_token:
         spec.setdefault("volumes", []).append({"name": UNSURE, "projected": {UNSURE: UNSURE}})
     for container in (*spec.get("containers", ()), *spec.get("initContainers", ())):

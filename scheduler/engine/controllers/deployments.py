@@ -23,6 +23,7 @@ from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.values.defaults import DEFAULT_HISTORY_LIMIT
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.workloads.deployment import ReplicaSetState, plan_replica_set_sizes, resolve_rollout_limits
 from scheduler.engine.workloads.owned import OwnedPods
@@ -33,7 +34,6 @@ DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION = (
     "deployment.kubernetes.io/max-replicas",
 )
 REVISION = "deployment.kubernetes.io/revision"
-DEFAULT_HISTORY_LIMIT = 10
 
 
 def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workload) -> int:

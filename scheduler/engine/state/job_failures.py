@@ -10,6 +10,7 @@ from scheduler.engine.objects.pods import DELETION_CAUSE
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.defaults import get_default_backoff_limit
 from scheduler.engine.values.integers import parse_whole_number
 
 JOB_BACKOFF = "podium.dev/backoff"
@@ -79,7 +80,7 @@ def _judge_loss(job: Workload, ruling: _Ruling, lost_pods: int) -> str:
         assumption = f", assuming exit code {_EXIT_CODE}" if ruling.reads_exit_code else ""
         return f"Its podFailurePolicy fails the Job when a pod is disrupted{assumption}."
     is_per_index = job.spec.backoff_limit_per_index is not None
-    limit = read_field(job.spec.backoff_limit, int, 2**31 - 1 if is_per_index else 6)
+    limit = read_field(job.spec.backoff_limit, int, get_default_backoff_limit(is_per_index=is_per_index))
     if _count_failures(job) + lost_pods > limit:
         return f"Lost pods count as failures, so the Job exceeds its backoffLimit of {limit} and fails."
     return ""

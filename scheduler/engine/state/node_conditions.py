@@ -9,6 +9,7 @@ from collections.abc import Container, Iterable
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node, Pod, Taint
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.values.defaults import DEFAULT_TOLERATION_SECONDS
 from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, UNSCHEDULABLE_TAINT, tolerates
 from scheduler.engine.volumes.zones import OLD_REGION, REGION, get_zone
 
@@ -16,7 +17,6 @@ UNREACHABLE = "node.kubernetes.io/unreachable"
 OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
 UNREADY_TAINTS = {"False": "node.kubernetes.io/not-ready", "Unknown": UNREACHABLE}
 """The key of a node's taints, by the status of its Ready condition."""
-DEFAULT_TOLERATION_SECONDS = 300  # added by admission to pods that state none
 NODE_SECONDS, SLOW_NODE_SECONDS = 10, 100  # --node-eviction-rate and --secondary-node-eviction-rate, inverted
 UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --large-cluster-size-threshold
 _EXCLUDED = "node.kubernetes.io/exclude-disruption"

@@ -13,15 +13,13 @@ from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.uniteddeployment.normalization import normalize_workload_spec
 from scheduler.engine.uniteddeployment.pod_fields import drop_unknown_fields
 from scheduler.engine.validation.equivalence import are_equivalent, normalize_value
+from scheduler.engine.values.defaults import fill_spec_defaults
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 
 CHANGED_VALUES_ANNOTATION = "podium.dev/changed-values"
 """Marks a pod template that has changed, perhaps in values that were dropped from the earlier one."""
 _AMOUNTS = ("maxUnavailable", "maxSurge", "revisionHistoryLimit", "partition")  # pointers, so 0 is a value
-_DEFAULT_BUDGETS: dict[str, Manifest] = {
-    "CloneSet": {"maxUnavailable": "20%", "maxSurge": 0},
-    "Deployment": {"maxUnavailable": "25%", "maxSurge": "25%"},
-}
+_CLONE_SET_BUDGET = {"maxUnavailable": "20%", "maxSurge": 0}
 
 
 def is_same_template(kind: str, stored: Any, new: Any) -> bool:
@@ -63,16 +61,18 @@ def normalize_settings(spec: Manifest) -> Manifest:
 
 def has_same_settings(kind: str, stored: Manifest, new: Manifest) -> bool:
     """Return whether two specs of a subset's workload are equal with their defaults, apart from the pod template."""
-    rolling = {"partition": 0, "podUpdatePolicy": "ReCreate", "maxUnavailable": 1} | _DEFAULT_BUDGETS.get(kind, {})
-    defaults = {
-        "strategy" if kind == "Deployment" else "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": rolling},
-        "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain", "whenScaled": "Retain"},
-        "podManagementPolicy": "OrderedReady",
-        "progressDeadlineSeconds": 600,
-        "replicas": 1,
-        "revisionHistoryLimit": 10,
-    }
+    defaults = _list_default_settings(kind)
     return normalize_settings(merge_patch(defaults, stored)) == normalize_settings(merge_patch(defaults, new))
+
+
+def _list_default_settings(kind: str) -> Manifest:
+    if kind == "Deployment":
+        return fill_spec_defaults(kind, {})
+    rolling: Manifest = {"podUpdatePolicy": "ReCreate", "maxUnavailable": 1}
+    if kind == "CloneSet":
+        rolling |= _CLONE_SET_BUDGET
+    own = {"progressDeadlineSeconds": 600, "updateStrategy": {"rollingUpdate": rolling}}
+    return fill_spec_defaults("StatefulSet", own)
 
 
 def _drop_zero_values(struct: Manifest) -> Manifest:

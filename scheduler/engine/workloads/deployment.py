@@ -10,6 +10,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.values.defaults import DEFAULT_ROLLING_UPDATES
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
 
 
@@ -40,8 +41,11 @@ def resolve_rollout_limits(strategy: dict[str, Any], replicas: int) -> RolloutLi
     if strategy.get("type") == "Recreate":
         return RolloutLimits(0, 0)
     rolling = strategy.get("rollingUpdate") or {}
-    surge = resolve_int_or_percent(rolling.get("maxSurge"), replicas, up=True, absent="25%")
-    unavailable = resolve_int_or_percent(rolling.get("maxUnavailable"), replicas, up=False, absent="25%")
+    defaults = DEFAULT_ROLLING_UPDATES["Deployment"]
+    surge = resolve_int_or_percent(rolling.get("maxSurge"), replicas, up=True, absent=defaults["maxSurge"])
+    unavailable = resolve_int_or_percent(
+        rolling.get("maxUnavailable"), replicas, up=False, absent=defaults["maxUnavailable"]
+    )
     return RolloutLimits(surge, 1 if not surge and not unavailable else min(unavailable, replicas))
 
 

@@ -19,6 +19,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.uniteddeployment.templates import can_update_in_place, is_same_template, normalize_settings
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.values.defaults import DEFAULT_ROLLING_UPDATES
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS, read_in_place_policy
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.dropped_values import (
@@ -38,12 +39,11 @@ from scheduler.what_if.releases.merge import (
 )
 from scheduler.what_if.releases.tools import Tool
 
-_DEFAULT_STRATEGIES = (
-    {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "25%", "maxUnavailable": "25%"}},
-    {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}},
-    {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}},
-    {"type": "RollingUpdate", "rollingUpdate": {"partition": 0, "maxUnavailable": 1}},
-)
+_GATED_ROLLING_UPDATE = {"partition": 0, "maxUnavailable": 1}  # a StatefulSet's, with MaxUnavailableStatefulSet
+_DEFAULT_STRATEGIES: list[Manifest] = [
+    {"type": "RollingUpdate", "rollingUpdate": rolling}
+    for rolling in (*DEFAULT_ROLLING_UPDATES.values(), _GATED_ROLLING_UPDATE)
+]
 
 
 class Guess(StrEnum):
