@@ -59,6 +59,14 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     is_requeued: bool = False
 
 
+class OrphanDependents(_Command, tag="orphan", frozen=True):
+    """Removes the references to an object from what it owns, so that deleting it leaves those."""
+
+    kind: str
+    namespace: str
+    name: str
+
+
 class StopPods(_Command, tag="stop-pods", frozen=True):
     """Removes the pods that wait for the end of their grace period."""
 
@@ -173,6 +181,7 @@ Command: TypeAlias = (
     | StopPods
     | UpdateObject
     | DeleteObject
+    | OrphanDependents
     | InitializeObjects
     | DrainNodes
     | DeleteNodes

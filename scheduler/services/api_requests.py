@@ -4,20 +4,17 @@ from collections.abc import Callable, Sequence
 from copy import deepcopy
 from typing import NamedTuple
 
-import msgspec
-
 from scheduler.engine.admission.pod_resources import default_requests
 from scheduler.engine.admission.rejections import Rejected
-from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteObject, UpdateObject
+from scheduler.engine.commands import OWN_GRACE_PERIOD, DeleteObject, OrphanDependents, UpdateObject
 from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
-from scheduler.engine.objects.base import Manifest, OwnerReference
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi
-from scheduler.engine.state.garbage import list_dependents, names_owner
 from scheduler.engine.state.policies import check_deletion, explain_staying
 from scheduler.engine.state.removal import check_deletable
 from scheduler.manifests.admit import Admission, InvalidObject, kind_of
@@ -132,7 +129,7 @@ def delete_object(
         check_deletion(state, key)
 
         def delete() -> list[Event]:
-            events = _orphan_dependents(state, key) if orphans else []
+            events = state.handle(OrphanDependents(*key)) if orphans else []
             return events + delete_objects(state, [key], grace_seconds)
 
         return manifest, delete
@@ -196,15 +193,3 @@ def _advertise_resources(old: Manifest, new: Manifest) -> Manifest:
     stated = build_merge_patch(before.get("allocatable") or {}, after.get("allocatable") or {})
     extended = {name: amount for name, amount in changes.items() if "/" in name and name not in stated}
     return merge_patch(new, {"status": {"allocatable": extended}}) if extended else new
-
-
-def _orphan_dependents(state: Simulation, key: ObjectKey) -> list[Event]:
-    owner, events = state.cluster.get(*key), list[Event]()
-    assert owner is not None
-    for dependent_key in list_dependents(state, key, owner):
-        manifest = state.get_manifest(dependent_key)
-        references = manifest["metadata"].get("ownerReferences", ())
-        kept = [item for item in references if not names_owner(msgspec.convert(item, OwnerReference), key)]
-        orphan = merge_patch(manifest, {"metadata": {"ownerReferences": kept or None}})
-        events += state.handle(UpdateObject(dependent_key[0], orphan))
-    return events

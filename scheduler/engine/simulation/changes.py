@@ -12,6 +12,7 @@ from scheduler.engine.commands import (
     DeleteObject,
     DrainNodes,
     InitializeObjects,
+    OrphanDependents,
     UpdateObject,
 )
 from scheduler.engine.controllers.initialization import initialize_objects
@@ -28,6 +29,7 @@ from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.nodes import delete_nodes, drain_nodes
+from scheduler.engine.state.removal import orphan_dependents
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import delete, keep_deletion
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
@@ -79,11 +81,16 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
         settle_owner(state, identify(kind, old), old.labels)
 
 
+def _orphan_dependents(state: SimulationState, command: OrphanDependents) -> None:
+    orphan_dependents(state, (command.kind, command.namespace, command.name))
+
+
 OBJECT_HANDLERS: dict[type[Command], Callable[[SimulationState, Any], None]] = {
     AddObject: objects.add,
     CreateObject: create_object,
     UpdateObject: update_object,
     DeleteObject: delete,
+    OrphanDependents: _orphan_dependents,
     ActivatePods: objects.activate,
     InitializeObjects: initialize_objects,
     DrainNodes: drain_nodes,

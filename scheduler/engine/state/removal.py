@@ -128,7 +128,7 @@ def _collect(
         replace_owners(state, key[0], dependent, [owner])
         return []
     if dependent.metadata.finalizers and "orphan" in read_field(dependent.metadata.finalizers, list[str], []):
-        _orphan_dependents(state, key, dependent)
+        orphan_dependents(state, key)
     if isinstance(dependent, Pod):
         if hold and hold(dependent, _OWNER_DELETED, by):
             return []
@@ -138,7 +138,11 @@ def _collect(
     return _remove_one(state, key, dependent, cause, by)
 
 
-def _orphan_dependents(state: SimulationState, key: ObjectKey, owner: KubernetesObject) -> None:
+def orphan_dependents(state: SimulationState, key: ObjectKey) -> None:
+    """Remove the references to an object, if it exists, from what it owns."""
+    owner = state.cluster.get(*key)
+    if owner is None:
+        return
     for dependent_key in list_dependents(state, key, owner):
         if (dependent := state.cluster.get(*dependent_key)) is not None:
             replace_owners(state, dependent_key[0], dependent, [key])

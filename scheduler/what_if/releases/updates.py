@@ -93,7 +93,7 @@ def plan_update(
     if answer and answer.spec is not None:
         new = stored = merge_workload(live, manifest | {"spec": answer.spec}, Ownership(list_fields(live)))
     elif get_kind(key[0]).is_workload:
-        digests = own or (Digests() if _lacks_values(state, live, release) else None)
+        digests = own or (Digests() if _was_redacted_without_digests(state, live, release) else None)
         is_blind = digests is not None and not (digests.key and digests.key == wanted.key)
         if digests is not None:
             old = restore_dropped(old, wanted if is_blind else digests, manifest, wanted)
@@ -174,7 +174,7 @@ def _list_conflicts(old: Manifest, manifest: Manifest, ownership: Ownership | No
     ]
 
 
-def _lacks_values(state: SimulationState, live: Manifest, release: Release) -> bool:
+def _was_redacted_without_digests(state: SimulationState, live: Manifest, release: Release) -> bool:
     """Return whether a workload without digests has lost its sensitive values."""
     is_redacted = state.settings.get_coverage().is_redacted or has_redacted_values(live)
     is_unmarked = release.meets_no_values and MANAGERS_ANNOTATION not in live["metadata"].get("annotations", ())

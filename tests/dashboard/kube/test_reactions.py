@@ -3,14 +3,18 @@
 import pytest
 
 from scheduler.models.edit import Edit
+from scheduler.services import object_create
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.objects import object_delete
+from scheduler.services.reruns import edit_at
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.mirror.feed import Feed
 
 VOLUMES, CLAIMS = "api/v1/persistentvolumes", "api/v1/namespaces/default/persistentvolumeclaims"
+REPLICA_SETS = "apis/apps/v1/namespaces/default/replicasets"
+NEW_IMAGE = {"spec": {"template": {"spec": {"containers": [{"name": "app", "image": "app:2"}]}}}}
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 
 
@@ -119,6 +123,50 @@ def test_a_pods_generation_counts_changes_of_its_spec_but_not_its_binding(kube):
     assert (event["reason"], event["source"]) == ("Scheduled", {})
 
 
+def list_generations(kube, plural):
+    items = kube.get(f"apis/apps/v1/namespaces/default/{plural}")["items"]
+    return sorted((item["metadata"]["generation"], item["status"].get("observedGeneration")) for item in items)
+
+
+def test_a_replica_sets_generation_counts_its_scalings_and_no_other_change(kube):
+    kube.create(DEPLOYMENTS, build_deployment("web"))
+    kube.run()
+    (replica_set,) = kube.get(REPLICA_SETS)["items"]
+    require_success(
+        kube.patch(f"{REPLICA_SETS}/{replica_set['metadata']['name']}", {"metadata": {"labels": {"a": "b"}}})
+    )
+    assert list_generations(kube, "replicasets") == [(1, 1)]
+    require_success(kube.patch(f"{DEPLOYMENTS}/web", {"spec": {"replicas": 3}}))
+    kube.run()
+    assert list_generations(kube, "replicasets") == [(2, 2)]
+    require_success(kube.patch(f"{DEPLOYMENTS}/web", NEW_IMAGE))
+    kube.run()
+    assert list_generations(kube, "replicasets") == [(3, 3), (5, 5)]
+
+
+def test_a_template_that_changes_before_the_first_reconcile_makes_one_generation(kube):
+    stateful_sets = "apis/apps/v1/namespaces/default/statefulsets"
+    kube.create(stateful_sets, build_deployment("db") | {"kind": "StatefulSet"})
+    require_success(kube.patch(f"{stateful_sets}/db", NEW_IMAGE))
+    assert list_generations(kube, "statefulsets") == [(2, None)]
+
+
+def test_orphaning_makes_no_generation_and_is_repeated_after_an_edit_in_the_past(kube):
+    cluster = kube.cluster
+    kube.create(DEPLOYMENTS, build_deployment("web"))
+    kube.run()
+    cluster.refresh_from_db()
+    before = cluster.seq
+    require_success(kube.send("DELETE", f"{DEPLOYMENTS}/web", {"propagationPolicy": "Orphan"}))
+    assert list_generations(kube, "replicasets") == [(1, 1)]
+    cluster.refresh_from_db()
+    assert describe_edit(cluster, Edit.objects.latest("first_seq")).title == "Delete: default/web"
+    edit_at(cluster.pk, before, cluster.seq, lambda: object_create(cluster.pk, build_pod("other")), "")
+    kube.run()
+    assert kube.get(DEPLOYMENTS)["items"] == []
+    assert list_generations(kube, "replicasets") == [(1, 1)]
+
+
 def test_a_mirror_shows_the_real_generation(db):
     feed = Feed()
     for generation in (1, 2):
@@ -134,3 +182,9 @@ def test_a_quota_shows_how_many_objects_there_are(kube):
     kube.create(quotas, {"metadata": {"name": "few"}, "spec": {"hard": hard}})
     kube.create(DEPLOYMENTS, build_deployment("web"))
     assert kube.print_table(quotas)[0]["Request"] == "count/deployments.apps: 1/3, services: 0/1"
+
+
+def test_a_pod_with_an_init_container_initializes_until_it_has_started(db):
+    pod = build_pod("web", nodeName="node-0", initContainers=[{"name": "setup", "image": "setup:1"}])
+    cluster = a_cluster(nodes=1, pods=0, bound=0, more=[pod | {"status": {"phase": "Pending"}}])
+    assert KubeClient(create_user("ada", "admin"), cluster).print_table(PODS)[0]["Status"] == "Init:0/1"
