@@ -88,7 +88,7 @@ class FindingView:
     def replica_dots(self) -> list[bool]:
         """Whether each of the worst workload's replicas is ready. Beyond `MAX_DOTS`, a dot stands for several."""
         symptom = self.finding.symptoms[0]
-        dots = min(symptom.desired, MAX_DOTS)
+        dots = min(symptom.desired, MAX_DOTS) if symptom.standing.is_desired_known else 0
         return [place < symptom.ready * dots // symptom.desired for place in range(dots)]
 
 

@@ -12,6 +12,7 @@ from dashboard.edits.menu import read_latest_result
 from dashboard.status.markers import CUT_SHORT, PAST, list_markers
 from dashboard.status.schemas import State, StatusLine, StatusPage
 from scheduler import store
+from scheduler.analysis.health import describe_short
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
@@ -23,16 +24,21 @@ from scheduler.selectors.mirrors import select_pending_pods
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Outlook, Steps, format_wait
 from scheduler.services.purposes import PurposeReport, describe_assumptions, read_purpose, report_purpose
+from scheduler.services.withholding import screen_outcome
 from scheduler.store.visibility import reveal_values
 
 
 class _Trouble(NamedTuple):
-    """`verbs` are for one object and for several. It is `shown_on` Problems, also on its object's page, or neither."""
+    """`verbs` are for one object and for several. It is `shown_on` Problems, also on its object's page, or neither.
+
+    A `sentence` starts with the number of objects, and replaces the one that `verbs` give.
+    """
 
     keys: tuple[ObjectKey, ...]
     noun: str
     verbs: tuple[str, str]
     shown_on: Literal["both", "problems", "neither"]
+    sentence: str = ""
 
 
 def present_status(
@@ -220,7 +226,7 @@ def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: For
     if forecast is None:
         return
     line.details["Skipped"] = join_sentences(*forecast.skipped)
-    line.details["What-if"] = describe_assumptions(bar.edits[-1], forecast.outcome.verdict)
+    line.details["What-if"] = describe_assumptions(bar.edits[-1], forecast.outcome.verdict, forecast.outcome)
     line.details["Not checked"] = "; ".join(forecast.outcome.not_checked)
     line.offers_keyed_draws = forecast.has_work and not forecast.has_keyed_draws
     line.details["Ties"] = "Each edit redraws this cluster's ties." if line.offers_keyed_draws else ""
@@ -251,7 +257,11 @@ def _write_ending(
     """A problem never follows good news in one line, which may lose its last clause."""
     lead = "The run has ended." if line.log.is_stepped else "There is nothing to step."
     purpose = _report_purpose(line, cluster, bar.edits[-1]) if bar else PurposeReport()
-    troubles = _list_troubles(end)
+    shortfall = _describe_shortfall(cluster, bar, end) if len(end.short) > 1 else ""
+    if purpose.short:
+        told = purpose.troubled.union(end.short)
+        purpose = PurposeReport(join_sentences(shortfall, purpose.text), told)
+    troubles = _list_troubles(end, shortfall)
     problem = _describe_problem(line, cluster, troubles, end.drains, purpose.troubled)
     if purpose.text and problem and line.page.kind == "lanes":
         line.sentence, line.note = join_sentences(lead, purpose.text), problem
@@ -266,6 +276,13 @@ def _write_ending(
         line.note = f"In {line.skip}: {end.timer_name}."
 
 
+def _describe_shortfall(cluster: Cluster, bar: ForecastBar | None, end: RunEnd) -> str:
+    """Count the workloads that are short of pods, and those of them that the latest edit has made so."""
+    outcome = screen_outcome(cluster, bar.edits[-1]) if bar and bar.edits[-1].forecast else None
+    harmed = set(outcome.harmed).intersection(end.short) if outcome else ()
+    return f"{describe_short(len(end.short), len(harmed), 'are')}."
+
+
 def _report_purpose(line: StatusLine, cluster: Cluster, edit: Edit) -> PurposeReport:
     """Say what became of the pods that a Try was for, unless this is the page of the only one."""
     targets = read_purpose(edit).targets
@@ -274,11 +291,12 @@ def _report_purpose(line: StatusLine, cluster: Cluster, edit: Edit) -> PurposeRe
     return report_purpose(cluster, edit, cluster.seq)
 
 
-def _list_troubles(end: RunEnd) -> list[_Trouble]:
+def _list_troubles(end: RunEnd, shortfall: str) -> list[_Trouble]:
     """Return the run's problems, the worst first."""
+    pending = _Trouble(end.pending, "pod", ("is Pending", "are Pending"), "both")
+    short = _Trouble(end.short, "workload", ("is short of pods", "are short of pods"), "both", shortfall)
     troubles = [
-        _Trouble(end.pending, "pod", ("is Pending", "are Pending"), "both"),
-        _Trouble(end.short, "workload", ("is short of pods", "are short of pods"), "both"),
+        *((short, pending) if shortfall else (pending, short)),
         _Trouble(end.refused, "object", ("was refused", "were refused"), "neither"),
         _Trouble(end.stranded, "pod", ("is on a down or missing node", "are on down or missing nodes"), "problems"),
         _Trouble(end.unready, "workload", ("has pods that are not Ready", "have pods that are not Ready"), "both"),
@@ -295,7 +313,7 @@ def _describe_problem(
     path, problems_url = urlsplit(line.page.address).path, reverse("problems", args=(cluster.name,))
     drains = "" if path == problems_url else drains
     line.why_url = problems_url if drains else ""
-    for keys, noun, verbs, shown_on in troubles:
+    for keys, noun, verbs, shown_on, sentence in troubles:
         own_url = get_object_url(cluster, keys[0]) if len(keys) == 1 and shown_on == "both" else ""
         url = "" if shown_on == "neither" else own_url or problems_url
         if url and path in (url, problems_url):
@@ -306,7 +324,7 @@ def _describe_problem(
         subject = count(len(keys), noun) if len(keys) > 1 else f"`{format_name(keys[0])}`"
         if url and line.page.kind != "lanes":
             line.links[subject] = url
-        return join_sentences(f"{subject} {verbs[len(keys) > 1]}.", drains)
+        return join_sentences(sentence or f"{subject} {verbs[len(keys) > 1]}.", drains)
     return drains
 
 

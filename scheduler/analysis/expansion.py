@@ -66,7 +66,8 @@ def is_expandable(simulation: Simulation, summary: WorkloadSummary) -> bool:
     """
     if (
         summary.pods
-        or not summary.desired
+        or not summary.members
+        or not summary.missing
         or not summary.has_template
         or summary.reported_failure
         or summary.is_too_large

@@ -1,5 +1,6 @@
 """Relates custom resources to the cluster: finds their running pods, and builds workloads that stand in for them."""
 
+import itertools
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import cast
@@ -29,6 +30,7 @@ from scheduler.engine.state.pod_security import get_standard
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
 
+_ROLLED_OUT = "podium.dev/rolled-out"
 _RESTRICTED_POD = {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}
 _RESTRICTED_CONTAINER = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 
@@ -72,6 +74,15 @@ def list_resources(state: SimulationState) -> Iterator[Manifest]:
 def read_stored_demand(state: SimulationState, resource: Manifest) -> Demand:
     related = find_related(resource)
     return read_demand(resource, get_resource(state, related) if related else None)
+
+
+def mark_rolled_out(spec: object) -> dict[str, str]:
+    """Return the annotation of a resource whose operator's reaction to this spec has been simulated."""
+    return {_ROLLED_OUT: digest(spec)}
+
+
+def is_rolled_out(resource: Opaque) -> bool:
+    return mark_rolled_out(resource.spec).items() <= resource.annotations.items()
 
 
 def find_running(state: SimulationState, key: ObjectKey, groups: list[PodGroup]) -> list[Running]:
@@ -132,9 +143,8 @@ def build_stand_in(state: SimulationState, resource: Manifest, group: PodGroup) 
     """Return a built-in workload, owned by the resource, that creates the group's pods. Raises Invalid."""
     key = identify_manifest(resource)
     selector = {STAND_IN_LABEL: digest(key, group.name)}
-    name = group.name.lower() if len(group.name) <= 48 else f"{group.name[:38].lower()}{selector[STAND_IN_LABEL]}"
-    while state.cluster.get(group.kind, key[1], name) or any(state.pod(f"{key[1]}/{name}-{n}") for n in (0, 1)):
-        name += "-new"
+    stem = group.name.lower() if len(group.name) <= 40 else f"{group.name[:30].lower()}{selector[STAND_IN_LABEL]}"
+    name = _name_stand_in(state, key[1], stem, group)
     template = complete_template(state, key[1], group)
     template["metadata"]["labels"] = template["metadata"].get("labels", {}) | selector
     template["spec"]["restartPolicy"] = "Never" if group.kind == "Job" else "Always"
@@ -153,6 +163,18 @@ def build_stand_in(state: SimulationState, resource: Manifest, group: PodGroup) 
     if errors := validate(group.kind, manifest):
         raise errors[0]
     return manifest
+
+
+def _name_stand_in(state: SimulationState, namespace: str, stem: str, group: PodGroup) -> str:
+    """Return a free name that says what it is. Only to find the volumes of earlier pods does it take the real name."""
+    claims = (f"{claim['metadata']['name']}-{group.name}-0" for claim in group.claims)
+    has_volumes = any(state.cluster.get("PersistentVolumeClaim", namespace, claim) for claim in claims)
+    numbered = (f"{stem}-stand-in-v{number}" for number in itertools.count(2))
+    for name in itertools.chain([group.name] if has_volumes else [], [f"{stem}-stand-in"], numbered):
+        is_taken = state.cluster.get(group.kind, namespace, name) or state.pod(f"{namespace}/{name}-0")
+        if not is_taken:
+            break
+    return name
 
 
 def build_strategy(update: Update) -> Manifest:

@@ -6,8 +6,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from scheduler.analysis.dry_run import DryRun, SettlingRun
+from scheduler.analysis.health import Health
 from scheduler.analysis.settling import ROLLOUT_US
-from scheduler.analysis.workload_changes import is_short, list_unplaced
+from scheduler.analysis.workload_changes import list_unplaced
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.commands import UpdateObject
@@ -115,7 +116,7 @@ def simulate_rollout(
     after = get_pod_subsets(run.after, key)
     preview = RolloutPreview(seconds=run.seconds, is_over=not run.is_exhausted)
     summary = summarize_workload(run.after, key)
-    if preview.is_over and is_short(run.after, summary):
+    if preview.is_over and summary.health is not Health.WHOLE:
         preview.shortfall = summary.ready, summary.desired
         for pod in list_unplaced(run.after, summary)[:1]:
             conflict = find_conflict(run.after.new_cycle(pod, all_nodes=True).run_filters())

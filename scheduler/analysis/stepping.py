@@ -8,7 +8,7 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.preparation import Preparation, PreparingAction, prepare_object
 from scheduler.analysis.settling import Ending, Failures
-from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
+from scheduler.analysis.workloads import WorkloadSummary, is_controllable, summarize_workloads
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.controllers.deletions import has_incomplete_deletions
 from scheduler.engine.controllers.handlers import SCAN_US
@@ -27,16 +27,15 @@ from scheduler.engine.events import (
     ScenarioStepPlayed,
     read_termination,
 )
-from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.pods import is_active
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT
 from scheduler.engine.simulation.dispatch import iterate_due
 from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.families import Family, get_families
+from scheduler.engine.state.families import get_families
 from scheduler.engine.state.nodes import list_unblocked_drains
-from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 from scheduler.engine.workloads.in_place import is_in_place_patch
@@ -183,7 +182,7 @@ def _list_held(state: Simulation, facts: SnapshotFacts) -> list[ObjectKey]:
     families = get_families(state).by_owner
     for key, summary in summarize_workloads(state).items():
         is_still_stuck = key in facts.stuck and facts.stuck[key] == _read_inputs(state, summary)
-        if is_still_stuck or summary.is_too_large or not families[key].recall(_is_controllable):
+        if is_still_stuck or summary.is_too_large or not families[key].recall(is_controllable):
             held += summary.members
     return held
 
@@ -232,14 +231,6 @@ def _has_undeclared_autoscaler(state: Simulation) -> bool:
     return autoscaling.mode == "declared" and not all(declared[key] for key in detect_autoscalers(state))
 
 
-def _is_controllable(family: Family) -> bool:
-    """Return whether a simulated controller can create the workload's pods, and would recognize those that exist."""
-    if not WorkloadSummary(family.key, family.members).has_template:
-        return False
-    owners = filter(None, map(controller_of, filter(is_active, family.pods)))
-    return all(owner in family.members and get_kind(owner[0]).owns_pods for owner in owners)
-
-
 def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:
     summaries = summarize_workloads(snapshot).items()
     stuck = {key: _read_inputs(snapshot, summary) for key, summary in summaries if _is_stuck(snapshot, summary)}
@@ -264,7 +255,7 @@ def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:
 def _is_stuck(snapshot: Simulation, summary: WorkloadSummary) -> bool:
     if summary.reported_failure:
         return True
-    if summary.desired and not summary.pods:
+    if summary.members and summary.missing and not summary.pods:
         return not is_expandable(snapshot, summary)
     if summary.key not in summary.members:
         return False

@@ -1,19 +1,13 @@
-"""Compares a workload before and after a change. Only this module says what is short, worse or better."""
+"""Compares a workload before and after a change. Only this module says what is worse or better."""
 
 from dataclasses import dataclass
 
 from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.withdrawn_pods import list_withdrawn_pods
-from scheduler.analysis.workloads import Obstacle, WorkloadSummary, find_obstacle, list_owners
+from scheduler.analysis.workloads import Obstacle, WorkloadSummary, find_failing, find_obstacle
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
-from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.placeholders import has_placeholders
-from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
-
-
-def list_lost_nodes(state: SimulationState) -> set[str]:
-    return {node.name for node in list_nodes(state) if is_down(node)}
 
 
 def is_updated(old: KubernetesObject | None, new: KubernetesObject | None) -> bool:
@@ -36,22 +30,9 @@ def list_unplaced(state: SimulationState, summary: WorkloadSummary) -> list[Pod]
     return list_waiting(summary) or list_withdrawn_pods(state, find_composite(state, summary.key))
 
 
-def find_failing(state: SimulationState, key: ObjectKey) -> dict[ObjectKey, KubernetesObject]:
-    """Return the workloads at or below `key` whose last reconcile failed, as when admission refuses a pod."""
-    members = (
-        member for member in state.work.failures if key[1] in ("", member[1]) and key in list_owners(state, member)
-    )
-    return {member: workload for member in members if (workload := state.cluster.get(*member))}
-
-
 def find_refusal(state: SimulationState, key: ObjectKey) -> Obstacle | None:
     """Return why a workload's controllers fail to create a pod, or None."""
     return find_obstacle(state, WorkloadSummary(key, find_failing(state, key), desired=1))
-
-
-def is_short(state: SimulationState, summary: WorkloadSummary) -> bool:
-    """Return whether a workload lacks a ready pod, even if only one that its rollout adds."""
-    return summary.ready < summary.desired or bool(list_waiting(summary) or find_failing(state, summary.key))
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,12 +50,18 @@ class WorkloadChange:
 
     @property
     def fails(self) -> bool:
-        lacks_node = self.after.scheduled < self.after.desired or bool(list_waiting(self.after) or self.after.lacking)
+        lacks_node = self.after.scheduled < self.after.needed or bool(list_waiting(self.after) or self.after.lacking)
         return self.is_worse or (self.is_required and lacks_node)
 
     @property
     def lacks_more(self) -> bool:
-        return self.is_worse or self.after.desired - self.after.ready > max(self.before.desired - self.before.ready, 0)
+        lacked = max(self.before.needed - self.before.ready, 0)
+        return self.is_worse or self.after.needed - self.after.ready - self.excused > lacked
+
+    @property
+    def is_harmed(self) -> bool:
+        """Whether it ends short of pods because of the change."""
+        return self.after.health.is_short and self.lacks_more
 
     @property
     def is_worse(self) -> bool:
@@ -87,4 +74,4 @@ class WorkloadChange:
             ran_nowhere = before.lacking and not before.scheduled
             return len(after.lacking) > len(before.lacking) and not ran_nowhere
         counts = (before.scheduled, after.scheduled), (before.ready, after.ready)
-        return any(new + self.excused < min(old, after.desired) for old, new in counts)
+        return any(new + self.excused < min(old, after.needed) for old, new in counts)

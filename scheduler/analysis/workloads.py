@@ -2,13 +2,17 @@
 
 import itertools
 from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Container, Hashable, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, Literal, Self, TypeVar, cast
+from typing import Any, Literal, NamedTuple, Self, cast
 
 import msgspec
 
+from scheduler.analysis.desired import count_desired as count_desired
+from scheduler.analysis.desired import count_failed_pods, count_operated_pods, count_share, list_daemon_nodes
+from scheduler.analysis.health import Health, Standing, format_replicas, judge_health
+from scheduler.analysis.lost_nodes import explain_unreplaced, is_stranded, list_lost_nodes
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.rejections import Denied, Rejected, RejectionCode, get_rejection_code
 from scheduler.engine.cluster.incremental import select_in_order
@@ -19,9 +23,7 @@ from scheduler.engine.controllers.creation import (
     build_admission_context,
     build_pod,
     list_claim_templates,
-    spec_of,
 )
-from scheduler.engine.controllers.daemons import list_eligible_nodes, select_eligible_nodes
 from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
@@ -56,13 +58,11 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
 from scheduler.engine.workloads.daemon_template import get_target_node, pod_template
 from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION
-from scheduler.engine.workloads.job import count_wanted_pods
 
 SERVING_KINDS = ("Deployment", "StatefulSet", "AdvancedStatefulSet", "CloneSet", "UnitedDeployment")
 """The kinds that users scale to run a service."""
 _FAILURE_CONDITIONS = "ReplicaFailure", "FailedScale"
 _NO_KEY = ("", "", "")
-_T = TypeVar("_T")
 
 
 @dataclass
@@ -71,8 +71,12 @@ class WorkloadSummary:
 
     `owner`: the top-level owner, by which users know the workload. It defaults to `key`.
     `members`: `key` and the workloads that it owns, as far as the state has them. `pods`: the active ones.
-    `scheduled` and `ready` count pods on working nodes. `lacking`: for DaemonSets and static pods, the nodes that
-    should have a pod and do not; only `count_replicas` fills it and `is_node_bound`.
+    `ready` and `desired` are Kubernetes' figures. Without `is_desired_known`, `desired` is only a lower bound.
+    `stranded`: the pods, active or Terminating, that hold a replica's place on a lost node. `scheduled` counts the
+    other pods that have a node, and `unready` those of them that are not ready.
+    `lacking`: for DaemonSets and static pods, the working nodes that should have a pod and do not.
+    Of the desired pods, so many belong `on_lost_nodes`, or to Jobs that are `suspended` or have `failed`.
+    `is_stuck`: a pod is unready, Pending or refused, or one of an owner's controllers is not whole.
     """
 
     key: ObjectKey
@@ -84,10 +88,35 @@ class WorkloadSummary:
     is_node_bound: bool = False
     lacking: frozenset[str] = frozenset()
     owner: ObjectKey = _NO_KEY
+    stranded: Sequence[Pod] = ()
+    unready: int = 0
+    on_lost_nodes: int = 0
+    suspended: int = 0
+    failed: int = 0
+    is_desired_known: bool = True
+    is_stuck: bool = False
 
     def __post_init__(self) -> None:
         if self.owner == _NO_KEY:
             self.owner = self.key
+
+    @property
+    def needed(self) -> int:
+        """The ready pods that make it whole. A suspended Job needs none, nor does a DaemonSet on a lost node."""
+        return self.desired - self.on_lost_nodes - self.suspended
+
+    @property
+    def health(self) -> Health:
+        return judge_health(self.ready, self.needed, has_failed=bool(self.failed), is_stuck=self.is_stuck)
+
+    @property
+    def standing(self) -> Standing:
+        return Standing(self.health, len(self.stranded), self.is_desired_known)
+
+    @property
+    def figure(self) -> str:
+        """Its ready and desired replicas, such as "2/3"."""
+        return format_replicas(self.ready, self.desired, self.is_desired_known)
 
     @property
     def title(self) -> str:
@@ -113,7 +142,13 @@ class WorkloadSummary:
 
     @property
     def missing(self) -> int:
-        return max(self.desired - len(self.pods), 0)
+        """The number of pods that it wants and lacks. A failed Job will create none."""
+        return max(self.desired - self.failed - len(self.pods), 0)
+
+    @property
+    def unreplaced(self) -> list[Pod]:
+        """The Terminating pods on lost nodes that its missing pods wait for."""
+        return [pod for pod in self.stranded if pod.is_terminating][: self.missing]
 
     @property
     def is_too_large(self) -> bool:
@@ -187,6 +222,12 @@ def is_workload(owner: ObjectKey) -> bool:
     return owner[0] not in ("Pod", "Node")
 
 
+def list_short_workloads(summaries: Iterable[WorkloadSummary]) -> list[ObjectKey]:
+    """Return the top-level owners that lack a ready replica, by name."""
+    keys = (summary.key for summary in summaries if is_workload(summary.key) and summary.health.is_short)
+    return sorted(keys, key=lambda key: (key[1:], key[0]))
+
+
 def list_pending_pods(state: SimulationState) -> list[Pod]:
     """Return the pods that wait for a node. A Terminating one does not."""
     return list(filter(is_active, state.cluster.select("Pod", is_unassigned)))
@@ -201,8 +242,8 @@ def summarize_workloads(state: SimulationState, namespace: str = "") -> dict[Obj
     if namespace:
         related = (family for family in families if family.key[1] in ("", namespace))
         families = [family if family.key[1] else _select_namespace(family, namespace) for family in related]
-    summaries = _recall_counts(state, families, _summarize_family, find_starting_owners(state), "summary")
-    return {summary.key: summary for summary in summaries if summary.members or summary.pods}
+    summaries = (counts.total for counts in _recall_counts(state, families))
+    return {summary.key: summary for summary in summaries if summary.members or summary.pods or summary.desired}
 
 
 def _select_namespace(family: Family, namespace: str) -> Family:
@@ -212,81 +253,113 @@ def _select_namespace(family: Family, namespace: str) -> Family:
     return part
 
 
-def _recall_counts(
-    state: SimulationState,
-    families: Iterable[Family],
-    compute: Callable[[SimulationState, Family], _T],
-    uncached: Container[ObjectKey],
-    name: Hashable,
-) -> list[_T]:
-    """Return the result for each family. It is reused unless its owner is in `uncached`, or nodes change its count."""
-    nodes = state.cluster.get_version("Node"), state.ignored_workloads
-    bound = partial(compute, state)
-    return [
-        bound(family) if family.key in uncached else family.recall(bound, nodes if family.is_node_bound else None, name)
-        for family in families
+class _FamilyCounts(NamedTuple):
+    """`parts` has each controller, after the kind and `namespace/name` of its first workload or else pod."""
+
+    total: WorkloadSummary
+    parts: list[tuple[str, str, WorkloadSummary]]
+
+
+def _recall_counts(state: SimulationState, families: Iterable[Family]) -> list[_FamilyCounts]:
+    """Count each family, or reuse its counts if nothing else that they follow from has changed."""
+    lost, settings = list_lost_nodes(state), state.settings
+    uncached = find_starting_owners(state) | {find_top_owner(state, key) for key in state.work.failures}
+    on_lost_nodes = find_pod_owners(state, (info.pod for node in lost for info in state.cluster.pods_on(node)))
+    nodes = state.cluster.get_version("Node"), settings.controllers, settings.has_node_lifecycle
+    inputs = nodes, state.ignored_workloads, len(state.unmarked_pods)
+    compute = partial(_count_family, state, lost)
+    counts = []
+    for family in families:
+        if family.key in uncached:
+            counts.append(compute(family))
+        elif family.is_node_bound or family.key in on_lost_nodes:
+            counts.append(family.recall(compute, inputs, "counts"))
+        else:
+            counts.append(family.recall(compute, None, "counts"))
+    return counts
+
+
+def _count_family(state: SimulationState, lost: Collection[str], family: Family) -> _FamilyCounts:
+    parts = [
+        (kind, name, _count_controller(state, key, family.key, pods, lost))
+        for key, (kind, name, pods) in _group_by_controller(state, family).items()
     ]
+    if len(parts) == 1 and parts[0][2].key == family.key:
+        total = parts[0][2]
+    else:
+        total = _add_up(family, [summary for _, _, summary in parts])
+    total.members = family.members
+    return _FamilyCounts(total, [part for part in parts if part[2].pods or part[2].desired])
 
 
-def _summarize_family(state: SimulationState, family: Family) -> WorkloadSummary:
-    members = family.members
-    summary = WorkloadSummary(family.key, members, list(filter(is_active, family.pods)))
-    _count_running(state, summary)
-    tops = [(key[0], member) for key, member in members.items() if controller_of(member) not in members]
-    summary.desired = sum(count_desired(state, *top) for top in tops) if tops else len(summary.pods)
-    return summary
-
-
-def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummary:
-    """Summarize one workload that has a controller here. With controllers on, only what it owns is read."""
-    summary, owners, keys = WorkloadSummary(key, owner=find_top_owner(state, key)), owners_of(state, key[1]), [key]
-    for member in keys:
-        found = state.cluster.get(*member)
-        if isinstance(found, Pod) and is_active(found):
-            summary.pods.append(found)
-        elif found is not None and member[0] in MANAGED and member not in summary.members:
-            summary.members[member] = found
-            keys.extend(owners.of(member))
-    _count_running(state, summary)
-    summary.desired = count_desired(state, key[0], summary.members[key]) if summary.members else 0
-    return summary
-
-
-def count_all_replicas(state: SimulationState, lost: Collection[str] = ()) -> dict[ObjectKey, WorkloadSummary]:
-    """Summarize every controller that has pods or wants some. Pods on the `lost` nodes do not run.
-
-    An operator's workloads stay apart, so that spare replicas of one cannot hide the loss of another.
-    Do not modify the summaries, which related states share.
-    """
-    on_lost_nodes = (info.pod for node in lost for info in state.cluster.pods_on(node))
-    uncached = find_starting_owners(state) | find_pod_owners(state, on_lost_nodes)
-    families = get_families(state).by_owner.values()
-    if lost:  # they also count for a DaemonSet that has no pod there
-        uncached.update(family.key for family in families if family.is_node_bound)
-    by_first: defaultdict[str, dict[str, WorkloadSummary]] = defaultdict(dict)
-    for counts in _recall_counts(state, families, partial(_count_family, lost=lost), uncached, "counts"):
-        for kind, key, summary in counts:
-            by_first[kind][key] = summary
-    firsts = ((by_first[kind], state.cluster.objects[kind]) for kind in (*MANAGED, "Pod") if kind in by_first)
-    summaries = [by_key[key] for by_key, objects in firsts for key in select_in_order(objects, by_key)]
-    return {summary.key: summary for summary in summaries}
-
-
-def _count_family(
-    state: SimulationState, family: Family, lost: Collection[str]
-) -> list[tuple[str, str, WorkloadSummary]]:
-    """Summarize a family's controllers, each with the kind and `namespace/name` of its first workload or else pod."""
+def _group_by_controller(state: SimulationState, family: Family) -> dict[ObjectKey, tuple[str, str, list[Pod]]]:
     groups: dict[ObjectKey, tuple[str, str, list[Pod]]] = {}
+    if all(link[0] in MANAGED for link in family.links) and family.key in family.members:
+        kind, namespace, name = next(iter(family.members))
+        return {family.key: (kind, f"{namespace}/{name}", family.pods)}
     for key in family.members:
         if key[0] in MANAGED:
             groups.setdefault(find_controller(state, key), (key[0], f"{key[1]}/{key[2]}", []))
     controllers = ControllerFinder(state)
-    for pod in filter(is_active, family.pods):
-        if (key := controllers.find(pod)) not in groups:
-            groups[key] = "Pod", pod.key, []
-        groups[key][2].append(pod)
-    counts = ((kind, name, count_replicas(state, key, pods, lost=lost)) for key, (kind, name, pods) in groups.items())
-    return [(kind, name, summary) for kind, name, summary in counts if summary.pods or summary.desired]
+    for pod in family.pods:
+        groups.setdefault(controllers.find(pod), ("Pod", pod.key, []))[2].append(pod)
+    return groups
+
+
+def _add_up(family: Family, parts: list[WorkloadSummary]) -> WorkloadSummary:
+    """Return the sum of an owner's controllers. Beside other workloads, a failed Job is no lack of replicas."""
+    total = WorkloadSummary(family.key, pods=list(filter(is_active, family.pods)))
+    has_only_jobs = all(part.key[0] == "Job" for part in parts if part.desired)
+    for part in parts:
+        total.is_stuck |= part.health is not Health.WHOLE
+        if part.failed and not has_only_jobs:
+            continue
+        total.desired += part.desired
+        total.ready += part.ready
+        total.scheduled += part.scheduled
+        total.unready += part.unready
+        total.on_lost_nodes += part.on_lost_nodes
+        total.suspended += part.suspended
+        total.failed += part.failed
+        total.stranded = [*total.stranded, *part.stranded]
+        total.lacking |= part.lacking
+        total.is_desired_known &= part.is_desired_known or not part.desired
+    total.is_node_bound = bool(parts) and all(part.is_node_bound for part in parts)
+    return total
+
+
+def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummary:
+    """Summarize one workload that has a controller here. With controllers on, only what it owns is read."""
+    owners, keys = owners_of(state, key[1]), [key]
+    members: dict[ObjectKey, KubernetesObject] = {}
+    pods = []
+    for member in keys:
+        value = state.cluster.get(*member)
+        if isinstance(value, Pod):
+            pods.append(value)
+        elif value is not None and member[0] in MANAGED and member not in members:
+            members[member] = value
+            keys.extend(owners.of(member))
+    if not members and not pods:
+        return WorkloadSummary(key, owner=find_top_owner(state, key))
+    summary = count_replicas(state, key, pods)
+    summary.members = members
+    return summary
+
+
+def count_all_replicas(state: SimulationState, lost: Collection[str] = ()) -> dict[ObjectKey, WorkloadSummary]:
+    """Summarize every controller that has pods or wants some. `lost` is ignored: the state shows which nodes are.
+
+    An operator's workloads stay apart, so that spare replicas of one cannot hide the loss of another.
+    Do not modify the summaries, which related states share.
+    """
+    by_first: defaultdict[str, dict[str, WorkloadSummary]] = defaultdict(dict)
+    for counts in _recall_counts(state, get_families(state).by_owner.values()):
+        for kind, key, summary in counts.parts:
+            by_first[kind][key] = summary
+    firsts = ((by_first[kind], state.cluster.objects[kind]) for kind in (*MANAGED, "Pod") if kind in by_first)
+    summaries = [by_key[key] for by_key, objects in firsts for key in select_in_order(objects, by_key)]
+    return {summary.key: summary for summary in summaries}
 
 
 def count_replicas(
@@ -298,77 +371,132 @@ def count_replicas(
     lost: Collection[str] = (),
     rejected: Collection[str] = (),
 ) -> WorkloadSummary:
-    """Summarize a controller that has these pods. If it is not in the state, take its desired count from `before`.
+    """Summarize a controller that has these pods, active or not. `lost` is ignored: the state shows which nodes are.
 
-    `lost` names nodes whose pods do not run. `rejected` names pods that have a node but cannot start there.
+    If the state does not give its desired count, `before` does. `rejected` names pods that cannot start on their node.
     """
     owner = before.owner if before else find_top_owner(state, key)
-    found = WorkloadSummary(key, pods=pods, desired=len(pods), owner=owner)
-    placed = _count_running(state, found, lost, rejected)
+    return _count_controller(state, key, owner, pods, list_lost_nodes(state), before, rejected)
+
+
+def _count_controller(
+    state: SimulationState,
+    key: ObjectKey,
+    owner: ObjectKey,
+    pods: list[Pod],
+    lost: Collection[str],
+    before: WorkloadSummary | None = None,
+    rejected: Collection[str] = (),
+) -> WorkloadSummary:
+    summary = WorkloadSummary(key, pods=list(filter(is_active, pods)), owner=owner)
+    if lost:
+        summary.stranded = [pod for pod in pods if pod.spec.node_name in lost and is_stranded(state, pod)]
+    placed = [pod for pod in summary.pods if pod.spec.node_name]
+    if rejected or summary.stranded:
+        stranded = {pod.key for pod in summary.stranded}
+        placed = [pod for pod in placed if pod.key not in rejected and pod.key not in stranded]
+    ready = [pod for pod in placed if is_ready(state, pod)]
+    summary.scheduled = len(placed)
+    summary.ready = len(ready)
+    summary.unready = len(placed) - len(ready)
+    summary.is_node_bound = _is_node_bound(key, pods or (before.pods if before else []))
+    if summary.is_node_bound:
+        _count_daemon_nodes(state, summary, placed, ready, lost, before)
+    else:
+        _fill_desired(state, summary, pods, before)
+    has_waiting_pods = len(placed) < len(summary.pods) and len(summary.pending) > len(summary.reserved)
+    summary.is_stuck = bool(summary.unready or has_waiting_pods or find_failing(state, key))
+    return summary
+
+
+def _is_node_bound(key: ObjectKey, pods: list[Pod]) -> bool:
+    if key[0] == "Pod":
+        return bool(pods) and is_node_bound(pods[0])
+    return api_kind(key[0]) == "DaemonSet"
+
+
+def _fill_desired(
+    state: SimulationState, summary: WorkloadSummary, pods: list[Pod], before: WorkloadSummary | None
+) -> None:
+    key = summary.key
     workload = state.cluster.get(*key) if key[0] in MANAGED else None
-    found.is_node_bound = api_kind(key[0]) == "DaemonSet" or any(
-        is_node_bound(group[0]) for group in (pods, before.pods if before else ()) if group and key[0] == "Pod"
-    )
-    if found.is_node_bound:
-        nodes = _list_target_nodes(pods)
-        if isinstance(workload, Workload) and workload.spec.template and key not in state.ignored_workloads:
-            nodes.update(_list_eligible(state, key, workload))
-        elif before is not None:
-            nodes |= _list_target_nodes(before.pods)
-        nodes = {name for name in nodes if name not in lost and state.cluster.get("Node", "", name)}
-        found.desired, found.lacking = len(nodes), frozenset(nodes - {pod.node_name for pod in placed})
-    elif workload is not None:
-        is_suspended = isinstance(workload, Workload) and workload.spec.suspend
-        found.desired = 0 if is_suspended else count_desired(state, key[0], workload)
+    held = len(summary.pods) + sum(pod.is_terminating for pod in summary.stranded)
+    if workload is not None:
+        if key[0] == "Job" and isinstance(workload, Workload):
+            summary.failed = count_failed_pods(state, key, workload)
+        summary.desired = summary.failed or count_share(state, key, workload)
+        if isinstance(workload, Workload) and workload.spec.suspend and not summary.failed:
+            summary.suspended = summary.desired
+    elif (wanted := count_operated_pods(state, key, pods, held)) is not None:
+        summary.desired = wanted
     elif before is not None:
-        found.desired = before.desired
-    return found
+        summary.desired = before.desired
+        summary.is_desired_known = before.is_desired_known
+    elif key[0] == "Pod":
+        summary.desired = len(summary.pods)
+    else:
+        summary.desired = held
+        summary.is_desired_known = False
 
 
-def _count_running(
-    state: SimulationState, summary: WorkloadSummary, lost: Collection[str] = (), rejected: Collection[str] = ()
-) -> list[Pod]:
-    """Fill in `scheduled` and `ready`, and return the scheduled pods."""
-    placed = [pod for pod in summary.pods if (node := pod.spec.node_name) and node not in lost]
-    placed = [pod for pod in placed if pod.key not in rejected] if rejected else placed
-    summary.scheduled, summary.ready = len(placed), sum([is_ready(state, pod) for pod in placed])
-    return placed
+def _count_daemon_nodes(
+    state: SimulationState,
+    summary: WorkloadSummary,
+    placed: list[Pod],
+    ready: list[Pod],
+    lost: Collection[str],
+    before: WorkloadSummary | None,
+) -> None:
+    """Count as the DaemonSet controller does: the nodes that should run a pod, and those of them with a ready one."""
+    key, nodes = summary.key, state.cluster.objects.get("Node", {})
+    workload = state.cluster.get(*key) if key[0] in MANAGED else None
+    eligible = list_daemon_nodes(state, key, workload)
+    targets = _list_target_nodes([*summary.pods, *summary.stranded])
+    if eligible is None and before is not None:
+        targets |= _list_target_nodes(before.pods) & nodes.keys()
+    running = {pod.node_name for pod in placed}
+    wanted = targets if eligible is None else {*eligible, *(running - nodes.keys())}
+    summary.desired = len(wanted)
+    summary.ready = len(wanted.intersection(pod.spec.node_name for pod in ready))
+    summary.on_lost_nodes = len(wanted.intersection(lost) - running)
+    summary.is_desired_known = key[0] == "Pod" or eligible is not None
+    is_controlled = eligible is not None and key not in state.ignored_workloads
+    expected = targets | wanted if is_controlled else targets
+    summary.lacking = frozenset(name for name in expected - running if name in nodes and name not in lost)
+    if workload is None or (is_controlled and state.settings.controllers):
+        return
+    reported = read_status_count(status_of(workload), "desiredNumberScheduled")
+    if reported and (eligible is None or not nodes):
+        summary.desired, summary.is_desired_known = reported, True
+    elif reported and summary.ready + summary.on_lost_nodes <= reported:  # admission may add a node selector
+        summary.desired = min(reported, summary.desired)
 
 
 def _list_target_nodes(pods: Iterable[Pod]) -> set[str]:
-    return {pod.node_name or get_target_node(msgspec.to_builtins(pod.spec)) for pod in pods}
+    return {pod.spec.node_name or get_target_node(msgspec.to_builtins(pod.spec)) for pod in pods}
 
 
-def _list_eligible(state: SimulationState, key: ObjectKey, workload: Workload) -> list[str]:
-    try:
-        return list_eligible_nodes(state, key, workload.spec.template or {})
-    except Invalid:
-        return []
+def find_failing(state: SimulationState, key: ObjectKey) -> dict[ObjectKey, KubernetesObject]:
+    """Return the workloads at or below `key` whose last reconcile failed, as when admission refuses a pod."""
+    members = (
+        member for member in state.work.failures if key[1] in ("", member[1]) and key in list_owners(state, member)
+    )
+    return {member: workload for member in members if (workload := state.cluster.get(*member))}
 
 
-def count_desired(state: SimulationState, kind: str, workload: KubernetesObject) -> int:
-    if isinstance(workload, AnyWorkload) and get_kind(kind).scales and workload.replicas is not None:
-        return workload.replicas
-    spec, status = read_field(spec_of(workload), dict[str, Any], {}), status_of(workload)
-    if kind == "CronJob" or (isinstance(workload, Workload) and workload.is_finished):
-        return 0
-    if kind == "Job":
-        return count_wanted_pods(spec, read_status_count(status, "active"), read_status_count(status, "succeeded"))
-    if kind != "DaemonSet":
-        return read_field(spec.get("replicas"), int, read_status_count(status, "replicas") or 1)
-    if read_status_count(status, "desiredNumberScheduled") or not spec.get("template"):
-        return read_status_count(status, "desiredNumberScheduled")
-    try:
-        return len(select_eligible_nodes(state, spec["template"]))
-    except Invalid:
-        return 1
+def is_controllable(family: Family) -> bool:
+    """Return whether a simulated controller can create the workload's pods, and would recognize those that exist."""
+    if not WorkloadSummary(family.key, family.members).has_template:
+        return False
+    owners = filter(None, map(controller_of, filter(is_active, family.pods)))
+    return all(owner in family.members and get_kind(owner[0]).owns_pods for owner in owners)
 
 
 @dataclass(frozen=True)
 class Obstacle:
     """Why a controller creates no pods. `detail` is `message` without the name of the rejected object."""
 
-    code: RejectionCode | Literal["suspended", "paused", "ordered", "too-large"]
+    code: RejectionCode | Literal["suspended", "paused", "ordered", "too-large", "stranded"]
     message: str
     detail: str = ""
 
@@ -390,6 +518,8 @@ def explain_missing_pods(state: SimulationState, summary: WorkloadSummary) -> st
 
 def find_obstacle(state: SimulationState, summary: WorkloadSummary) -> Obstacle | None:
     """Find Podium's reason why a workload has fewer pods than it should."""
+    if summary.unreplaced and (cause := explain_unreplaced(state, summary.unreplaced[0])):
+        return Obstacle("stranded", cause.removesuffix("."))
     workloads = {key: one for key, one in summary.members.items() if isinstance(one, Workload) and not one.is_finished}
     makers = {key: one for key, one in workloads.items() if get_kind(key[0]).owns_pods and one.spec.replicas != 0}
     for key, workload in (makers or workloads).items():
@@ -460,7 +590,7 @@ def report_workload(state: SimulationState, summary: WorkloadSummary) -> dict[st
         "namespace": summary.key[1],
         "name": summary.key[2],
         "desired": summary.desired,
-        "scheduled": summary.scheduled,
+        "scheduled": len(summary.pods) - len(summary.pending),
         "pending": len(summary.pending),
         "not_created": summary.missing,
         "reported": summary.reported_failure,

@@ -2,9 +2,11 @@
 
 from collections.abc import Iterable
 
+from scheduler.analysis.health import Health
 from scheduler.analysis.workloads import (
     Obstacle,
     WorkloadSummary,
+    count_all_replicas,
     find_controller,
     find_pod_controller,
 )
@@ -51,3 +53,15 @@ def get_pod_controller(pod: Pod) -> OwnerReference | None:
 
 def doubt_creation_failure(state: Simulation, cause: str) -> str:
     return doubt_obstacle(state, Obstacle.from_error(decode_rejection(cause)))
+
+
+def is_short(state: SimulationState, summary: WorkloadSummary) -> bool:
+    return summary.health is not Health.WHOLE
+
+
+def is_healthy(workload: WorkloadSummary) -> bool:
+    return workload.health is Health.WHOLE
+
+
+def count_workloads(state: Simulation) -> dict[ObjectKey, WorkloadSummary]:
+    return count_all_replicas(state)

@@ -9,6 +9,7 @@ import msgspec
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause
 from scheduler.analysis.evidence import Evidence
+from scheduler.analysis.health import NO_STANDING
 from scheduler.analysis.workloads import WorkloadSummary, list_owners
 from scheduler.diagnosis.containers import awaits_resize, trace_assigned, trace_pod_resize
 from scheduler.diagnosis.creation import (
@@ -47,7 +48,8 @@ def audit_cluster(
     symptoms = [symptom for problem in decided if (symptom := _describe_problem(evidence, problem))]
     symptoms += _list_pod_symptoms(evidence, {pod for problem in problems for pod in problem.pods})
     symptoms = [
-        item if evidence.shows_replicas(item.subject) else replace(item, ready=0, desired=0) for item in symptoms
+        item if evidence.shows_replicas(item.subject) else replace(item, ready=0, desired=0, standing=NO_STANDING)
+        for item in symptoms
     ]
     expanded = {summary.key for summary in finder.expandable}
     symptoms += _list_workload_symptoms(
@@ -104,7 +106,8 @@ def _identify_spec(pod: Pod) -> Hashable:
 def _build_symptom(evidence: Evidence, pods: list[Pod], state: str, cause: RootCause) -> Symptom:
     owner = evidence.find_owner(pods[0])
     summary = evidence.workloads.get(owner) or WorkloadSummary(owner)
-    return Symptom(owner, cause, summary.ready, summary.desired, state, len(pods), tuple(pod.key for pod in pods))
+    keys = tuple(pod.key for pod in pods)
+    return Symptom(owner, cause, summary.ready, summary.desired, state, len(pods), keys, standing=summary.standing)
 
 
 def _names_missing_node(evidence: Evidence, pod: Pod) -> bool:
@@ -156,8 +159,10 @@ def _list_workload_symptoms(
             or next(filter(None, outdated), None)
         )
         cause = cause or (trace_unreported(summary) if key in expanded else None) or trace_cron_job(evidence, summary)
-        if cause:
-            yield Symptom(key, cause, summary.ready, 0 if key in expanded else summary.desired)
+        if cause and key in expanded:
+            yield Symptom(key, cause, summary.ready)
+        elif cause:
+            yield Symptom(key, cause, summary.ready, summary.desired, standing=summary.standing)
 
 
 def _list_object_symptoms(evidence: Evidence, known: list[Symptom]) -> Iterator[Symptom]:

@@ -7,6 +7,7 @@ from itertools import islice
 from typing import cast
 
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
+from scheduler.analysis.desired import count_failed_pods
 from scheduler.analysis.evidence import (
     REACTION_US,
     Evidence,
@@ -323,8 +324,11 @@ def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause
 
 
 def trace_failed_job(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
-    """Return why a Job, or the latest Job of a CronJob, has failed, or None if it has not."""
+    """Return why a Job has failed, or None if it has not, or its owner has started another since."""
     jobs = [(key, job) for key, job in summary.members.items() if key[0] == "Job"]
+    jobs = [
+        (key, job) for key, job in jobs if isinstance(job, Workload) and count_failed_pods(evidence.state, key, job)
+    ]
     key, job = max(jobs, key=lambda item: get_created_us(item[1]) or 0, default=(None, None))
     failed = job and (find_condition(job, "Failed") or find_condition(job, "FailureTarget"))
     if key is None or not failed or failed.status != "True":

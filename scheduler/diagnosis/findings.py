@@ -1,7 +1,7 @@
 """Groups symptoms by root cause into findings, and summarises a whole diagnosis."""
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from hashlib import sha256
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Self
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import NO_SUBJECT, Link, Progress, Remedy, RootCause, encode_key, format_key
 from scheduler.analysis.evidence import quote
+from scheduler.analysis.health import NO_STANDING, Health, Standing, format_replicas, judge_health
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import Report
 from scheduler.analysis.workloads import is_workload
@@ -84,6 +85,16 @@ class Symptom:
     reports: tuple[Report, ...] = ()
     is_minor: bool = False
     consequence: str = ""
+    standing: Standing = NO_STANDING
+
+    @property
+    def health(self) -> Health:
+        return self.standing.health or judge_health(self.ready, self.desired)
+
+    @property
+    def figure(self) -> str:
+        """Its ready and desired replicas, such as "2/3"."""
+        return format_replicas(self.ready, self.desired, self.standing.is_desired_known)
 
     @property
     def is_unapplied(self) -> bool:
@@ -94,9 +105,9 @@ class Symptom:
     def status(self) -> Status:
         if self.cause.progress is not Progress.STUCK:
             return Status(self.cause.progress.value)
-        if self.is_unapplied:
+        if self.is_unapplied or not self.health.is_short:
             return Status.STUCK
-        return Status.STUCK if self.ready >= self.desired else Status.DEGRADED if self.ready else Status.DOWN
+        return Status.DOWN if self.health.is_down else Status.DEGRADED
 
     @property
     def title(self) -> str:
@@ -105,13 +116,15 @@ class Symptom:
         if self.problem and self.problem.fitting is not None:
             fitting = f"{self.problem.fitting:,} of {count(self.desired, 'replica')}"
             return f"{format_key(self.subject)} ({fitting} would fit)"
-        return format_key(self.subject) + (f" {self.ready}/{self.desired}" if has_replicas else "")
+        return format_key(self.subject) + (f" {self.figure}" if has_replicas else "")
 
     @property
     def lost_share(self) -> float:
         """The share of its replicas that a problem costs the workload."""
         running = (self.problem and self.problem.fitting) or self.ready
-        return 1 - min(running / self.desired, 1) if self.desired and self.status.is_problem else 0
+        if not (self.desired and self.health.is_short and self.status.is_problem):
+            return 0
+        return 1 - min(running / self.desired, 1)
 
     @property
     def is_outage(self) -> bool:
@@ -296,6 +309,7 @@ class Finding:
         affected = [
             {"object": encode_key(symptom.subject), "ready": symptom.ready, "desired": symptom.desired}
             | {"state": symptom.state, "affected": symptom.affected, "pods": list(symptom.pods)}
+            | symptom.standing.as_json()
             for symptom in self.symptoms
         ]
         return {
@@ -332,9 +346,8 @@ def convert_problem(problem: Problem) -> Symptom | None:
         return None
     state = _STATES.get(found.outcome, "Pending")
     group = (workload, cause.requirement or (cause.title, cause.variant)) if cause.has(Trait.CONFLICT) else None
-    return Symptom(
-        workload, cause, problem.ready, problem.desired, state, problem.affected, problem.pods, problem, group
-    )
+    counts = problem.ready, problem.desired, state, problem.affected
+    return Symptom(workload, cause, *counts, problem.pods, problem, group, standing=problem.standing)
 
 
 def group_symptoms(symptoms: Iterable[Symptom], now_us: int) -> list[Finding]:
@@ -431,6 +444,16 @@ def _build_finding(symptoms: list[Symptom], now_us: int) -> Finding:
 _UNPLACED = ("Pending", "gated")
 
 
+def _list_unplaced(findings: Iterable[Finding]) -> Iterator[Symptom]:
+    """Yield the symptoms of the pods that cannot get a node now, even if that is too recent to be a problem."""
+    for finding in findings:
+        for symptom in finding.symptoms:
+            fits = symptom.problem is not None and symptom.problem.diagnosis.outcome is Outcome.SCHEDULABLE
+            is_waiting = finding.status is Status.WAITING and not fits
+            if symptom.state in _UNPLACED and (finding.status.is_problem or is_waiting):
+                yield symptom
+
+
 class Extent(NamedTuple):
     """The workloads that problems leave down or degraded, the Pending pods and the unavailable nodes.
 
@@ -447,12 +470,12 @@ class Extent(NamedTuple):
         findings = [finding for finding in findings if finding.status is not Status.NOTE]
         symptoms = [symptom for finding in findings if finding.status.is_problem for symptom in finding.symptoms]
         short = {
-            symptom.subject: symptom.ready
+            symptom.subject: symptom.health
             for symptom in symptoms
-            if symptom.ready < symptom.desired and is_workload(symptom.subject) and not symptom.is_unapplied
+            if symptom.health.is_short and is_workload(symptom.subject) and not symptom.is_unapplied
         }
-        down = sum(not ready for ready in short.values())
-        pending = sum(symptom.affected for symptom in symptoms if symptom.state in _UNPLACED)
+        down = sum(health.is_down for health in short.values())
+        pending = sum(symptom.affected for symptom in _list_unplaced(findings))
         subjects = {symptom.subject for finding in findings for symptom in finding.symptoms}
         return cls(down, len(short) - down, pending, sum(kind == "Node" for kind, _, _ in subjects))
 
@@ -513,8 +536,7 @@ class Audit:
 
     def describe_problems(self) -> str:
         """Return a sentence that counts the problems and their extent."""
-        symptoms = (symptom for finding in self.findings if finding.status.is_problem for symptom in finding.symptoms)
-        bare = sum(symptom.subject[0] == "Pod" and symptom.state in _UNPLACED for symptom in symptoms)
+        bare = sum(symptom.subject[0] == "Pod" for symptom in _list_unplaced(self.findings))
         return f"{': '.join(filter(None, (count(self.problem_count, 'problem'), self.extent.describe(bare))))}."
 
     def describe_rest(self) -> str:

@@ -9,9 +9,10 @@ from msgspec.structs import replace
 from scheduler.analysis.causes import Progress
 from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us, is_from_cluster
 from scheduler.analysis.expansion import start_controllers
+from scheduler.analysis.health import Health
 from scheduler.analysis.preparation import Preparation, prepare_object
 from scheduler.analysis.reported import list_conditions
-from scheduler.analysis.workloads import WorkloadSummary
+from scheduler.analysis.workloads import WorkloadSummary, is_controllable
 from scheduler.diagnosis.creation import trace_inaction
 from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.diagnosis.retries import has_recent_change
@@ -28,6 +29,7 @@ from scheduler.engine.simulation.driver import is_controller_due
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.families import get_families
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.work import Work
 
@@ -96,12 +98,12 @@ def find_motion(evidence: Evidence, state: Simulation, pending: list[Pod]) -> Mo
     behind = [key for key, summary in evidence.workloads.items() if _is_behind(evidence, summary)]
     owners = {*behind, *map(evidence.find_owner, (*stopping, *starting, *retried))}
     changing = [summary for summary in evidence.workloads.values() if _is_changing(evidence, summary, owners)]
-    changing = [summary for summary in changing if _is_controllable(evidence, summary)]
+    changing = [summary for summary in changing if _acts_like_real_controller(evidence, summary)]
     has_timers = len(state.node_timers.stops) or len(state.work.readying) or is_controller_due(state, SECOND_US)
     if not (owners or changing or has_timers):
         return None
     summaries = evidence.workloads.values() if changing else ()
-    controllable = [summary for summary in summaries if _is_controllable(evidence, summary)]
+    controllable = [summary for summary in summaries if _acts_like_real_controller(evidence, summary)]
     return Motion(stopping, starting, changing, controllable, behind, queue, evidence.now_us)
 
 
@@ -121,7 +123,11 @@ def _is_changing(evidence: Evidence, summary: WorkloadSummary, owners: set[Objec
     if summary.key in owners or _is_backing_off(summary):
         return True
     workloads = ((key, member) for key, member in summary.members.items() if isinstance(member, Workload))
-    if len(summary.pods) == summary.desired == summary.ready and not any(starmap(count_outdated, workloads)):
+    if (
+        summary.health is Health.WHOLE
+        and len(summary.pods) <= summary.desired
+        and not any(starmap(count_outdated, workloads))
+    ):
         return False
     pods = list(filter(is_from_cluster, summary.pods))
     ready = (pod for pod in pods if is_ready(evidence.state, pod))
@@ -135,9 +141,10 @@ def _is_backing_off(summary: WorkloadSummary) -> bool:
     return any(job.metadata.generation and read_status_count(status_of(job), "failed") for job in jobs)
 
 
-def _is_controllable(evidence: Evidence, summary: WorkloadSummary) -> bool:
+def _acts_like_real_controller(evidence: Evidence, summary: WorkloadSummary) -> bool:
     """Return whether a simulated controller would do as the real one does."""
-    if not (summary.members and summary.has_template) or summary.is_too_large:
+    family = get_families(evidence.state).by_owner[summary.key]
+    if not summary.members or summary.is_too_large or not family.recall(is_controllable):
         return False
     if not (summary.pods or summary.key in evidence.inactive or _is_backing_off(summary)):
         return False

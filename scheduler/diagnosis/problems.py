@@ -16,6 +16,7 @@ from scheduler.analysis.expansion import (
     is_expandable,
     settle_workloads,
 )
+from scheduler.analysis.health import NO_STANDING, Standing
 from scheduler.analysis.operators import describe_gaps, plan_unapplied
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import list_stalled_rollouts
@@ -71,6 +72,7 @@ class Problem:
     pods: tuple[str, ...] = ()
     is_unapplied: bool = False
     fitting: int | None = None
+    standing: Standing = NO_STANDING
 
     @property
     def title(self) -> str:
@@ -89,7 +91,7 @@ class Problem:
     def as_json(self) -> dict[str, Any]:
         counts = {"ready": self.ready, "desired": self.desired, "affected": self.affected, "pods": list(self.pods)}
         identity = dict(zip(("kind", "namespace", "name"), self.workload, strict=True))
-        return {**identity, **counts, **self.diagnosis.as_json()}
+        return {**identity, **counts, **self.standing.as_json(), **self.diagnosis.as_json()}
 
 
 class ProblemFinder:
@@ -247,7 +249,8 @@ class ProblemFinder:
         return [replace(row, is_unapplied=True, fitting=expanded.scheduled if is_known else None) for row in rows]
 
     def _diagnose_workload(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> Iterator[Problem]:
-        ready, summary = summary.ready, expanded or summary
+        ready, standing = summary.ready, summary.standing
+        summary = expanded or summary
         groups: dict[Hashable, tuple[Diagnosis, list[str]]] = {}
         for pod in summary.pods:
             if found := self._diagnose_pod(pod):
@@ -255,12 +258,12 @@ class ProblemFinder:
                 groups.setdefault((found.reason, cause or get_subset_name(pod)), (found, []))[1].append(pod.key)
         for found, pods in groups.values():
             found = replace(found, reported=(*found.reported, *list_stalled_rollouts(summary)))
-            yield Problem(summary.key, ready, summary.desired, found, len(pods), tuple(pods))
+            yield Problem(summary.key, ready, summary.desired, found, len(pods), tuple(pods), standing=standing)
         for part in divide_missing(summary):
             if found := (self._after if expanded else self._before).diagnose_missing(part):
                 if expanded and self._is_unfinished(summary.key):
                     found = replace(_UNFINISHED, simulated=self.run.describe_rest())
-                yield Problem(summary.key, ready, summary.desired, found, part.missing)
+                yield Problem(summary.key, ready, summary.desired, found, part.missing, standing=standing)
 
     def _is_unfinished(self, workload: ObjectKey) -> bool:
         """Return whether the dry run was cut short while the workload was still getting its pods."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections import Counter
 from collections.abc import Iterable, Sequence
 
 _DIGITS, _LONG = 4, 10  # the longest amounts that are readable in a sentence: `6500Mi`, `≈1057.92Gi`
@@ -208,3 +209,20 @@ def strip_controls(text: str) -> str:
 def format_name(key: tuple[str, str, str]) -> str:
     """Return an object's `namespace/name`, or only its name if it has no namespace."""
     return "/".join(filter(None, key[1:]))
+
+
+def name_objects(keys: Iterable[tuple[str, str, str]], quote: str = "") -> list[str]:
+    """Return a name for each distinct object, between `quote`. Objects that share a name get their kind before it."""
+    distinct = list(dict.fromkeys(keys))
+    uses = Counter(map(format_name, distinct))
+    names = []
+    for key in distinct:
+        name = format_name(key)
+        kind = f"{key[0]} " if uses[name] > 1 else ""
+        names.append(f"{kind}{quote}{name}{quote}")
+    return names
+
+
+def list_objects(keys: Iterable[tuple[str, str, str]], limit: int = 3) -> str:
+    """List the first distinct objects by name, each in backticks, and count the rest."""
+    return list_some(name_objects(keys, "`"), limit)

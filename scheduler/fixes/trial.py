@@ -13,11 +13,12 @@ from scheduler.analysis.dry_run import DryRun
 from scheduler.analysis.settling import Ending, follows_change
 from scheduler.analysis.subsets import find_composite, omit_stuck_subsets, split_by_subset
 from scheduler.analysis.withdrawn_pods import is_withdrawn, list_withdrawn_pods
-from scheduler.analysis.workload_changes import find_failing, list_waiting
+from scheduler.analysis.workload_changes import list_waiting
 from scheduler.analysis.workloads import (
     WorkloadSummary,
     count_desired,
     explain_missing_pods,
+    find_failing,
     find_top_owner,
     summarize_workload,
 )

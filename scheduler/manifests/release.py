@@ -15,7 +15,7 @@ from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
-from scheduler.manifests.custom_resources import is_custom_resource, reduce_custom_resource
+from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, reduce_custom_resource
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item
 from scheduler.manifests.limits import DEFAULT
@@ -87,6 +87,7 @@ def read_release(
         warnings=[str(notice) for notice in reader.warnings.notices() if notice.code == CORRECTED],
         restart_policy_errors=[error.text for error in reader.restart_policy_errors],
         hides_secrets=reader.hides_secrets,
+        resources=[reduce_custom_resource(other) for other in reader.others if is_reduced(other)],
     )
 
 

@@ -285,6 +285,6 @@ def _format_heading(number: int, finding: Finding) -> Heading:
 
 def _draw_replicas(finding: Finding) -> str:
     first, *others = finding.symptoms
-    if others or first.desired < 2:
+    if others or first.desired < 2 or not first.standing.is_desired_known:
         return ""
     return f"  {draw_bar(first.ready, first.desired, min(first.desired, _BAR_WIDTH))}"

@@ -19,6 +19,6 @@ def list_counters(audit: Audit) -> list[Counter]:
     return [
         Counter("down", down, 0, f"workload{'s' * (down != 1)} down"),
         Counter("degraded", degraded, 0, "degraded"),
-        Counter("pending", pending, 0, f"pod{'s' * (pending != 1)} stuck Pending"),
+        Counter("pending", pending, 0, f"pod{'s' * (pending != 1)} left Pending"),
         Counter("nodes", nodes, audit.checked.get("node", 0), "nodes unavailable"),
     ]

@@ -182,11 +182,15 @@ def _describe_fix(fix: SuggestedFix) -> str:
     return join_sentences(title, fix.result or "Not tried.", f"Risk: {fix.risk}.", *fix.risks, command)
 
 
+def _format_desired(row: WorkloadResult) -> str:
+    return f"{row.desired:,}" if row.is_desired_known else "unknown"
+
+
 def _build_workloads(workloads: list[WorkloadResult]) -> Table:
     shown = [one for one in workloads if one.status != "unaffected" or one.more_replicas is not None]
     head = ["Workload", "Status", "Before", "After", "Desired", "Cause"]
     rows = [
-        [name_subject(one), format_status(one), f"{one.before:,}", f"{one.after:,}", f"{one.desired:,}", one.cause]
+        [name_subject(one), format_status(one), f"{one.before:,}", f"{one.after:,}", _format_desired(one), one.cause]
         for one in shown
     ]
     for title, format_cell in (("Room for", format_room), ("Fewest ready", format_fewest)):

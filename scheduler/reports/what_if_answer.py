@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.analysis.health import format_replicas
 from scheduler.engine.formatting import count, format_name, join_words
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.objects import ObjectKey
@@ -246,11 +247,11 @@ def _describe_fate(fate: str, rows: list[WorkloadResult], verdict: Verdict) -> t
 
 def _write_note(row: WorkloadResult, fate: str) -> str:
     if row.status == "recovers" and row.after > row.before and fate != "scheduled":
-        return f"{row.before:,}/{row.desired:,} before"
+        return f"{format_replicas(row.before, row.desired, row.is_desired_known)} before"
     is_counted = row.status in (*FAILING, "created", "updated") or (
         row.status == "recovers" and row.after != row.before
     )
-    notes = [f"{row.after:,}/{row.desired:,}"] if is_counted and row.kind != "Pod" else []
+    notes = [row.figure] if is_counted and row.kind != "Pod" else []
     if row.updated_in_place:
         notes.append(f"{row.updated_in_place:,} in place")
     if row.before and row.fewest_ready is not None and row.status != "removed":

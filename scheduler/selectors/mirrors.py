@@ -5,7 +5,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 import msgspec
-from django.db.models import Count, QuerySet
+from django.db.models import Count, Q, QuerySet
 
 from scheduler import store
 from scheduler.analysis.agreement import Agreement, summarize_agreement
@@ -66,10 +66,13 @@ def list_gaps(cluster: Cluster, limit: int) -> list[Gap]:
     return [Gap(row.seq, row.payload["since_us"], row.at_us, row.payload.get("relisted", "")) for row in rows]
 
 
+AWAITS_NODE = Q(node_name="") & ~Q(phase__in=("Succeeded", "Failed")) & ~Q(status="Terminating")
+"""Selects the pods that pages count as Pending."""
+
+
 def select_pending_pods(cluster: Cluster) -> QuerySet[Pod]:
     """Return the rows of the pods that `list_pending_pods` gives, for a page that should not load the state."""
-    unbound = Pod.objects.filter(cluster=cluster, node_name="")
-    return unbound.exclude(phase__in=("Succeeded", "Failed")).exclude(status="Terminating")
+    return Pod.objects.filter(AWAITS_NODE, cluster=cluster)
 
 
 def count_pending_pods(cluster: Cluster) -> Counter[str]:

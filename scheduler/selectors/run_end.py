@@ -9,12 +9,12 @@ from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.blockers import describe_absent_nodes
 from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_outcome, list_unfinished_rollouts
+from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.preview import preview_filters
 from scheduler.analysis.settling import End, Failures
-from scheduler.analysis.workload_changes import list_lost_nodes
-from scheduler.analysis.workloads import find_top_owner, list_pending_pods, summarize_workloads
+from scheduler.analysis.workloads import find_top_owner, list_pending_pods, list_short_workloads, summarize_workloads
 from scheduler.engine.explain.pending.text import describe_pending
-from scheduler.engine.formatting import count, format_name, join_sentences, list_names
+from scheduler.engine.formatting import count, format_name, join_sentences, list_objects
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
@@ -30,8 +30,8 @@ from scheduler.selectors.problems import describe_overriding_diagnosis
 class RunEnd(NamedTuple):
     """`standing` says all of it, and the other fields have its parts. Names are in backticks.
 
-    `stranded` pods are bound to a node that is down or missing. `short` workloads lack pods, `unready` ones have placed
-    pods that are not Ready, `outdated` ones have pods of an old template, and `evicted` ones lose pods over and over.
+    `stranded` pods are bound to a node that is down or missing. `short` workloads lack ready pods, `unready` ones have
+    placed pods that are not Ready, `outdated` ones have old pods, and `evicted` ones lose pods over and over.
     `refused` objects were not created. `cause` is why the only Pending pod is. The clock can still skip `timer_us` to
     the timer `timer_name`.
     """
@@ -78,8 +78,8 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         timer_name=ending.name_next_timer(state) or _name_flush(state),
         pending=tuple(get_key("Pod", pod) for pod in pending),
         stranded=tuple(sorted(get_key("Pod", pod) for pod in stranded)),
-        short=tuple(sorted((key for key, summary in summaries.items() if summary.missing), key=format_name)),
-        unready=tuple(sorted(key for key, summary in summaries.items() if summary.ready < summary.scheduled)),
+        short=tuple(list_short_workloads(summaries.values())),
+        unready=tuple(sorted(key for key, summary in summaries.items() if summary.unready)),
         outdated=tuple(outdated),
         evicted=tuple(sorted({find_top_owner(state, get_key("Pod", pod)) for pod in evicted})),
         refused=_list_refused_objects(cluster, state),
@@ -109,7 +109,7 @@ def _name_flush(state: Simulation) -> str:
 
 
 def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:
-    return f"{label}: {list_names(map(format_name, keys))}." if keys else ""
+    return f"{label}: {list_objects(keys)}." if keys else ""
 
 
 def _count_placed_pods(state: Simulation, pods: list[Pod]) -> str:

@@ -25,7 +25,7 @@ from scheduler.services.withholding import WITHHELD
 from scheduler.store.visibility import reveal_values
 from scheduler.what_if.case import apply_case, can_restart, select_changes
 from scheduler.what_if.question import Question
-from scheduler.what_if.result import FAILING, Result
+from scheduler.what_if.result import FAILING, Domain, Result, list_harmed
 from scheduler.what_if.run import Step, needs_copy
 
 _ASSUMED_BY_CAVEAT = {
@@ -66,9 +66,10 @@ def build_case_change(job: WhatIfJob, profile: str = "") -> TriedChange:
         assumptions = tuple(dict.fromkeys(_list_assumptions(job, state, question, result)))
     verdict = "" if question.is_over_time else result.verdict  # that one is about all the compared profiles
     keys = [*list_edited_keys(fixes), *(step.key for step in changes if step.key[0])]
+    shown = next((domain for domain in result.domains if domain.name == result.pictures.domain), result)
     return TriedChange(
         partial(apply_case, question=question, steps=steps),
-        Purpose(title, _list_targets(result), verdict, assumptions),
+        Purpose(title, _list_targets(shown), verdict, assumptions, None, _list_harmed(shown), len(shown.launches)),
         [(CONFIGURATION, "", "")] if question.kind == "profile" else keys,
         job.seq,
         is_drain=question.kind in ("drain", "scale-down"),
@@ -135,9 +136,13 @@ def _name_case(state: Simulation, question: Question, result: Result, steps: Seq
     return f"Use {side.title}, and restart workloads" if restarts else f"Use {side.title}"
 
 
-def _list_targets(result: Result) -> tuple[Target, ...]:
-    """Return the workloads that the shown case affects. With several outages, `workloads` has those of all."""
-    shown = next((domain for domain in result.domains if domain.name == result.pictures.domain), result)
+def _list_harmed(shown: Result | Domain) -> tuple[ObjectKey, ...]:
+    failing = (row.key for row in shown.workloads if row.status in FAILING)
+    return tuple(dict.fromkeys((*list_harmed(shown.workloads), *failing)))
+
+
+def _list_targets(shown: Result | Domain) -> tuple[Target, ...]:
+    """Return the workloads that the shown case affects. That is one of several outages, or else the whole result."""
     rows = (row for row in shown.workloads if row.status not in ("unaffected", "removed"))
     owners: Iterator[ObjectKey] = (row.key for row in rows if api_kind(row.kind) != "DaemonSet")
     return tuple(map(Target, dict.fromkeys(owners)))
@@ -172,5 +177,8 @@ def _list_assumptions(job: WhatIfJob, state: Simulation, question: Question, res
     stuck = {problem.key for problem in result.existing_problems}
     if question.kind == "scale-up" and any(row.status in FAILING and row.key in stuck for row in result.workloads):
         yield Assumed.ALL_PENDING
-    if result.depends_on_ties and len(set(result.seeds)) > 1:
+    shows_most_nodes = len(result.seeds) > 1 and bool(result.launches)
+    if shows_most_nodes or (result.depends_on_ties and len(set(result.seeds)) > 1):
         yield Assumed.WORST_TIES
+    if not state.settings.controllers:
+        yield Assumed.CONTROLLERS_RUN

@@ -13,15 +13,18 @@ from msgspec.structs import replace
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
 from scheduler.analysis.blockers import qualify_missing
 from scheduler.analysis.caveats import Caveat, Level, format_title, select_level
+from scheduler.analysis.health import Health
+from scheduler.analysis.lost_nodes import explain_unreplaced, list_lost_nodes
 from scheduler.analysis.operators import describe_replacements
 from scheduler.analysis.subsets import describe_reservation, find_composite
 from scheduler.analysis.withdrawn_pods import describe_withdrawal, list_withdrawn_pods, restore_withdrawn_pod, would_fit
-from scheduler.analysis.workload_changes import WorkloadChange, find_refusal, is_short, list_lost_nodes
+from scheduler.analysis.workload_changes import WorkloadChange, find_refusal
 from scheduler.analysis.workloads import (
     ControllerFinder,
     Obstacle,
     WorkloadSummary,
     count_replicas,
+    describe_job_end,
     find_controller,
     find_obstacle,
     find_top_owner,
@@ -30,25 +33,24 @@ from scheduler.analysis.workloads import (
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.formatting import capitalize, count, join_sentences, list_some, strip_markup
-from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
+from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import (
-    AWAITS_LOST_POD,
-    awaits_stopped_pods,
     describe_assumed_exit,
     doubt_job_losses,
     explain_job_failure,
 )
-from scheduler.engine.state.objects import has_matching_profile
+from scheduler.engine.state.node_conditions import ZoneHealth
+from scheduler.engine.state.objects import has_matching_profile, list_nodes
+from scheduler.engine.state.operator_pods import is_stateful
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_copy_refusal
 from scheduler.engine.state.policy_rulings import has_policies
-from scheduler.engine.state.termination import has_cut_off_pod
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if import unknowns
@@ -59,6 +61,7 @@ from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.devices import judge_devices
 from scheduler.what_if.headings import TODAYS_NODES, list_failing_counts, rank_failing
 from scheduler.what_if.in_place import list_updated_in_place, were_all_unready
+from scheduler.what_if.node_loss import explain_stranded_pod
 from scheduler.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements, mark_daemon_nodes
 from scheduler.what_if.result import (
     FAILING,
@@ -80,6 +83,8 @@ from scheduler.what_if.run import Run, Step, needs_copy
 MAX_DOUBTED = 50
 """The maximum number of workloads with a Pending pod that are checked for causes that are not simulated."""
 _CHEAP_PODS, _MAX_POOL_CHECKS = 300, 5
+_STATEFUL_REASON = "a stateful pod on a lost node is not replaced"
+_STATEFUL_EXPLANATION = "Its pod is replaced only once it is confirmed gone, and a lost node confirms nothing."
 
 
 @dataclass
@@ -165,6 +170,8 @@ class Assessment:
         self.collect(self._judge_admission())
         disrupted, placed = self._group(run.disrupted.values()), self._group(run.list_placed())
         self._count_changed_workloads(disrupted)
+        if self.lost:
+            self._explain_stranded_pods()
         workloads, moves = [], []
         for key, after in self.counts.items():
             before = self.baseline.replicas.get(key) or WorkloadSummary(key)
@@ -225,11 +232,22 @@ class Assessment:
                 keys.setdefault(key, set())
         for key, names in sorted(keys.items()):
             old = before.get(key)
-            names.update(pod.key for pod in (old.pods if old else ()))
-            pods = [pod for name in sorted(names) if (pod := pods_after.get(name)) and is_active(pod)]
-            found = count_replicas(state, key, pods, before=old, lost=self.lost, rejected=self._rejected)
-            if old or found.pods or found.desired or key in self.required:
-                self.counts[key] = found
+            if old:
+                names.update(pod.key for pod in (*old.pods, *old.stranded))
+            pods = [pod for name in sorted(names) if (pod := pods_after.get(name))]
+            summary = count_replicas(state, key, pods, before=old, rejected=self._rejected)
+            if old or summary.pods or summary.desired or key in self.required:
+                self.counts[key] = summary
+
+    def _explain_stranded_pods(self) -> None:
+        """Note the causes of the workloads whose pods stay on the nodes that the change has lost."""
+        state, zones = self.run.after, ZoneHealth(list_nodes(self.run.after))
+        for key, summary in self.counts.items():
+            for pod in summary.stranded:
+                if pod.node_name not in self.lost or summary.is_node_bound:
+                    continue
+                if cause := explain_stranded_pod(state, zones, pod):
+                    self.causes.setdefault(key, cause)
 
     def _find_rejected_pods(self) -> dict[str, str]:
         """Find new pods that have a node but would not start. With spec.nodeName, only the kubelet checks them."""
@@ -288,9 +306,7 @@ class Assessment:
         self, key: ObjectKey, before: WorkloadSummary, after: WorkloadSummary, disrupted: list[Pod], placed: list[Pod]
     ) -> WorkloadResult:
         state = self.run.after
-        result = WorkloadResult.from_summary(
-            after, before.ready, after.ready, 0 if key in self.superseded else after.desired
-        )
+        result = WorkloadResult.from_summary(after, before.ready, after.ready, after.desired)
         updated = list_updated_in_place(before, after)
         result.updated_in_place = 0 if key in self.failures else len(updated)
         moved = [pod for pod in disrupted if not (is_node_bound(pod) and pod.key not in self.run.victims)]
@@ -299,6 +315,7 @@ class Assessment:
             return result
         if key in self.deleted and not state.cluster.get(*key):
             result.status, result.cause, result.desired = "removed", "The release deletes it.", 0
+            result.health = Health.WHOLE
             return result
         excused = sum(pod.key in self.excused for pod in moved)
         has_lost_pods = len(moved) > excused
@@ -308,9 +325,8 @@ class Assessment:
         if has_killed_pods and (assumption := describe_assumed_exit(state, key)):
             self.add(Caveat.assumption("exit-code", assumption, subject=key))
         failure = "" if excused and not has_lost_pods else self._explain_new_job_failure(key)
-        if failure:
-            result.after, result.desired = 0, before.desired or len(moved)
         change = WorkloadChange(before, after, key in self.required, excused)
+        result.is_harmed = change.is_harmed
         failure = failure or self.failures.get(key, "")
         if change.is_required and not (failure or change.fails):
             failure = self._explain_denial(key)
@@ -384,6 +400,8 @@ class Assessment:
         rejected = next((self._rejected[pod.key] for pod in after.pods if pod.key in self._rejected), "")
         if known := self.causes.get(key) or rejected:
             result.cause = known
+            if any(is_stateful(pod) and pod.node_name in self.lost for pod in after.stranded):
+                result.reason, result.explanation = _STATEFUL_REASON, _STATEFUL_EXPLANATION
             return None
         if key[0] == "Pod" and not after.pods and moved and is_orphan(moved[0]):
             preemptor = self.run.victims.get(moved[0].key)
@@ -590,14 +608,15 @@ def explain_shortfall(
 
 
 def _describe_missing_pods(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> str:
-    job = state.cluster.get(*key)
-    if isinstance(job, Workload) and awaits_stopped_pods(job) and has_cut_off_pod(state, key):
-        return AWAITS_LOST_POD
+    if replicas.failed:
+        return describe_job_end(state, key, only_failure=True)
+    if replicas.unreplaced and (cause := explain_unreplaced(state, replicas.unreplaced[0])):
+        return cause
     if obstacle := find_creation_obstacle(state, key, replicas):
         return f"{capitalize(obstacle.cause)}."
     if unready := [pod.key for pod in replicas.pods if not is_ready(state, pod)]:
         return f"Not ready: {list_some(unready)}."
-    return f"{count(max(replicas.desired - replicas.scheduled, 0), 'pod')} not created."
+    return f"{count(max(replicas.needed - replicas.scheduled, 0), 'pod')} not created."
 
 
 def find_creation_obstacle(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> Obstacle | None:
@@ -617,7 +636,7 @@ def list_all_workloads(baseline: Baseline, judged: list[WorkloadResult]) -> list
 
 
 def list_short(state: Simulation, summaries: Iterable[WorkloadSummary]) -> list[ObjectProblem]:
-    short = (summary for summary in summaries if is_short(state, summary))
+    short = (summary for summary in summaries if summary.health is not Health.WHOLE)
     return [ObjectProblem(*summary.owner, describe_shortfall(state, summary.key, summary)) for summary in short]
 
 

@@ -1,5 +1,6 @@
 """Compares two states as they are, such as a cluster and its branch, in the shape of a what-if result."""
 
+import dataclasses
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
@@ -8,13 +9,14 @@ from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.review import UNCHECKED_CLOUD
 from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.analysis.health import Health
 from scheduler.analysis.idle import DRAIN_FAILURE
+from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.settling import End, Ending, list_stuck_drains, play_to_end
-from scheduler.analysis.workload_changes import WorkloadChange, find_failing, is_updated, list_lost_nodes, list_waiting
-from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, describe_job_end
+from scheduler.analysis.workload_changes import WorkloadChange, is_updated, list_waiting
+from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, describe_job_end, find_failing
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.formatting import capitalize, count, join_sentences, join_words, strip_markup
-from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import COPIED
 from scheduler.engine.simulation.fork import fork
@@ -64,7 +66,7 @@ def compare_states(
     about what is unknown of the changes between the two, and rule out `ok`. `outcomes` has what the run of each
     change found, in order, or None for one that was not judged.
     """
-    old, new, lost = count_workloads(before), count_workloads(after), list_lost_nodes(after)
+    old, new, lost = count_all_replicas(before), count_all_replicas(after), list_lost_nodes(after)
     result = Result("ok", question="What differs?")
     ending = Ending(after, lambda timer: timer.action != "finish")
     has_work = ending.judge(after) is End.CUT_SHORT
@@ -160,7 +162,7 @@ def _summarize(result: Result, changes: list[str], is_settled: bool) -> str:
         return join_sentences(text, "The simulation has not finished. Run it on the board, then compare again.")
     if result.verdict == "unknown":
         return join_sentences(text, "The outcome is unknown.")
-    if short := [row for row in result.workloads if row.status != "unaffected" and row.after < row.desired]:
+    if short := [row for row in result.workloads if row.status != "unaffected" and row.is_short]:
         return join_sentences(
             text, f"{_describe_harm(result)}, but pods are still missing for {name_workloads(short)}."
         )
@@ -247,11 +249,6 @@ def describe_fix(result: Result, workload: str, drawbacks: Sequence[str] = ()) -
     return FixResult("ok", "Fixed", f"{text} {_describe_harm(result)}.")
 
 
-def count_workloads(state: Simulation) -> dict[ObjectKey, WorkloadSummary]:
-    """Summarize every controller, without the pods on nodes that are down."""
-    return count_all_replicas(state, list_lost_nodes(state))
-
-
 def _judge(
     before: Simulation,
     after: Simulation,
@@ -263,13 +260,16 @@ def _judge(
     was, now = before.cluster.get(*key), after.cluster.get(*key)
     new = new or WorkloadSummary(key, owner=old.owner)
     is_deleted = not now and ((was and key[0] in MANAGED) or any(new.owner in run.removed for run in runs))
-    if not (is_deleted or old.is_node_bound or (now and key[0] in MANAGED)):  # nothing says that it wants fewer pods
-        new.desired = max(old.desired if new.pods else old.ready, new.desired)
+    has_own_count = (now and key[0] in MANAGED) or (key[0] != "Pod" and new.desired and new.is_desired_known)
+    if not (is_deleted or old.is_node_bound or has_own_count):  # nothing says that it wants fewer pods
+        desired = max(old.desired if new.pods else old.ready, new.desired)
+        new = dataclasses.replace(new, desired=desired, is_desired_known=old.is_desired_known and new.is_desired_known)
     row = WorkloadResult.from_summary(new, old.ready, new.ready, new.desired)
     is_changed = is_updated(was, now)
     change = WorkloadChange(old, new, is_changed or _must_run(old, new, outcomes))
-    if not new.pods and (failure := describe_job_end(after, key, only_failure=True)):
-        row.status, row.cause, row.desired = "down", failure, old.desired
+    row.is_harmed = change.is_harmed
+    if new.health is Health.FAILED and old.health is not Health.FAILED:
+        row.status, row.cause = "down", describe_job_end(after, key, only_failure=True)
     elif change.fails and any(row.key in run.doubted and row.key not in run.failing for run in runs[-1:]):
         row.status = "unknown"
     elif change.fails or (is_changed and find_failing(after, key)):

@@ -6,8 +6,9 @@ from msgspec import Struct
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.coverage import list_input_notices
+from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.settling import list_stuck_drains
-from scheduler.analysis.workload_changes import is_updated, list_lost_nodes
+from scheduler.analysis.workload_changes import is_updated
 from scheduler.analysis.workloads import find_controller
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.events import (

@@ -1,7 +1,8 @@
 """Says whether an edit that is meant as a fix has helped, in the words of `try_changes`."""
 
 from scheduler.analysis.caveats import format_title
-from scheduler.analysis.workload_changes import WorkloadChange, is_short
+from scheduler.analysis.health import Health
+from scheduler.analysis.workload_changes import WorkloadChange
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, get_kind
@@ -57,7 +58,8 @@ def _name_effect(assessment: EditAssessment, row: WorkloadResult) -> str:
     """Name what the edit does to one controller, or return "" for a healthy one that it leaves alone."""
     key = row.controller
     before, after = assessment.baseline.replicas.get(key) or WorkloadSummary(key), _get_replicas(assessment, key)
-    was_short, stays_short = is_short(assessment.baseline.state, before), is_short(assessment.run.after, after)
+    was_short = before.health is not Health.WHOLE
+    stays_short = after.health is not Health.WHOLE
     if was_short and not stays_short and row.status != "unknown" and _has_completed(assessment, key):
         return "fixed"
     if row.status in ("removed", "unknown"):
@@ -66,14 +68,14 @@ def _name_effect(assessment: EditAssessment, row: WorkloadResult) -> str:
         return "worse"
     if row.key in assessment.stuck.faults:
         return "not simulated"
-    if row.before < row.after < row.desired:
+    if row.before < row.after and after.health.is_short:
         return "better"
     if row.status in FAILING:
         return "not fixed"
     leaves_node = any(
         assessment.run.after.cluster.get("Node", "", name) for name in _list_nodes(before) - _list_nodes(after)
     )
-    if after.desired < before.desired and (leaves_node or not after.is_node_bound):  # a DaemonSet follows the nodes
+    if after.needed < before.needed and (leaves_node or not after.is_node_bound):  # a DaemonSet follows the nodes
         return "scaled down"
     if was_short:
         return "still short" if stays_short else "fixed"

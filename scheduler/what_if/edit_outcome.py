@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.analysis.workloads import find_controller
-from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some
+from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some, name_objects
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
@@ -22,6 +22,7 @@ from scheduler.what_if.result import (
     Verdict,
     WorkloadResult,
     describe_launches,
+    list_harmed,
     merge_by_owner,
 )
 from scheduler.what_if.unchecked import LATENT_CODES
@@ -36,7 +37,8 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
 
     A forecast says "would". Its `played_heading` and `played_details` say the same of a run that has ended, and are
     empty in what an earlier release stored. `reason` is one short clause without markup, or "". `is_cut_short` says
-    that a run was too long to forecast.
+    that a run was too long to forecast. `harmed` are the workloads that end short of pods because of the edit.
+    `nodes_added` counts the autoscalers' nodes that it needs.
     """
 
     verdict: Verdict
@@ -54,6 +56,8 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     played_details: str = ""
     reason: str = ""
     is_cut_short: bool = False
+    harmed: tuple[ObjectKey, ...] = ()
+    nodes_added: int = 0
 
     @property
     def text(self) -> str:
@@ -88,7 +92,7 @@ def build_outcome(assessment: EditAssessment, result: Result, success: str, side
     """Put a settled run into words. `success` is the heading if nothing fails and nothing is in doubt."""
     own = find_own_row(assessment, result)
     if failing := list_failing_rows(assessment, result):
-        others = list_some(format_name(row.key) for row in failing[1:])
+        others = list_some(name_objects(row.key for row in failing[1:]))
         heading = f"{_describe_replicas(failing[0])}."
         details = [failing[0].cause, f"Also short of pods: {others}." if others else ""]
     elif result.blockers and has_only_cuts(result):
@@ -112,7 +116,7 @@ def list_caveat_texts(result: Result) -> list[str]:
     """Return the first doubt, the subjects of the others, and the assumptions that an outcome's details state."""
     texts = result.unknowns[:1]
     later = (caveat.subject for caveat in select_level(result.caveats, Level.UNKNOWN)[1:] if caveat.subject)
-    if names := list_some(dict.fromkeys(format_name(subject.key) for subject in later)):
+    if names := list_some(name_objects(subject.key for subject in later)):
         texts.append(f"Also in doubt: {names}.")
     texts += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
     texts += [caveat.text for caveat in result.caveats if caveat.code == "abandoned-claims"]
@@ -137,6 +141,8 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         failing=tuple(row.key for row in failing),
         removed=tuple(row.key for row in rows if row.status == "removed"),
         interrupted=tuple(row.key for row in rows if row.down_seconds is not None),
+        harmed=tuple(list_harmed(rows)),
+        nodes_added=len(result.launches),
         is_latent=is_hidden and not (doubted or result.blockers) and codes.issubset(LATENT_CODES),
     )
 
@@ -154,10 +160,9 @@ def looks_whole(assessment: EditAssessment, row: WorkloadResult) -> bool:
 def _describe_replicas(row: WorkloadResult) -> str:
     if row.kind == "Pod":
         return f"`{format_name(row.key)}` {'runs' if row.after else 'does not run'}"
-    if row.status in FAILING and row.after >= row.desired:
+    if row.status in FAILING and not row.is_short:
         return f"`{format_name(row.key)}` cannot finish this change"
-    noun = "replica" if row.desired == 1 else "replicas"
-    return f"`{format_name(row.key)}` has **{row.after:,} of {row.desired:,}** {noun} ready"
+    return f"`{format_name(row.key)}` has {row.describe_replicas()}"
 
 
 def _describe_success(run: EditRun, result: Result, own: WorkloadResult | None) -> str:

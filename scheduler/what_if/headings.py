@@ -10,7 +10,16 @@ from scheduler.engine.formatting import age, count, format_name, join_sentences,
 from scheduler.engine.objects.pool_labels import POOL_LABELS
 from scheduler.engine.volumes.zones import ZONE
 from scheduler.what_if.question import Question
-from scheduler.what_if.result import FAILING, NOUNS, STUCK, Result, WorkloadResult, list_caveats, merge_by_owner
+from scheduler.what_if.result import (
+    FAILING,
+    NOUNS,
+    STUCK,
+    Result,
+    WorkloadResult,
+    list_caveats,
+    list_harmed,
+    merge_by_owner,
+)
 
 _BLOCKER_NAMES = {
     "local-data": "emptyDir data",
@@ -88,11 +97,12 @@ def summarize_failure(result: Result, change: str) -> str:
         titles = list_some((blocker.title for blocker in result.blockers), 1)
         reasons = {_shorten_cause(blocker.text) for blocker in blockers}
         heading = _write_heading(f"{change} fails at {titles}", reasons.pop() if len(reasons) == 1 else "")
-        return join_sentences(heading, count_failing(failing))
+        return join_sentences(heading, count_failing(rows))
     status, reason = failing[0].status_label, _find_reason(failing[0])
     victims_alike = [row for row in failing if (row.status_label, _find_reason(row)) == (status, reason)]
     heading = _write_heading(f"{change} leaves {name_workloads(victims_alike)} {status}", reason)
-    return join_sentences(heading, count_failing(failing) if len(failing) > len(victims_alike) else "")
+    has_others = len({*list_harmed(rows), *(row.key for row in failing)}) > len(victims_alike)
+    return join_sentences(heading, count_failing(rows) if has_others else "")
 
 
 def rank_failing(rows: Iterable[WorkloadResult]) -> list[WorkloadResult]:
@@ -116,7 +126,11 @@ def mention_quiet_pool(result: Result) -> None:
 
 def count_failing(rows: Iterable[WorkloadResult]) -> str:
     """Return a sentence that counts the workloads that end down or degraded, or ""."""
+    rows = merge_by_owner(rows)
     parts = list_failing_counts(rows)
+    harmed = list_harmed(rows)
+    if parts and (doubted := sum(row.status == "unknown" and row.key in harmed for row in rows)):
+        parts.append(f"{count(doubted, 'workload')} possibly short of pods")
     return f"In all, it leaves {join_words(parts)}." if parts else ""
 
 

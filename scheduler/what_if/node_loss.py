@@ -6,6 +6,7 @@ from collections.abc import Iterable
 import msgspec
 
 from scheduler.analysis.blockers import list_terms
+from scheduler.analysis.lost_nodes import explain_unreplaced
 from scheduler.analysis.settling import MAX_WAIT_SECONDS
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import UpdateObject
@@ -25,7 +26,9 @@ from scheduler.engine.state.node_conditions import (
     measure_toleration,
 )
 from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.operator_pods import is_stateful
+from scheduler.engine.state.owners import controller_of, is_orphan
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.nodes import get_node
@@ -77,12 +80,8 @@ class NodeLoss:
         """Return why the node controllers never evict a pod of a lost node, or ""."""
         if pod.key in self.evictions or pod.key not in self._pods:
             return ""
-        if why_not := self._health.find_interval(get_zone_key(get_node(self._run.before, pod.node_name)))[1]:
-            return why_not
-        seconds = measure_toleration(pod, [_UNREACHABLE_TAINT])
-        if seconds is None or seconds > MAX_WAIT_SECONDS:
-            return f"Its pods tolerate {UNREACHABLE} indefinitely, so they are not evicted."
-        return self._refused.get(pod.key, "")
+        why_not = _explain_not_evicted(self._health, get_node(self._run.before, pod.node_name), pod)
+        return why_not or self._refused.get(pod.key, "")
 
     def _take_shortcuts(self) -> None:
         """Plan to taint many nodes at once, which needs far fewer reconciles. Reported times keep each zone's pace."""
@@ -134,6 +133,24 @@ class NodeLoss:
             if isinstance(change, ObjectDeleted) or read_termination(change.patch):
                 seconds = (event.at_us - self._start_us) // SECOND_US + self._skipped_seconds.get(pod.node_name, 0)
                 self.evictions.setdefault(pod.key, seconds)
+
+
+def explain_stranded_pod(state: SimulationState, zones: ZoneHealth, pod: Pod) -> str:
+    """Return why a pod of a lost node gets no replacement, or "" if it has yet to be evicted."""
+    if pod.is_terminating or is_stateful(pod) or is_orphan(pod):
+        return explain_unreplaced(state, pod)
+    why_not = _explain_not_evicted(zones, get_node(state, pod.node_name), pod)
+    return why_not or pod.annotations.get(DELETION_REFUSED, "")
+
+
+def _explain_not_evicted(zones: ZoneHealth, node: Node, pod: Pod) -> str:
+    if why_not := zones.find_interval(get_zone_key(node))[1]:
+        return why_not
+    taint = find_unready_taint(node.taints) or _UNREACHABLE_TAINT
+    seconds = measure_toleration(pod, [taint])
+    if seconds is None or seconds > MAX_WAIT_SECONDS:
+        return f"Its pods tolerate {taint.key} indefinitely, so they are not evicted."
+    return ""
 
 
 def _build_taint_patch(node: Node, taint: Taint) -> Manifest:

@@ -16,14 +16,12 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import age, count, join_sentences, list_some
 from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.labels.parser import parse
-from scheduler.engine.objects import ObjectKey, Pod
-from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects import Pod
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
-from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.state.operator_pods import is_stateful
-from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import ZONE, get_zone
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, review_outage
@@ -55,8 +53,6 @@ from scheduler.what_if.result import (
 )
 from scheduler.what_if.solver import Part, Solver, Task
 
-_STATEFUL_REASON = "a stateful pod on a lost node is not replaced"
-_STATEFUL_EXPLANATION = "Its pod is replaced only once it is confirmed gone, and a lost node confirms nothing."
 _BUDGETS_HOLD = (
     " Each degraded workload ends within its disruption budget, which ",
     Mention("within_budget"),
@@ -91,7 +87,6 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     assessment = Assessment(baseline, run, question.group_by)
     assessment.lost = frozenset(names)
     assessment.collect([UNCHECKED_POLICIES] if has_doubts else [])
-    stateful = _explain_unreplaced(assessment, loss)
     assessment.collect(judge_control_plane(assessment, names))
     detection_seconds = run.after.settings.behavior.node_monitor_grace_seconds
     others = "Apart from the autoscaler, nobody" if baseline.is_autoscaled else "Nobody"
@@ -111,8 +106,6 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     for row in (row for row in outcome.result.workloads if row.status in FAILING and row.kind != "Pod"):
         is_attaching = any(map(run.explain_attaching, assessment.counts[row.controller].pods))
         row.awaits_deletion = is_attaching or row.controller in assessment.causes
-        if row.controller in stateful:
-            row.reason, row.explanation = _STATEFUL_REASON, _STATEFUL_EXPLANATION
     _time_recoveries(assessment, outcome.result, loss, start_us)
     mark_broken_budgets(assessment, outcome.result)
     outcome.result.pictures.recovery = trace_recovery(
@@ -152,26 +145,6 @@ def _list_unavailable(state: SimulationState, question: Question, names: list[st
         (ZONE, zone) for zone, number in Counter(map(get_zone, lost)).items() if zone and number == sizes[zone] > 1
     )
     return tuple(sorted(found))
-
-
-def _explain_unreplaced(assessment: Assessment, loss: NodeLoss) -> set[ObjectKey]:
-    """Give the assessment the causes of pods that nothing replaces. Return the workloads that are stateful."""
-    stateful = set()
-    for pod in assessment.run.disrupted.values():
-        if pod.node_name not in assessment.lost or is_node_bound(pod):
-            continue
-        if is_stateful(pod) and pod.key not in assessment.run.deleted and (owner := get_controller(pod)):
-            stateful.add(assessment.find_controller(pod))
-            cause = (
-                f"{pod.name} is on a lost node, and a {owner.kind} does not replace a pod until it is confirmed gone."
-            )
-        elif is_orphan(pod):
-            cause = "It is on a lost node, and no controller recreates it."
-        else:
-            cause = loss.explain_staying(pod)
-        if cause:
-            assessment.causes.setdefault(assessment.find_controller(pod), cause)
-    return stateful
 
 
 def judge_control_plane(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:

@@ -110,6 +110,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     title. `marks`: the objects that have each `Mark`. `compressed_bytes`: the size of the manifests with gzip,
     without CRDs. `warnings`: about mistakes that an API server corrects. `restart_policy_errors`: what most versions
     say about the restart policies that were dropped from containers. `hides_secrets`: Helm left Secrets out.
+    `resources`: the custom resources among `others`, as a cluster stores them.
     """
 
     objects: list[dict[str, Any]] = []
@@ -128,6 +129,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     warnings: list[str] = []
     restart_policy_errors: list[str] = []
     hides_secrets: bool = False
+    resources: list[dict[str, Any]] = []
 
 
 class ProfileChoice(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -5,12 +5,11 @@ from dataclasses import replace
 
 from scheduler.analysis.causes import Remedy, RiskLevel
 from scheduler.analysis.caveats import Level, format_parts, format_title, list_texts
-from scheduler.analysis.workload_changes import find_failing, list_lost_nodes, list_waiting
-from scheduler.analysis.workloads import summarize_workloads
+from scheduler.analysis.workload_changes import list_waiting
+from scheduler.analysis.workloads import find_failing, summarize_workloads
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.pods import is_node_bound
 from scheduler.fixes.execution import apply_edits
 from scheduler.fixes.original_rules import find_breaches
 from scheduler.what_if.assessment import Assessment
@@ -51,10 +50,8 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
     summaries = [after[key] for key in keys if key in after]
     if not summaries or run.is_exhausted:
         return remedy
-    down = list_lost_nodes(run.after)
-    lost = [sum(pod.node_name in down and not is_node_bound(pod) for pod in summary.pods) for summary in summaries]
-    scheduled = sum(min(found.scheduled - less, found.desired) for found, less in zip(summaries, lost, strict=True))
-    desired = sum(summary.desired for summary in summaries)
+    scheduled = sum(min(summary.scheduled, summary.needed) for summary in summaries)
+    desired = sum(summary.needed for summary in summaries)
     pending = sum(len(list_waiting(summary)) for summary in summaries)
     is_refused = any(find_failing(run.after, summary.key) for summary in summaries)
     gone = len(keys) - len(summaries)

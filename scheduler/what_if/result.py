@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from scheduler.analysis.autoscaling.review import Launch
 from scheduler.analysis.causes import label_change
 from scheduler.analysis.caveats import Caveat, Level, Parts, TextPart, find_option, format_parts, format_title
+from scheduler.analysis.health import Health, describe_replicas, format_replicas, judge_health
 from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.clock import SECOND_US
@@ -68,6 +69,8 @@ class WorkloadResult(Subject):
     `more_replicas_ignore_volumes`: each would need new volumes, whose supply and attach limits were not counted.
     `updated_in_place` counts the pods that OpenKruise updates without replacing them, or is 0 if the rollout fails.
     `evicted_pods` counts those that an outage takes from a workload which recovers.
+    `health`, `stranded` and `is_desired_known` are as in its `WorkloadSummary` at the end. Results of 0.4.0 and
+    before have no `health`. `is_harmed`: it ends short of pods, and lacks more than without the change.
     """
 
     before: int
@@ -90,11 +93,29 @@ class WorkloadResult(Subject):
     more_replicas_ignore_volumes: bool = False
     updated_in_place: int = 0
     evicted_pods: int = 0
+    health: Health | None = None
+    stranded: int = 0
+    is_desired_known: bool = True
+    is_harmed: bool = False
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
         controllers = [Subject(*summary.key)] if summary.key != summary.owner else []
-        return cls(*summary.owner, before, after, desired, controllers=controllers)
+        row = cls(*summary.owner, before, after, desired, controllers=controllers)
+        row.health, row.stranded, row.is_desired_known = summary.standing
+        return row
+
+    @property
+    def is_short(self) -> bool:
+        return (self.health or judge_health(self.after, self.desired)).is_short
+
+    @property
+    def figure(self) -> str:
+        """Its ready and desired replicas at the end, such as "2/3"."""
+        return format_replicas(self.after, self.desired, self.is_desired_known)
+
+    def describe_replicas(self) -> str:
+        return describe_replicas(self.after, self.desired, self.is_desired_known)
 
     @property
     def controller(self) -> ObjectKey:
@@ -104,7 +125,7 @@ class WorkloadResult(Subject):
     @property
     def status_label(self) -> str:
         """The status for people. After a release, one that fails with all its replicas ready still has old pods."""
-        is_stuck = self.status == "degraded" and self.fewest_ready is not None and self.after >= self.desired
+        is_stuck = self.status == "degraded" and self.fewest_ready is not None and not self.is_short
         return STUCK if is_stuck else self.status
 
     @property
@@ -502,6 +523,11 @@ def describe_launches(
     return text
 
 
+def list_harmed(workloads: Iterable[WorkloadResult]) -> list[ObjectKey]:
+    """Return the top-level owners, without bare pods, that end short of pods because of the change."""
+    return [row.key for row in merge_by_owner(workloads) if row.is_harmed and row.is_short and row.kind != "Pod"]
+
+
 def sort_workloads(workloads: Iterable[WorkloadResult]) -> list[WorkloadResult]:
     return sorted(workloads, key=lambda one: (STATUSES.index(one.status), one.namespace, one.name, one.kind))
 
@@ -524,8 +550,14 @@ def _merge_rows(rows: list[WorkloadResult]) -> WorkloadResult:
             f"{' ' if cause else ''}{row.controller[0]} {row.controller[2]} ({row.status}): ",
             *row.list_cause_parts(),
         ]
+    needed = sum(row.desired if row.is_short else min(row.after, row.desired) for row in rows)
+    healths = {row.health for row in rows}
     return replace(
         worst,
+        health=judge_health(after, needed, has_failed=Health.FAILED in healths, is_stuck=healths != {Health.WHOLE}),
+        is_harmed=any(row.is_harmed for row in rows),
+        stranded=sum(row.stranded for row in rows),
+        is_desired_known=all(row.is_desired_known for row in rows),
         before=sum(row.before for row in rows),
         after=after,
         desired=sum(row.desired for row in rows),

@@ -13,7 +13,7 @@ from scheduler.analysis.withdrawn_pods import list_withdrawn_pods, would_fit
 from scheduler.analysis.workload_changes import list_unplaced
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.cluster.pod_groups import has_group
-from scheduler.engine.formatting import count, format_name, join_sentences, join_words, list_some
+from scheduler.engine.formatting import count, join_sentences, join_words, list_some, name_objects
 from scheduler.engine.framework.reasons import ReasonCode, decode_fit_error
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.uniteddeployment import is_reserved
@@ -218,7 +218,7 @@ class _Search:
         """Name the workloads that stay short of pods, as under a quota, although none of their pods waits."""
         changed = {row.controller for row in result.workloads if row.status != "unaffected"}
         short = [key for key, summary in self._baseline.replicas.items() if summary.missing and key not in changed]
-        names = list_some(map(format_name, short))
+        names = list_some(name_objects(short))
         return f"Some pods of {names} are not created, and so not counted." if short else ""
 
 

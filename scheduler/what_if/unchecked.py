@@ -7,6 +7,7 @@ from typing import cast
 import msgspec
 
 from scheduler.analysis.caveats import Caveat, format_title
+from scheduler.analysis.operators import is_rolled_out
 from scheduler.analysis.preparation import choose_samples
 from scheduler.analysis.restarts import Stranded, find_stranded, list_overcommitted
 from scheduler.analysis.workloads import find_top_owner
@@ -56,6 +57,8 @@ def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey
     for key in keys:
         old, new = before.cluster.get(*key), after.cluster.get(*key)
         if key[0] == "NodePool" and _changes_only_limits(old, new):
+            continue
+        if isinstance(new, Opaque) and is_rolled_out(new):
             continue
         if new and key[0] == "HorizontalPodAutoscaler":
             yield Caveat.about("unknown-controller", key, "its metrics are not simulated.")

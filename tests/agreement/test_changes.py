@@ -5,8 +5,8 @@ import os
 import pytest
 
 from scheduler import services, store
+from scheduler.analysis.health import Health
 from scheduler.analysis.rollout import get_pod_subsets, simulate_rollout
-from scheduler.analysis.workload_changes import is_short
 from scheduler.analysis.workloads import count_all_replicas, summarize_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.fixes.change import Patch, Put
@@ -144,7 +144,7 @@ class Answers:
             nodes = [self.after.pods[key].node_name for key in get_pod_subsets(self.after, self.key)]
             previewed = [pod.node for pod in (*preview.made, *preview.kept.values())]
             assert sorted(filter(None, previewed)) == sorted(filter(None, nodes))
-            assert bool(preview.shortfall) == is_short(self.after, summarize_workload(self.after, self.key))
+            assert bool(preview.shortfall) == (summarize_workload(self.after, self.key).health is not Health.WHOLE)
 
     def _check_fix(self):
         """Try the change as a fix for a Pending pod. For other kinds, a fix also deletes pods."""
@@ -157,7 +157,7 @@ class Answers:
             if old.pending and new and not old.is_node_bound:
                 trial = simulate_fix(self.before, old.pending[0].key, [Patch(self.key, puts)])
                 placed = {pod.key for pod in new.pods} - {pod.key for pod in old.pods if pod.node_name}
-                assert trial.fits == (bool(placed) and not is_short(self.after, new)), ("fix", trial.message)
+                assert trial.fits == (bool(placed) and new.health is Health.WHOLE), ("fix", trial.message)
 
 
 @pytest.mark.sweep

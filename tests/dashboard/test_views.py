@@ -384,11 +384,11 @@ def test_a_pending_pod_says_in_the_list_where_it_waits_and_an_empty_list_what_to
 
 
 def test_chips_above_the_pods_narrow_them_by_status(browser, cluster):
-    answer = browser.get("/c/demo/pods/?status=Pending")
+    answer = browser.get("/c/demo/pods/?pending=1")
     chips = {name: (number, there) for name, number, there in answer.context["quick"]}
     assert chips["Pending"] == (answer.context["paging"].paginator.count, True)
     assert chips["Running"][1] is False
-    assert 'href="?status=Pending" aria-current="true"' in answer.content.decode()
+    assert 'href="?pending=1" aria-current="true"' in answer.content.decode()
 
 
 def test_the_history_of_a_pod_says_where_each_attempt_was_popped_from(browser):

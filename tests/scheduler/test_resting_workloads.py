@@ -10,9 +10,9 @@ import pytest
 from msgspec import to_builtins
 
 from scheduler import store
+from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.settling import Failures
 from scheduler.analysis.stepping import examine_snapshot, force_controllers, wait_for_change
-from scheduler.analysis.workload_changes import list_lost_nodes
 from scheduler.analysis.workloads import count_all_replicas, summarize_workloads
 from scheduler.diagnosis.audit import audit_cluster
 from scheduler.diagnosis.problems import ProblemFinder

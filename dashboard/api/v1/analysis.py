@@ -11,6 +11,7 @@ from dashboard.api.v1.parameters import At, ClusterName, ObjectName, Page, Pagin
 from dashboard.pods.presenters.page import attempt_lines, build_pod_page
 from dashboard.pods.views.detail import load_attempts, pod_or_404
 from scheduler.analysis.autoscaling.outlook import RowOutcome
+from scheduler.analysis.health import Health
 from scheduler.diagnosis.findings import Status
 from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.autoscalers.karpenter.narrowing import Stage
@@ -85,7 +86,13 @@ class Diagnosis(Schema):
     autoscaling: AutoscalingOutlook | None = Field(description="Null unless a node autoscaler looks at the pod.")
 
 
-class Problem(Diagnosis):
+class Standing(Schema):
+    health: Health | None = Field(description="The workload's, or null for an object without replicas to count.")
+    stranded: int = Field(description="Pods that hold a replica's place on a lost node.")
+    is_desired_known: bool = Field(description="If false, `desired` is only a lower bound.")
+
+
+class Problem(Diagnosis, Standing):
     kind: str
     namespace: str
     name: str
@@ -108,7 +115,7 @@ class ProblemPage(Page):
     items: list[Problem]
 
 
-class Symptom(Schema):
+class Symptom(Standing):
     object: ObjectReference | None
     ready: int
     desired: int

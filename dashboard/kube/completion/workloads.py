@@ -4,12 +4,19 @@ from dashboard.kube.completion.conditions import build_condition
 from dashboard.kube.completion.pods import JOB_UID_LABELS
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
-from scheduler.analysis.workloads import WorkloadSummary, summarize_workload
+from scheduler.analysis.workloads import (
+    WorkloadSummary,
+    count_replicas,
+    find_controller,
+    list_owners,
+    summarize_workload,
+)
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.controllers.deployments import REVISION, find_template_set
 from scheduler.engine.controllers.sets import JOB_NAME_LABELS
+from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, key_of
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import Manifest, get_key, read_field
 from scheduler.engine.state.garbage import list_dependents
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
@@ -50,10 +57,13 @@ def complete_replication_controller(workload: Manifest, moment: Moment) -> None:
 
 def complete_daemon_set(workload: Manifest, moment: Moment) -> None:
     status = workload["status"]
-    if not status["desiredNumberScheduled"] and (summary := _summarize_unreported(workload, moment)):
-        scheduled = dict.fromkeys(("currentNumberScheduled", "updatedNumberScheduled"), len(summary.pods))
-        status |= scheduled | dict.fromkeys(("numberReady", "numberAvailable"), summary.ready)
-        status["desiredNumberScheduled"] = max(summary.desired, len(summary.pods))
+    if summary := _summarize_unreported(workload, moment):
+        scheduled = min(len(summary.pods), summary.desired)
+        status["updatedNumberScheduled"] = min(status.get("updatedNumberScheduled", scheduled), scheduled)
+        status["currentNumberScheduled"] = scheduled
+        status["desiredNumberScheduled"] = summary.desired
+        status |= dict.fromkeys(("numberReady", "numberAvailable"), summary.ready)
+        status.pop("numberUnavailable", None)
     if (unavailable := status["desiredNumberScheduled"] - status.get("numberAvailable", 0)) > 0:
         status.setdefault("numberUnavailable", unavailable)
 
@@ -121,23 +131,41 @@ def _get_key(workload: Manifest) -> ObjectKey:
 
 
 def _summarize_unreported(workload: Manifest, moment: Moment) -> WorkloadSummary | None:
-    """Return the pods of a workload for which no controller has written a status, if it has any."""
-    key = _get_key(workload)
-    typed = moment.state.cluster.get(*key)
-    if typed is None or getattr(typed, "status", None):
+    """Return the pods of a workload whose status no controller has written since they changed, if it has any."""
+    key, state = _get_key(workload), moment.state
+    typed = state.cluster.get(*key)
+    if typed is None:
         return None
-    summary = summarize_workload(moment.state, key)
-    return summary if summary.pods else None
+    if not (status := status_of(typed)):
+        summary = summarize_workload(state, key)
+        return summary if summary.pods else None
+    top = moment.unreported_counts.get(find_controller(state, key))
+    if top is None or not top.pods:
+        return None
+    summary = top
+    if top.key != key:
+        summary = count_replicas(
+            state, key, [pod for pod in top.pods if key in list_owners(state, get_key("Pod", pod))]
+        )
+    if summary.is_node_bound:
+        counts = {"numberReady": summary.ready, "desiredNumberScheduled": summary.desired}
+    else:
+        counts = {"readyReplicas": summary.ready, "replicas": len(summary.pods)}
+    is_current = all(read_status_count(status, name) == number for name, number in counts.items())
+    return None if is_current else summary
 
 
 def _count_pods(workload: Manifest, moment: Moment) -> None:
     status = workload["status"]
-    if not status.get("replicas") and (summary := _summarize_unreported(workload, moment)):
-        status["replicas"] = len(summary.pods)
-        if workload["kind"] in ("Deployment", "StatefulSet"):
-            status["updatedReplicas"] = len(summary.pods)
-        if summary.ready:
-            status |= dict.fromkeys(("readyReplicas", "availableReplicas"), summary.ready)
+    if (summary := _summarize_unreported(workload, moment)) is None:
+        return
+    status["replicas"] = len(summary.pods)
+    if workload["kind"] in ("Deployment", "StatefulSet"):
+        status["updatedReplicas"] = min(status.get("updatedReplicas", len(summary.pods)), len(summary.pods))
+    for name in ("readyReplicas", "availableReplicas", "unavailableReplicas", "conditions"):
+        status.pop(name, None)
+    if summary.ready:
+        status |= dict.fromkeys(("readyReplicas", "availableReplicas"), summary.ready)
 
 
 def _judge_availability(deployment: Manifest) -> Manifest:

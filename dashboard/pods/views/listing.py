@@ -24,6 +24,7 @@ from scheduler.engine import objects
 from scheduler.engine.queue.entry import GATED
 from scheduler.manifests.paths import list_mappings
 from scheduler.models import Cluster, Pod
+from scheduler.selectors.mirrors import AWAITS_NODE
 from scheduler.selectors.past import PastRows, count_by_field, is_past, rows_of
 from scheduler.selectors.problems import get_diagnoses
 from scheduler.selectors.rejections import Rejection, decide_rejections, get_last_rejections
@@ -51,6 +52,8 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     rows, chosen, sort = filter_pods(request, everything)
     page = paginate_rows(request, rows)
     lines = build_table_rows(page, cluster, wait=take_wait(request))
+    groups = _count_groups(everything)
+    shown = "Pending" if chosen["pending"] else chosen["status"]
     return show(
         request,
         "pods/list.html",
@@ -66,11 +69,12 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         chosen=chosen,
         filtered=any(chosen.values()),
         sort=sort,
-        statuses=(statuses := _count_values(everything, "status")),
-        quick=[(name, number, name == chosen["status"]) for name, number in statuses[:QUICK]],
+        statuses=_count_values(everything, "status"),
+        groups=groups[:NAMED],
+        quick=[(name, number, name == shown) for name, number in groups[:QUICK]],
         namespaces=_count_values(everything, "namespace"),
         total=everything.count(),
-        others=sum(number for _, number in statuses[NAMED:]),
+        others=everything.count() - sum(number for _, number in groups[:NAMED]),
         awaiting=count_pending(everything, _load_scheduler_names(cluster)),
         query=request.GET.urlencode(),
     )
@@ -139,7 +143,7 @@ def _decode_pod(manifest: dict[str, Any]) -> objects.Pod:
 
 def filter_pods(request: HttpRequest, everything: Any) -> tuple[Any, dict[str, str], str]:
     """Filter and sort pods by the query parameters. Return the rows, the filter values and the sort key."""
-    chosen = {name: request.GET.get(name, "") for name in ("q", "ns", "status", "queue", "node")}
+    chosen = {name: request.GET.get(name, "") for name in ("q", "ns", "status", "queue", "node", "pending")}
     sort = request.GET.get("sort", "name")
     rows = _apply_filters(everything, chosen).order_by(*SORTS.get(sort.removeprefix("-"), SORTS["name"]))
     return (rows.reverse() if sort.startswith("-") else rows), chosen, sort
@@ -148,7 +152,15 @@ def filter_pods(request: HttpRequest, everything: Any) -> tuple[Any, dict[str, s
 def _apply_filters(rows: Any, chosen: dict[str, str]) -> Any:
     fields = {"ns": "namespace", "status": "status", "queue": "queue", "node": "node_name"}
     exact = {field: chosen[name] for name, field in fields.items() if chosen[name]}
-    return search_rows(rows.filter(**exact), chosen["q"])
+    conditions = [AWAITS_NODE] if chosen["pending"] else []
+    return search_rows(rows.filter(*conditions, **exact), chosen["q"])
+
+
+def _count_groups(rows: Any) -> list[tuple[str, int]]:
+    """Count pods by status, most first. As on other pages, the Pending ones are all that have no node."""
+    groups = count_by_field(rows.filter(~AWAITS_NODE), "status")
+    groups["Pending"] = rows.filter(AWAITS_NODE).count()
+    return sorted((+groups).items(), key=lambda group: (-group[1], group[0]))
 
 
 def _count_values(rows: QuerySet[Any] | PastRows, field: str) -> list[tuple[str, int]]:

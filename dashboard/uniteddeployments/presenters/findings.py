@@ -3,9 +3,9 @@
 from dashboard.workloads.presenters.page import select_findings
 from scheduler import store
 from scheduler.analysis.causes import Progress
+from scheduler.analysis.health import Health
 from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.subsets import find_composite
-from scheduler.analysis.workload_changes import is_short
 from scheduler.diagnosis.findings import Audit, Finding
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
@@ -37,6 +37,6 @@ def _select_causes(audit: Audit, key: ObjectKey) -> list[Finding]:
 def _is_healthy(cluster: Cluster, key: ObjectKey) -> bool:
     with store.reading(cluster.pk, cluster.seq) as state:
         composite = find_composite(state, key)
-        if composite is None or composite.summary.reserved or is_short(state, composite.summary):
+        if composite is None or composite.summary.reserved or composite.summary.health is not Health.WHOLE:
             return False
         return not any(list_subset_notes(state, composite))

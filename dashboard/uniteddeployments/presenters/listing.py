@@ -8,6 +8,7 @@ from dashboard.common.ages import render_age
 from dashboard.common.formatting import parse_timestamp
 from dashboard.uniteddeployments.presenters.labels import format_counts, subset_colour
 from dashboard.uniteddeployments.presenters.subsets import count_pods
+from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.controllers.united_deployments import existing_subsets
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
@@ -50,7 +51,7 @@ def _build_row(simulation: Simulation, owners: Owners, ud: united.UnitedDeployme
         "kind": ud.workload_kind.label if ud.workload_kind else "<none>",
         "desired": "<none>" if ud.spec.replicas is None else ud.spec.replicas,
         **sums,
-        "is_short": sums["ready"] < (ud.spec.replicas or 0),
+        "is_short": summarize_workload(simulation, key).health.is_short,
         "age": "<unknown>" if created is None else render_age(now_us, created),
         "parts": _build_segments(subsets, ud.spec.replicas or 0),
         "named": _build_legend(subsets),

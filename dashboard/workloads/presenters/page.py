@@ -2,12 +2,13 @@
 
 from collections.abc import Collection, Iterator, Sequence
 
-from dashboard.workloads.presenters.replicas import is_healthy
 from scheduler.analysis.availability import CoveringBudget
+from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import format_key
+from scheduler.analysis.health import Health, describe_replicas
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
 from scheduler.diagnosis.findings import Audit, Finding
-from scheduler.engine.formatting import count, format_amount, format_name, join_sentences, join_words
+from scheduler.engine.formatting import format_amount, format_name, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import pod_requests
@@ -19,21 +20,38 @@ def select_findings(audit: Audit, keys: Collection[ObjectKey]) -> list[Finding]:
 
 
 def write_heading(workload: WorkloadSummary, findings: Sequence[Finding]) -> str:
-    stored, name = workload.members.get(workload.key), format_name(workload.key)
-    if workload.desired:
-        noun = "replica" if workload.desired == 1 else "replicas"
-        state = f"has **{workload.ready:,} of {workload.desired:,}** {noun} ready"
-    elif workload.pods:
-        state = f"has **{workload.ready:,} of {count(len(workload.pods), 'pod')}** ready"
-    elif isinstance(stored, Workload) and stored.is_finished:
-        state = "has finished"
-    else:
-        state = "has no active pods"
-    explains = (finding for finding in findings if finding.status.is_problem or not is_healthy(workload))
-    cause = next((f"{finding.title.rstrip('.')}." for finding in explains), "")
+    cause = _name_cause(workload, findings)
     if cause.startswith(subject := f"{format_key(workload.key)} "):
         cause = f"It {cause.removeprefix(subject)}"
-    return join_sentences(f"`{name}` {state}.", cause)
+    return join_sentences(f"`{format_name(workload.key)}` {_describe_state(workload)}.", cause)
+
+
+def _describe_state(workload: WorkloadSummary) -> str:
+    stored = workload.members.get(workload.key)
+    if workload.health is Health.FAILED:
+        return f"has failed, with {describe_replicas(workload.ready, workload.desired)}"
+    if workload.desired:
+        return f"has {describe_replicas(workload.ready, workload.desired, workload.is_desired_known)}"
+    if workload.pods:
+        return f"wants no pods, and has **{len(workload.pods):,}** left"
+    if isinstance(stored, Workload) and stored.is_finished:
+        return "has completed"
+    return "has no active pods"
+
+
+def _name_cause(workload: WorkloadSummary, findings: Sequence[Finding]) -> str:
+    """Return the worst finding's title. That of a shared cause can be worded for another workload, so use its own."""
+    for finding in findings:
+        if not finding.status.is_problem and workload.health is Health.WHOLE and not workload.suspended:
+            continue
+        own = next((symptom for symptom in finding.symptoms if symptom.subject == workload.key), finding.symptoms[0])
+        title = finding.title
+        if own.subject != finding.symptoms[0].subject:
+            title = own.cause.title
+            if own.cause.has(Trait.CONFLICT):
+                title = f"It cannot be scheduled: {title}"
+        return f"{title.rstrip('.')}."
+    return ""
 
 
 def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Sequence[CoveringBudget]) -> Iterator[str]:

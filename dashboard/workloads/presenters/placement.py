@@ -27,7 +27,7 @@ def map_placement(
 ) -> MapLayout:
     """Draw only the workload's pods, and dim the nodes that its node selector or affinity excludes."""
     pods = Counter((pod.node_name, pod.key in simulated) for pod in workload.pods)
-    sample = None if workload.is_node_bound else build_sample_pod(state, workload.key)
+    sample = build_sample_pod(state, workload.key)
     affinity = RequiredNodeAffinity.of(sample) if sample else None
     excluded = {node.name for node in list_nodes(state) if affinity and not affinity.matches(node.name, node.labels)}
     tiles, versions = list_tiles(state), _count_versions(workload)

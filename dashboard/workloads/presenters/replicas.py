@@ -62,24 +62,31 @@ class ReplicaBar:
             start += number
 
 
-def is_healthy(workload: WorkloadSummary) -> bool:
-    return workload.ready >= max(workload.desired, len(workload.pods) - len(workload.reserved))
-
-
 def find_floor(budgets: Sequence[CoveringBudget]) -> int | None:
     """Return how many of the workload's pods must be ready, if a budget covers exactly them."""
     return max((budget.required for budget in budgets if budget.is_exact and budget.required), default=None)
 
 
 def build_bar(workload: WorkloadSummary) -> ReplicaBar:
+    unreplaced = len(workload.unreplaced)
+    stranded = unreplaced + sum(not pod.is_terminating for pod in workload.stranded)
+    suspended = min(workload.suspended, workload.missing)
     counts = [
         ("ready", workload.ready, "ready"),
-        ("not-ready", workload.scheduled - workload.ready, "not ready"),
+        ("not-ready", workload.unready, "not ready"),
+        ("excused" if workload.is_node_bound else "not-ready", stranded, _name_lost_nodes(stranded)),
         ("pending", len(list_waiting(workload)), "Pending"),
         ("pending", len(workload.reserved), "reserved"),
-        ("missing", workload.missing, "not created"),
+        ("missing", workload.missing - unreplaced - suspended, "not created"),
+        ("missing", workload.failed, "failed"),
+        ("excused", suspended, "suspended"),
     ]
-    return ReplicaBar([entry for entry in counts if entry[1]], max(workload.desired, len(workload.pods)))
+    counts = [entry for entry in counts if entry[1]]
+    return ReplicaBar(counts, max(workload.desired, sum(number for _, number, _ in counts)))
+
+
+def _name_lost_nodes(pods: int) -> str:
+    return "on a lost node" if pods == 1 else "on lost nodes"
 
 
 def build_marked_bar(
@@ -106,7 +113,8 @@ def build_marked_bar(
             if simulated
             else next((f" ({found.resource} {found.current}%, target {found.percent}%)" for found in measured), "")
         )
-    labels.append((workload.desired, f"desired {workload.desired:,}{usage}"))
+    if workload.is_desired_known:
+        labels.append((workload.desired, f"desired {workload.desired:,}{usage}"))
     bar.max_cells = MAX_WIDE_CELLS
     bar.size = max([bar.size, *(replicas for replicas, _ in labels)])
     if autoscaler:

@@ -8,9 +8,10 @@ from django.views.decorators.http import require_POST
 
 from dashboard.common import actions
 from dashboard.common.views import cluster_or_404, paginate_rows, past_view, show
-from dashboard.workloads.presenters.replicas import build_bar, is_healthy
+from dashboard.workloads.presenters.replicas import build_bar
 from scheduler import services, store
 from scheduler.analysis.expansion import is_expandable
+from scheduler.analysis.health import Health
 from scheduler.models import Cluster
 from scheduler.selectors.inventory import get_workloads
 from scheduler.services.addresses import sanitize_redirect
@@ -24,7 +25,7 @@ def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
             any(is_expandable(simulation, workload) for workload in workloads) and not simulation.settings.controllers
         )
     matches = [workload for workload in workloads if wanted in workload.title.lower()]
-    matches.sort(key=lambda workload: (is_healthy(workload), is_healthy(workload) or workload.ready > 0))
+    matches.sort(key=lambda workload: list(Health).index(workload.health))
     page = paginate_rows(request, matches)
     return show(
         request,
@@ -34,7 +35,9 @@ def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         rows=[(workload, build_bar(workload)) for workload in page],
         paging=page,
         total=len(workloads),
-        incomplete=sum(not is_healthy(workload) for workload in workloads),
+        short=sum(workload.health.is_short for workload in workloads),
+        stuck=sum(workload.health is Health.STUCK for workload in workloads),
+        has_unknown=not all(workload.is_desired_known for workload in page),
         is_unsettled=is_unsettled,
     )
 

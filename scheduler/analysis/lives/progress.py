@@ -7,7 +7,7 @@ from typing import NamedTuple
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import STRANDED, TERMINATING, Family
 from scheduler.analysis.workloads import WorkloadSummary
-from scheduler.engine.formatting import count, format_name, join_sentences, list_names, list_some
+from scheduler.engine.formatting import count, format_name, join_sentences, list_objects, list_some
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.state.moves import BOUND, GONE
 from scheduler.engine.workloads.in_place import flatten_update_strategy
@@ -55,13 +55,13 @@ def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, Workl
     """Return how the workload that changed last stands at the end of a run, and which others fell short."""
     last = lives.last_changed.get(seq)
     summary = summaries.get(last.owner) if last else None
-    stopped = [format_name(key) for key in list_unfinished_rollouts(lives, seq) if not last or key != last.owner]
+    stopped = [key for key in list_unfinished_rollouts(lives, seq) if not last or key != last.owner]
     others = (other for other in summaries.values() if other is not summary)
-    unready = sorted(format_name(other.key) for other in others if other.ready < other.scheduled)
+    unready = sorted((other.key for other in others if other.unready), key=format_name)
     return join_sentences(
         _describe_end(last, seq, summary) if last and summary and summary.desired else "",
-        f"Not fully rolled out: {list_names(stopped)}." if stopped else "",
-        f"Placed but not all Ready: {list_names(unready)}." if unready else "",
+        f"Not fully rolled out: {list_objects(stopped)}." if stopped else "",
+        f"Placed but not all Ready: {list_objects(unready)}." if unready else "",
     )
 
 
@@ -74,7 +74,9 @@ def list_unfinished_rollouts(lives: Lives, seq: int) -> list[ObjectKey]:
 def _describe_end(family: Family, seq: int, summary: WorkloadSummary) -> str:
     standing, name = _measure(family, seq), format_name(family.owner)
     share = f"{summary.ready:,} of {count(summary.desired, 'pod')} Ready"
-    if standing.active > summary.desired and not standing.is_rollout:
+    if not summary.is_desired_known:
+        share = f"{count(summary.ready, 'pod')} Ready"
+    elif standing.active > summary.desired and not standing.is_rollout and not summary.is_node_bound:
         share = f"{count(standing.active, 'pod')}, {summary.desired:,} wanted: {summary.ready:,} Ready"
     ready = ", ".join([share, *_list_details(standing)])
     if not standing.is_rollout:

@@ -58,12 +58,13 @@ def write_counts(state: SimulationState, key: ObjectKey, status: dict[str, Any])
     if workload is None or (old := status_of(workload)) == status:
         return
     is_imported = not old.keys().isdisjoint((_GENERATION, "conditions", "startTime"))
+    observed = {_GENERATION: workload.metadata.generation or old[_GENERATION]} if _GENERATION in old else {}
     if not is_imported or any(
         old.get(field, 0) != value for field, value in status.items() if field in old or field not in _KRUISE_COUNTS
     ):
-        _patch_status(
-            state, key[0], workload, status | {_GENERATION: old[_GENERATION]} if _GENERATION in old else status
-        )
+        _patch_status(state, key[0], workload, status | observed)
+    else:
+        _patch_status(state, key[0], workload, old | observed)
 
 
 def write_status(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:

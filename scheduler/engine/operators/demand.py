@@ -14,6 +14,8 @@ from scheduler.engine.operators.placement import find_unread_settings
 from scheduler.engine.operators.table import Operator, Pods, Update, build_entry, find_operator
 from scheduler.engine.values.integers import parse_whole_number
 
+_COUNT_KEYS = ("each", "when", "unless", "name", "replicas", "minReplicas", "maxReplicas", "perReplica")
+
 
 def get_operator(manifest: Manifest) -> Operator | None:
     return find_operator(str(manifest.get("apiVersion")), str(manifest.get("kind")))
@@ -45,6 +47,26 @@ def read_demand(manifest: Manifest, related: Manifest | None = None) -> Demand:
             except ValueError as error:
                 gaps.append(str(error))
     return Demand(groups, list(dict.fromkeys(gaps)))
+
+
+def count_demand(manifest: Manifest) -> int | None:
+    """Return how many long-running pods a resource asks for, or None if the operator table does not say."""
+    operator = get_operator(manifest)
+    if operator is None:
+        return None
+    if operator.pod_list:
+        return len(render([{"each": operator.pod_list, "replicas": 1}], manifest) or ()) or None
+    groups = [pods for pods in operator.pods or () if pods.kind != "Job"]
+    if not groups or any(pods.is_autoscaled or pods.kind == "DaemonSet" for pods in groups):
+        return None
+    total = 0
+    for pods in groups:
+        entry = {name: value for name, value in build_entry(pods).items() if name in _COUNT_KEYS}
+        try:
+            total += sum(_count_group(pods, rendered) for rendered in render([entry], manifest) or ())
+        except ValueError:
+            return None
+    return total
 
 
 def list_read_fields(manifest: Manifest) -> list[Field]:
@@ -81,9 +103,7 @@ def _describe_condition(condition: str) -> str:
 
 def _build_group(operator: Operator, pods: Pods, rendered: Manifest, resource_name: str) -> PodGroup:
     """Build a group from its rendered entry. Raises ValueError, with the field that cannot be read."""
-    replicas = max(_read_count(rendered, "replicas", 1), _read_count(rendered, "minReplicas", 0))
-    replicas = min(replicas, _read_count(rendered, "maxReplicas", replicas))
-    replicas *= max(_read_count(rendered, "perReplica", 1) + pods.per_replica_offset, 0)
+    replicas = _count_group(pods, rendered)
     labels = read_field(rendered.get("labels"), dict[str, str], {})
     labels = labels if len(labels) == len(pods.labels) else {}
     more = [read_field(found, Manifest, {}) for found in rendered.get("moreLabels", ())]
@@ -106,6 +126,12 @@ def _build_group(operator: Operator, pods: Pods, rendered: Manifest, resource_na
         is_autoscaled=pods.is_autoscaled,
         version_label=pods.version_label,
     )
+
+
+def _count_group(pods: Pods, rendered: Manifest) -> int:
+    replicas = max(_read_count(rendered, "replicas", 1), _read_count(rendered, "minReplicas", 0))
+    replicas = min(replicas, _read_count(rendered, "maxReplicas", replicas))
+    return replicas * max(_read_count(rendered, "perReplica", 1) + pods.per_replica_offset, 0)
 
 
 def _read_count(rendered: Manifest, name: str, default: int) -> int:

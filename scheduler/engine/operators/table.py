@@ -100,11 +100,13 @@ class Operator(_Entry, frozen=True):
     scales: Scales | None = None
     label_prefixes: list[str] = []
     render_with: str = ""
+    pod_list: str = ""
 
     def list_fields(self) -> Iterator[Field]:
         """Yield the fields of a resource that this entry reads. Raises Invalid for a malformed expression."""
         groups = [build_entry(pods) for pods in self.pods or ()]
         yield from list_fields(self.label_prefixes)
+        yield from list_fields({"each": self.pod_list})
         yield from list_fields([groups, *msgspec.to_builtins([self.related, self.scales]), {"when": self.unsimulated}])
 
 
@@ -161,6 +163,8 @@ def _convert_operator(given: Any) -> Operator:
         list(operator.list_fields())
     except Invalid as error:
         parts = {key: entry[key] for key in ("pods", "related", "scales", "labelPrefixes") if key in entry}
+        if operator.pod_list:
+            parts["podList"] = f"${operator.pod_list}"
         raise Invalid(error.message, _find_bad_expression(parts).lstrip(".") or "unsimulated") from None
     for index, pods in enumerate(operator.pods or ()):
         _check_pods(pods, f"pods[{index}]")

@@ -185,6 +185,7 @@
   kinds: [StrimziPodSet]
   source: strimzi/strimzi-kafka-operator StrimziPodSetController.java
   replaces: SameName
+  podList: spec.pods
 
 - group: kafka.strimzi.io
   kinds: [KafkaNodePool]

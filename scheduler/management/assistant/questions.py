@@ -117,6 +117,7 @@ class Workload(ObjectName):
     after: int = Field(description="Ready pods with it, once the cluster has settled.")
     desired: int
     cause: str = ""
+    is_desired_known: bool = Field(True, description="If false, `desired` is only how many pods it had.")
 
     @classmethod
     def from_result(cls, found: WorkloadResult, status: str, cause: str = "") -> Self:
@@ -124,7 +125,8 @@ class Workload(ObjectName):
 
     def build_row(self) -> Row:
         title = format_title((self.kind, self.namespace, self.name))
-        text = f"{self.status}: {title}, {self.before} → {self.after} of {self.desired} ready."
+        share = f" of {self.desired}" if self.is_desired_known else ""
+        text = f"{self.status}: {title}, {self.before} → {self.after}{share} ready."
         return Row(join_sentences(text, self.cause), self, is_repeated=True)
 
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from scheduler.analysis.health import format_replicas
 from scheduler.engine.formatting import count
 from scheduler.reports.charts.chart import LINE, Box, Chart, Label
 from scheduler.reports.short_names import common_prefix, common_suffix
@@ -73,10 +74,10 @@ def build_heatmap(result: Result) -> Chart | None:
 
 def _read_cell(workload: WorkloadResult, found: WorkloadResult | None) -> tuple[str, str]:
     if found is None:
-        return "unaffected", f"{workload.before}/{workload.desired}"
+        return "unaffected", format_replicas(workload.before, workload.desired, workload.is_desired_known)
     if found.status == "recovers" and found.down_seconds is not None:
-        return "down for a while", f"0 → {found.after}/{found.desired}"
-    return found.status if found.status in _CELLS else "unknown", f"{found.after}/{found.desired}"
+        return "down for a while", f"0 → {found.figure}"
+    return found.status if found.status in _CELLS else "unknown", found.figure
 
 
 def build_attempts(candidate: Candidate) -> Chart:

@@ -16,10 +16,10 @@ from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.causes import Remedy, RiskLevel
 from scheduler.analysis.subsets import find_composite
-from scheduler.analysis.workload_changes import find_failing, find_refusal, list_unplaced
-from scheduler.analysis.workloads import find_top_owner, summarize_workload
+from scheduler.analysis.workload_changes import find_refusal, list_unplaced
+from scheduler.analysis.workloads import find_failing, find_top_owner, summarize_workload
 from scheduler.engine.errors import PodiumError, Refused
-from scheduler.engine.formatting import format_name, list_some
+from scheduler.engine.formatting import format_name, list_some, name_objects
 from scheduler.engine.framework.fixes.change import Aim, Clone, Edit, Fix, Patch, get_aim
 from scheduler.engine.framework.fixes.node_models import is_virtual
 from scheduler.engine.objects import ObjectKey, Pod
@@ -173,7 +173,9 @@ class _Proposer:
         level = cast(RiskLevel, max((risk.level for risk in risks), default=Level.LOW).name.lower())
         title = tried.fix.short_title or tried.fix.title
         if any(f"{key[2]}`" not in title for key in workloads):
-            title = f"For {list_some(sorted(map(format_name, workloads)), 2)}, {title[0].lower()}{title[1:]}"
+            title = (
+                f"For {list_some(name_objects(sorted(workloads, key=format_name)), 2)}, {title[0].lower()}{title[1:]}"
+            )
         notes = filter(None, (*(risk.text for risk in risks), tried.fix.note if tried.fix.kind == "rollout" else ""))
         drawbacks = tuple(drawback.text for drawback in list_drawbacks(risks))
         remedy = Remedy(title, level, tuple(notes), is_workaround=bool(drawbacks), drawbacks=drawbacks)

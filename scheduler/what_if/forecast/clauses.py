@@ -6,7 +6,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, count, format_name, join_words
+from scheduler.engine.formatting import age, count, format_name, join_words, name_objects
 from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.forecast.differences import NEW_NODE, Effect, Fate
 from scheduler.what_if.result import Result
@@ -85,12 +85,13 @@ def name_pods(pods: Counter[ObjectKey]) -> str:
     """Name pods that are counted by their own key or by their owner's."""
     if len(pods) <= 2:
         ordered = sorted(pods.most_common(), key=lambda item: item[0][0] != "Pod")  # "2 pods of a and b" misleads
-        return join_words([_name_group(*item) for item in ordered])
+        names = name_objects((key for key, _ in ordered), "`")
+        return join_words([_name_group(key, number, name) for (key, number), name in zip(ordered, names, strict=True)])
     if all(key[0] != "Pod" for key in pods):
         return f"{count(pods.total(), 'pod')} of {count(len(pods), 'workload')}"
     key, number = pods.most_common(1)[0]
-    return f"{_name_group(key, number)} and {count(pods.total() - number, 'other pod')}"
+    return f"{_name_group(key, number, f'`{format_name(key)}`')} and {count(pods.total() - number, 'other pod')}"
 
 
-def _name_group(key: ObjectKey, number: int) -> str:
-    return f"`{format_name(key)}`" if key[0] == "Pod" else f"{count(number, 'pod')} of `{format_name(key)}`"
+def _name_group(key: ObjectKey, number: int, name: str) -> str:
+    return name if key[0] == "Pod" else f"{count(number, 'pod')} of {name}"

@@ -6,7 +6,6 @@ from dataclasses import dataclass, field
 from enum import IntEnum, auto
 from typing import NamedTuple
 
-from scheduler.analysis.workload_changes import list_lost_nodes
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.events import ObjectAdded
@@ -155,7 +154,7 @@ class Differences:
 def _pair_sides(*runs: ForecastRun) -> dict[ObjectKey, list[_Side]]:
     names = sorted({name for run in runs for name in run.lives.by_name})
     lives = [[life for name in names for life in run.lives.track(name)] for run in runs]
-    ends = [count_all_replicas(run.after, list_lost_nodes(run.after)) for run in runs]
+    ends = [count_all_replicas(run.after) for run in runs]
     keys = {key for key in ends[0] | ends[1] if ends[0].get(key) is not ends[1].get(key)}
     keys.update(life.controller for side in lives for life in side)
     pairs: dict[ObjectKey, list[_Side]] = {key: [] for key in keys}

@@ -5,15 +5,19 @@ from collections.abc import Iterator
 from enum import Enum
 
 from scheduler.analysis.caveats import Level, select_level
-from scheduler.engine.formatting import count, format_name, list_names, list_some
+from scheduler.analysis.health import describe_short
+from scheduler.analysis.workloads import list_short_workloads, summarize_workloads
+from scheduler.engine.formatting import count, format_name, list_objects, list_some
+from scheduler.engine.objects import ObjectKey
 from scheduler.what_if.edit_outcome import has_only_cuts, list_failing_rows, looks_whole
 from scheduler.what_if.forecast.clauses import name_pods
 from scheduler.what_if.forecast.pairs import RunPair
-from scheduler.what_if.result import WorkloadResult
+from scheduler.what_if.result import WorkloadResult, list_harmed
 from scheduler.what_if.tense import Tense
 
 _IN_REAL_CLUSTER = " in a real cluster"
 """Ends a clause about what the run itself does not show, which therefore never becomes a fact."""
+_MAX_NAMED = 2
 
 
 class PodEnd(Enum):
@@ -47,8 +51,19 @@ def group_failing_rows(pair: RunPair) -> list[list[WorkloadResult]]:
     return list(groups.values())
 
 
+def select_counted(pair: RunPair) -> list[ObjectKey]:
+    """Return the harmed workloads if a failure's heading counts them, because they are too many to name."""
+    harmed = list_harmed(pair.result.workloads) if pair.result.verdict == "fails" else []
+    return harmed if len(harmed) > _MAX_NAMED else []
+
+
 def list_failure_clauses(pair: RunPair, tense: Tense) -> list[str]:
-    clauses = [_describe_group(pair, rows, tense) for rows in group_failing_rows(pair)]
+    groups, clauses = group_failing_rows(pair), []
+    if counted := select_counted(pair):
+        short = len({*list_short_workloads(summarize_workloads(pair.edited.after).values()), *counted})
+        clauses.append(describe_short(short, len(counted), tense.inflect("be", short)))
+        groups = [[row for row in rows if row.key not in counted] for rows in groups]
+    clauses += [_describe_group(pair, rows, tense) for rows in groups if rows]
     return [*clauses, _describe_blockers(pair, tense)] if pair.result.blockers else clauses
 
 
@@ -60,9 +75,9 @@ def _describe_group(pair: RunPair, rows: list[WorkloadResult], tense: Tense) -> 
     tense, place = (Tense.CONDITIONAL, _IN_REAL_CLUSTER) if is_unseen and tense is Tense.PAST else (tense, "")
     name = f"`{format_name(first.key)}`"
     if rows[1:]:
-        names = list_some((f"`{format_name(row.key)}`" for row in rows), 2)
+        names = list_objects((row.key for row in rows), 2)
         return f"{names} {tense.inflect('be', len(rows))} short of pods{place}"
-    if first.after >= first.desired:
+    if not first.is_short:
         return f"{name} {'did' if tense is Tense.PAST else 'would'} not finish this change{place}"
     is_unhelped = {first.key} == pair.assessment.edited_owners and 0 < first.before == first.after
     return f"{describe_ready_replicas(first, tense, 'still' if is_unhelped else '')}{place}"
@@ -70,14 +85,13 @@ def _describe_group(pair: RunPair, rows: list[WorkloadResult], tense: Tense) -> 
 
 def describe_ready_replicas(row: WorkloadResult, tense: Tense, adverb: str = "") -> str:
     verb = f"{tense.inflect('end', 1, adverb)} with" if tense is Tense.PAST else tense.inflect("have", 1, adverb)
-    noun = "replica" if row.desired == 1 else "replicas"
-    return f"`{format_name(row.key)}` {verb} **{row.after:,} of {row.desired:,}** {noun} ready"
+    return f"`{format_name(row.key)}` {verb} {row.describe_replicas()}"
 
 
 def _describe_blockers(pair: RunPair, tense: Tense) -> str:
     blockers = pair.result.blockers
     if has_only_cuts(pair.result):
-        names = list_names(format_name(blocker.key) for blocker in blockers)
+        names = list_objects(blocker.key for blocker in blockers)
         return f"{names} {tense.inflect('lose')} more pods than {'their' if blockers[1:] else 'its'} strategy allows"
     titles = list_some((blocker.title for blocker in blockers), 2)
     if all(caveat.code == "eviction" for caveat in select_level(pair.result.caveats, Level.BLOCKER)):
@@ -88,6 +102,8 @@ def _describe_blockers(pair: RunPair, tense: Tense) -> str:
 def describe_causes(pair: RunPair, tense: Tense) -> Iterator[str]:
     """Yield sentences about the first failing workload and the first blocker."""
     for row in list_failing_rows(pair.assessment, pair.result)[:1]:
+        if row.key in select_counted(pair):
+            yield f"{describe_ready_replicas(row, tense)}."
         yield from _describe_cause(pair, row, tense)
     for blocker in pair.result.blockers[:1]:
         if (why := pair.assessment.staying.get(blocker.key)) is None:

@@ -5,8 +5,8 @@ from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.review import list_launches
 from scheduler.analysis.caveats import Caveat
+from scheduler.analysis.health import Health
 from scheduler.analysis.stepping import LoadFacts
-from scheduler.analysis.workload_changes import is_short
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.events import Event, ObjectDeleted
 from scheduler.engine.objects import ObjectKey
@@ -146,7 +146,7 @@ class RunPair:
         wanted = (deletion for deletion in deletions if deletion.cause in ("", "namespace deleted"))
         assessment.deleted |= {get_written_key(deletion) for deletion in wanted if deletion.object_kind != "Node"}
         for key in self.differences.starved:  # the other run's end does not show the pods that have finished
-            if key[0] in MANAGED and state.cluster.get(*key) and is_short(state, summarize_workload(state, key)):
+            if key[0] in MANAGED and summarize_workload(state, key).health is not Health.WHOLE:
                 assessment.required.setdefault(key, "updated")
 
     def _judge_lost_pods(self) -> None:
@@ -157,13 +157,18 @@ class RunPair:
             is_lost = effect.fate in _LOSSES and effect.owner not in self.assessment.edited
             if is_lost and effect.owner[0] == "Pod" and effect.owner not in judged:
                 result.workloads = [row for row in result.workloads if row.key != effect.owner]
-                result.workloads.append(WorkloadResult(*effect.owner, 1, 0, 1, "down", _LOSSES[effect.fate]))
+                result.workloads.append(
+                    WorkloadResult(*effect.owner, 1, 0, 1, "down", _LOSSES[effect.fate], health=Health.DOWN)
+                )
         lives = (life for life in self.differences.own_lives if life.deletion and life.cause != "owner deleted")
         lost = (life for life in lives if needs_copy(state, life.pod))
         uncontrolled = {life.controller for life in lost if not explain_copy_refusal(state, life.pod)}
         for row in result.workloads:
-            has_lost_pods = row.status in FAILING or (row.status != "removed" and row.after < row.before)
+            is_scaled_down = row.status == "removed" or (row.is_desired_known and not row.is_short)
+            has_lost_pods = row.status in FAILING or (not is_scaled_down and row.after < row.before)
             is_unreplaced = has_lost_pods and row.controller in uncontrolled
-            if is_unreplaced and not self.assessment.counts[row.controller].pending:
+            if not is_unreplaced or row.controller in self.assessment.causes:
+                continue
+            if not self.assessment.counts[row.controller].pending:
                 result.add_caveats(row.mark_unknown(_NOT_REPLACED))
         result.verdict = decide_verdict(result.caveats, result.workloads)

@@ -8,9 +8,9 @@ from scheduler.engine.framework.failures import Distance
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.what_if.assessment import choose_pending
-from scheduler.what_if.forecast.failures import PodEnd, find_pod_end, group_failing_rows
+from scheduler.what_if.forecast.failures import PodEnd, find_pod_end, group_failing_rows, select_counted
 from scheduler.what_if.forecast.pairs import RunPair
-from scheduler.what_if.result import WorkloadResult
+from scheduler.what_if.result import WorkloadResult, merge_by_owner
 
 _MAX_WORDS, _MAX_LENGTH = 12, 100
 _PLAIN_WORDS = frozenset(
@@ -52,7 +52,8 @@ def explain_failure(pair: RunPair) -> str:
     if not groups:
         blocker = pair.result.blockers[0]
         return make_clause(pair.assessment.staying.get(blocker.key, blocker.cause))
-    rows = groups[0]
+    counted = select_counted(pair)
+    rows = [row for row in merge_by_owner(pair.result.workloads) if row.key in counted] or groups[0]
     if find_pod_end(pair, rows[0]) is PodEnd.STOPPED:
         return _explain_losses(pair, [format_name(row.key) for row in rows])
     is_alike = len({row.reason or row.explanation for row in rows}) == 1

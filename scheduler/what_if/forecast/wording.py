@@ -6,7 +6,14 @@ from msgspec.structs import replace
 
 from scheduler.analysis.workloads import list_pending_pods
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.formatting import age, capitalize, count, format_name, join_sentences, list_names, list_some
+from scheduler.engine.formatting import (
+    age,
+    capitalize,
+    count,
+    format_name,
+    join_sentences,
+    list_objects,
+)
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.autoscalers import KIND as AUTOSCALER_KIND
@@ -117,7 +124,7 @@ class _Wording:
             if own.desired > own.before:
                 change = "grew to" if tense is Tense.PAST else "would fit at"
             return f"`{format_name(own.key)}` {change} **{count(own.desired, 'replica')}**", resizes
-        if own and own.kind != "Pod" and own.before < own.after < own.desired:
+        if own and own.kind != "Pod" and own.before < own.after and own.is_short:
             return describe_ready_replicas(own, tense), resizes
         if (saving := self._describe_saving()) and all(effect.fate >= Fate.ELSEWHERE for effect in effects):
             return saving, []
@@ -148,7 +155,7 @@ class _Wording:
 
     def _describe_downtime(self) -> Iterator[str]:
         if down := [row.key for row in merge_by_owner(self._result.workloads) if row.down_seconds is not None]:
-            names = list_some((f"`{format_name(key)}`" for key in down), 1 if down[2:] else 2)
+            names = list_objects(down, 1 if down[2:] else 2)
             yield f"{names} {self._tense.inflect('be', len(down))} down for a while"
 
     def _describe_waits(self) -> Iterator[str]:
@@ -156,7 +163,7 @@ class _Wording:
         was, now = (run.lives.measure_waits() for run in (self._pair.without, self._pair.edited))
         affected = {effect.owner for effect in self._effects}
         if owners := sorted(owner for owner in affected if now[owner] - was[owner] >= _LONG_WAIT_US):
-            names, longest = list_names(map(format_name, owners)), age(max(now[owner] for owner in owners))
+            names, longest = list_objects(owners), age(max(now[owner] for owner in owners))
             are_bare = all(owner[0] == "Pod" for owner in owners)
             subject, number = (names, len(owners)) if are_bare else (f"new pods of {names}", 2)
             yield f"{subject} {self._tense.inflect('be', number)} Pending for up to {longest}"

@@ -9,7 +9,7 @@ from scheduler.analysis.workloads import find_object, summarize_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import KINDS, ObjectKey, api_kind
-from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, identify_manifest
 from scheduler.engine.operators.demand import find_related, get_operator, get_render_command, read_demand, read_scaling
 from scheduler.engine.operators.groups import Demand
@@ -31,10 +31,28 @@ def apply_custom_resources(assessment: Assessment, release: Release, *, keeps_va
     rollouts = _Resources(assessment, release, keeps_values).plan()
     for rollout in rollouts:
         rollout.start()
+    _store_resources(assessment, release, rollouts)
     run.check_demand(summarize_workload(run.after, key) for key in assessment.required if key[0] in MANAGED)
     for rollout in rollouts:
         rollout.replace_pods()
     assessment.collect(_judge_objects(assessment, release))
+
+
+def _store_resources(assessment: Assessment, release: Release, rollouts: list[Rollout]) -> None:
+    """Give the cluster's resources their released specs, so that they ask for the pods that the rollouts make."""
+    run = assessment.run
+    changed = {rollout.key for rollout in rollouts if rollout.is_changed}
+    for released in release.resources:
+        key = identify_manifest(released)
+        if key not in changed or (live := operators.get_resource(run.after, key)) is None:
+            continue
+        old_spec = read_field(live.get("spec"), Manifest, {})
+        scaled = {"replicas": old_spec["replicas"]} if "replicas" in old_spec else {}
+        spec = scaled | read_field(released.get("spec"), Manifest, {})
+        if spec != old_spec:
+            marks = released["metadata"]["annotations"] | operators.mark_rolled_out(spec)
+            metadata = live["metadata"] | {"annotations": live["metadata"].get("annotations", {}) | marks}
+            run.change("update", key, live | {"metadata": metadata, "spec": spec})
 
 
 def judge_removed_resources(assessment: Assessment) -> Iterator[Caveat]:

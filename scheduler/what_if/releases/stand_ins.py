@@ -7,6 +7,7 @@ import msgspec
 
 from scheduler.analysis import operators
 from scheduler.analysis.caveats import Caveat, format_title
+from scheduler.analysis.desired import FINAL_REPLICAS, SUPERSEDES, is_stand_in
 from scheduler.analysis.workloads import Obstacle, summarize_workload
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.controllers import injection
@@ -14,12 +15,13 @@ from scheduler.engine.controllers.creation import admit_pod, build_admission_con
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import capitalize
 from scheduler.engine.objects import ObjectKey, Pod, Workload
-from scheduler.engine.objects.base import Manifest, get_key
+from scheduler.engine.objects.base import Manifest, get_controller, get_key
 from scheduler.engine.objects.kinds import identify_manifest, owner_reference
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.operators.groups import CONTAINER_LISTS, PodGroup, patch_template
 from scheduler.engine.operators.table import Update
+from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.what_if.assessment import Assessment
@@ -134,11 +136,9 @@ class Rollout:
         if not running:
             self._create(group, "created")
         elif restarts and update and update.steps and group.kind == "Deployment":
-            self._canary = self._create(replace(group, replicas=0), "updated")
-            self.assessment.superseded.update(running.workloads)
+            self._canary = self._create(replace(group, replicas=0), "updated", supersedes=True)
         elif restarts and group.starts_beside_old:
-            self._create(group, "updated")
-            self.assessment.superseded.update(running.workloads)
+            self._create(group, "updated", supersedes=True)
             text = f"{format_title(self.key)} keeps its old pods until all new ones run."
             self.assessment.add(Caveat.assumption("blue-green", text, subject=self.key))
         elif restarts and running.workloads and all(key[0] == "ReplicaSet" for key in running.workloads):
@@ -158,10 +158,26 @@ class Rollout:
             scales = is_single and key[0] not in ("DaemonSet", "Job") and group.replicas != running.replicas
             if restarts or scales:
                 self._update(key, workload, {"replicas": group.replicas} if scales else {}, restarts=restarts)
+        if not is_single and group.replicas < running.replicas:
+            self._scale_down(running.replicas - group.replicas)
         if not is_single and group.replicas > running.replicas:
             templates = [workload.spec.template or {} for workload in running.workloads.values()]
             template = patch_template(templates[-1] if templates else _strip(running.pods[-1]), self.old, group)
             self._create(replace(group, replicas=group.replicas - running.replicas, template=template), "updated")
+
+    def _scale_down(self, surplus: int) -> None:
+        """Remove replicas that a stand-in or the operator itself controls: the newest first, and a primary last."""
+        for key, workload in reversed(self.running.workloads.items()):
+            if surplus and is_stand_in(workload) and workload.replicas:
+                cut = min(surplus, workload.replicas)
+                self._update(key, workload, {"replicas": workload.replicas - cut}, restarts=False)
+                surplus -= cut
+        pods = sorted(self.running.pods, key=_rank_for_removal)
+        kept = pods[: max(len(pods) - surplus, 0)]
+        for pod in pods[len(kept) :]:
+            self.assessment.required[self.assessment.find_controller(pod)] = "updated"
+            self.assessment.run.change("delete", get_key("Pod", pod))
+        self.running.pods = [pod for pod in self.running.pods if pod in kept]
 
     def _has_same_template(self) -> bool:
         """Return whether the group's pods run from one workload that has its template already."""
@@ -178,16 +194,26 @@ class Rollout:
         }
         return are_equivalent(live | {"metadata": metadata | {"labels": labels}}, self.group.template, "template")
 
-    def _create(self, group: PodGroup, status: Status) -> ObjectKey | None:
+    def _create(self, group: PodGroup, status: Status, *, supersedes: bool = False) -> ObjectKey | None:
         if not group.replicas and status == "created":
             return None
         assessment, state = self.assessment, self.assessment.run.after
         manifest = operators.build_stand_in(state, self.resource, group)
+        if self.running.pods and not supersedes:  # it counts with their controller, which may be another resource
+            manifest["metadata"]["ownerReferences"] = [msgspec.to_builtins(get_controller(self.running.pods[-1]))]
+        annotations = {}
         learned = (injection.get_injected(state, key) for key in self.running.workloads)
-        if found := next(filter(None, learned), None):
-            manifest["metadata"]["annotations"] = {injection.ANNOTATION: self._keep_sidecars(found)}
+        if injected := next(filter(None, learned), None):
+            annotations[injection.ANNOTATION] = self._keep_sidecars(injected)
         elif not self.running and (sidecars := assessment.baseline.sidecars.get(self.key[1])):
-            manifest["metadata"]["annotations"] = {injection.ANNOTATION: sidecars}
+            annotations[injection.ANNOTATION] = sidecars
+        if supersedes:
+            assessment.superseded.update(self.running.workloads)
+            annotations[SUPERSEDES] = " ".join(f"{kind}/{name}" for kind, _, name in self.running.workloads)
+        if supersedes and group.replicas < self.group.replicas:
+            annotations[FINAL_REPLICAS] = str(self.group.replicas)
+        if annotations:
+            manifest["metadata"]["annotations"] = annotations
         assessment.run.add(group.kind, admit(group.kind, manifest, build_admission_context(state)))
         key = identify_manifest(manifest)
         assessment.required[key] = status
@@ -217,7 +243,7 @@ class Rollout:
     def _adopt_replica_sets(self) -> None:
         """Hand the operator's ReplicaSets to a stand-in Deployment, which scales them down within its limits."""
         run = self.assessment.run
-        key = self._create(replace(self.group, kind="Deployment"), "updated")
+        key = self._create(replace(self.group, kind="Deployment"), "updated", supersedes=True)
         assert key is not None
         deployment = run.after.cluster.get(*key)
         assert deployment is not None
@@ -225,7 +251,6 @@ class Rollout:
             manifest = run.after.get_manifest(member)
             metadata = manifest["metadata"] | {"ownerReferences": [owner_reference("Deployment", deployment)]}
             run.change("update", member, manifest | {"metadata": metadata})
-        self.assessment.superseded.update(self.running.workloads)
 
     def _keep_sidecars(self, injected: Manifest) -> str:
         """Return the annotation for what webhooks added to the running pods, without the group's own containers."""
@@ -239,6 +264,14 @@ class Rollout:
 
     def _add_unknown(self, code: str, cause: str) -> None:
         self.assessment.add(Caveat.about(code, self.key, cause))
+
+
+def _rank_for_removal(pod: Pod) -> tuple[bool, bool, int, str]:
+    """Return a sort key that puts last the pods which an operator removes first."""
+    operator = find_pod_operator(pod)
+    roles = operator.switchover if operator else None
+    is_primary = roles is not None and pod.labels.get(roles.label) == roles.primary
+    return not is_primary, not pod.node_name, len(pod.name), pod.name
 
 
 def _strip(pod: Pod) -> Manifest:

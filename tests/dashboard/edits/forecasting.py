@@ -7,7 +7,6 @@ from pathlib import Path
 from django.utils.html import strip_tags
 
 from scheduler import store
-from scheduler.analysis.workload_changes import list_lost_nodes
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, find_pod_controller
 from scheduler.manifests.sources import Source
 from scheduler.models.edit import Edit
@@ -42,7 +41,7 @@ def check_forecast_counts(cluster):
     branch = cluster_branch(cluster.pk)
     finish_run(branch)
     state = store.state_at(branch.pk)
-    ends = count_all_replicas(state, list_lost_nodes(state))
+    ends = count_all_replicas(state)
     for row in pair.result.workloads:
         end = ends.get(row.controller) or WorkloadSummary(row.controller)
         assert row.after == end.ready, (row, end)
