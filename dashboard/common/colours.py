@@ -41,6 +41,10 @@ class OwnerStyles:
         """Give these owners the styles that they have elsewhere, in place of any that were pinned before."""
         self._pinned = styles
 
+    def get_pinned(self, owner: str) -> int:
+        """Return the style of a subset's workload, or 0. Pages colour no other owner."""
+        return self._pinned.get(owner, 0)
+
     def get_colour(self, owner: str) -> int:
         return (self._get_style(owner) - 1) % COLOURS + 1
 

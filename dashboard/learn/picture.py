@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 from typing import NamedTuple
 
 from dashboard.common.colours import OwnerStyles
@@ -11,6 +12,7 @@ from dashboard.learn.lesson import Lesson
 from dashboard.pods.presenters.constraints import list_constraints
 from dashboard.pods.presenters.requests import break_down_requests
 from dashboard.rows.bars import build_pod_bar, pair_resources
+from dashboard.rows.scale import measure_scale
 from dashboard.rows.schemas import PodBar
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.cluster.state import ClusterState
@@ -80,9 +82,12 @@ def build_initial_state(lesson: Lesson) -> tuple[list[Tile], list[Waiting], list
             others.append(manifest)
     pods = cluster.objects.get("Pod", {}).values()
     matters = _Matters.to([pod for pod in pods if isinstance(pod, Pod)], waiting)
-    styles = OwnerStyles(cluster)
+    resources = pair_resources()
+    build_bar = partial(
+        build_pod_bar, resources=resources, styles=OwnerStyles(), scale=measure_scale(cluster, resources)
+    )
     tiles = [
-        _build_tile(info.node, [pod.pod for pod in info.pods], matters, build_pod_bar(info, pair_resources(), styles))
+        _build_tile(info.node, [pod.pod for pod in info.pods], matters, build_bar(info))
         for info in cluster
         if info.node is not None
     ]

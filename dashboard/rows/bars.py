@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
-from dashboard.common.colours import COLOURS, OwnerStyles, get_default_style, get_owner_key
+from dashboard.common.colours import COLOURS, OwnerStyles, get_owner_key
 from dashboard.rows.schemas import BarPod, PodBar, PodState
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -25,13 +25,19 @@ def pair_requested(pod: PodInfo) -> Resources:
 
 
 def build_pod_bar(
-    node: NodeInfo, resources: Resources, styles: OwnerStyles, states: Mapping[str, PodState] | None = None
+    node: NodeInfo,
+    resources: Resources,
+    styles: OwnerStyles,
+    states: Mapping[str, PodState] | None = None,
+    scale: list[int] | None = None,
 ) -> PodBar:
-    """Return the bar of a node. `states` marks pods by key. The order does not depend on how the state came about."""
+    """Return the bar of a node. The order does not depend on how the state came about.
+
+    `states` marks pods by key. Bars that stand together share a `scale`, from dashboard/rows/scale.py.
+    """
     offered = node_allocatable(node.node) if node.node else {}
     allocatable = [offered.get(resource, 0) for resource in resources]
-    owners = styles.on_node(node.pods)
-    pods = [present_pod(pod, resources, owners[get_owner_key(pod.pod)]) for pod in node.pods]
+    pods = [present_pod(pod, resources, styles.get_pinned(get_owner_key(pod.pod))) for pod in node.pods]
     for pod in pods:
         pod["state"] = (states or {}).get(pod["key"], pod["state"])
     pods.sort(key=lambda pod: (pod["state"] == "nominated", -pod["amounts"][0], pod["key"]))
@@ -40,19 +46,24 @@ def build_pod_bar(
         requested = sum(pod["amounts"][index] for pod in pods if pod["state"] != "nominated")
         amounts = format_compared(resource, requested, allocatable[index])
         usage.append(f"{' of '.join(amounts)} {shorten_key(resource)}")
-    return {"allocatable": allocatable, "usage": ", ".join(usage), "pods": pods}
+    bar: PodBar = {"allocatable": allocatable, "usage": ", ".join(usage), "pods": pods}
+    if scale:
+        bar["scale"] = scale
+        sizes = zip(resources, allocatable, scale, strict=True)
+        if larger := [describe_amount(resource, amount) for resource, amount, full in sizes if amount > full]:
+            bar["oversize"] = larger[0]
+    return bar
 
 
-def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 1) -> BarPod:
+def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 0) -> BarPod:
     amounts = [get_request(pod, resource) for resource in resources]
     owner = get_owner_key(pod.pod)
-    if owner == pod.key and "app" in pod.pod.labels:  # bare pods that affinity terms select together look alike
+    if owner == pod.key and "app" in pod.pod.labels:  # bare pods that affinity terms select together are siblings
         owner = f"{pod.pod.namespace}/{pod.pod.labels['app']}"
-        style = get_default_style(owner)
     return {
         "key": pod.key,
         "owner": owner,
-        "colour": (style - 1) % COLOURS + 1,
+        "colour": (style - 1) % COLOURS + 1 if style else 0,
         "priority": pod.priority,
         "amounts": amounts,
         "requests": ", ".join(map(describe_amount, resources, amounts)),

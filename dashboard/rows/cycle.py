@@ -23,6 +23,7 @@ from dashboard.rows.nodes import (
     sort_by_zone,
 )
 from dashboard.rows.preemption import find_preemption, present_preemption, present_victims, rank_nodes
+from dashboard.rows.scale import compute_scale
 from dashboard.rows.schemas import NodeRow, PodState
 from dashboard.rows.verdicts import choose_resources, group_rejected, group_unexamined, has_verdicts, judge_node
 from scheduler.engine.cycle.phases import PHASES
@@ -41,9 +42,9 @@ def build_cycle_rows(
     cycle, query, resources = attempt.cycle, query or RowQuery(), choose_resources(attempt)
     nodes = cycle.snapshot.infos
     selection = select_rows(nodes, query, partial(_select_leading, attempt, query))
-    view = assemble_view(
-        nodes, selection, query, resources, cycle.profile.behavior, partial(_build_row, attempt, resources, styles)
-    )
+    scale = compute_scale(cycle.snapshot.columns[("allocatable", resource)] for resource in resources)
+    build_row = partial(_build_row, attempt, resources, styles, scale)
+    view = assemble_view(nodes, selection, query, resources, cycle.profile.behavior, build_row)
     rows = view["nodes"] + [row for group in view["groups"] for row in group["nodes"]]
     places = [row["place"] for row in rows if "place" in row]
     if scores := build_map_reduce(attempt, unrecorded=unrecorded, every_column=True, places=places):
@@ -122,7 +123,7 @@ def _select_nearest(attempt: Attempt) -> Selection:
     return Selection(count(len(rows), "candidate"), rows[:LEADING_ROWS], [rest])
 
 
-def _build_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, index: int) -> NodeRow:
+def _build_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, scale: list[int], index: int) -> NodeRow:
     cycle, record = attempt.cycle, find_preemption(attempt)
     node = cycle.snapshot.infos[index]
     nominated = list_nominated_infos(cycle, node.name)
@@ -130,7 +131,7 @@ def _build_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, inde
     if record and node.name in record.candidates:
         for pod in record.candidates[node.name].pods:
             states[pod.key] = "victim" if node.name == record.nominated else "candidate"
-    bar = build_pod_bar(node.patched(nominated, ()), resources, styles, states)
+    bar = build_pod_bar(node.patched(nominated, ()), resources, styles, states, scale)
     row = present_node(node, bar, cycle.pod.pod, is_classic=cycle.profile.behavior.is_classic)
     if has_verdicts(attempt):
         places = np.flatnonzero(cycle.feasible == index).tolist()

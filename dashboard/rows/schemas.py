@@ -8,7 +8,7 @@ PodState = Literal["", "terminating", "nominated", "candidate", "victim", "delet
 class BarPod(TypedDict):
     key: str
     owner: str  # namespace/name of its controller, or else its `app` label
-    colour: int  # 1 to 8, as `--own-N`
+    colour: int  # that of its subset, 1 to 8 as `--own-N`, or else 0
     priority: int
     amounts: list[int]  # requested, for each resource of the bar
     requests: str  # the same in words
@@ -21,6 +21,8 @@ class PodBar(TypedDict):
     allocatable: list[int]
     usage: str  # "2.5 of 4 cpu, 8Gi of 16Gi memory"
     pods: list[BarPod]
+    scale: NotRequired[list[int]]  # the amounts that fill the width; without it, the node's own do
+    oversize: NotRequired[str]  # "96 cpu", of a node that is larger than the scale
 
 
 class Verdict(TypedDict):

@@ -17,6 +17,7 @@ from dashboard.rows.nodes import (
     select_first,
     select_rows,
 )
+from dashboard.rows.scale import compute_scale
 from dashboard.rows.schemas import Change, NodeRow
 from scheduler import store
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -38,6 +39,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_started_cycles
 from scheduler.selectors.history import History, Position
 from scheduler.selectors.steps import find_next_pod
+from scheduler.selectors.usage import usage
 
 _MAX_CHANGES = 6  # of things without a row
 _LEADING_ROWS = 8
@@ -106,7 +108,9 @@ def _build_view(
     next_pod: PodInfo | None = None,
 ) -> RowsView:
     """The rows have the labels and the resources that matter to `next_pod`."""
-    nodes, resources = list(state.cluster), pair_requested(next_pod) if next_pod else pair_resources()
+    used = usage(state)
+    nodes, resources = used.infos, pair_requested(next_pod) if next_pod else pair_resources()
+    scale = compute_scale(used.allocatable.get(resource, ()) for resource in resources)
     is_classic = state.settings.behavior.is_classic
     styles = load_owner_styles(cluster_id, state)
     known = node_rows(cluster_id, nodes, styles)
@@ -119,9 +123,8 @@ def _build_view(
 
     def build_row(index: int) -> NodeRow:
         node = nodes[index]
-        row = present_node(
-            node, build_pod_bar(node, resources, styles), next_pod.pod if next_pod else None, is_classic=is_classic
-        )
+        bar = build_pod_bar(node, resources, styles, scale=scale)
+        row = present_node(node, bar, next_pod.pod if next_pod else None, is_classic=is_classic)
         row["free"] = list_free(row["bar"], resources)
         if pods := deleted.get(node.name):
             row["deleted"] = [{**present_pod(PodInfo(pod), resources), "state": "deleted"} for pod in pods]

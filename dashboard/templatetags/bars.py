@@ -23,7 +23,7 @@ def node_bar(
 
         bar = build_pod_bar(info, pair_resources(), load_owner_styles(cluster.pk, state))
 
-    Without a stored cluster, the styles are `OwnerStyles(infos)`. `incoming`, from `present_pod`, is drawn where it
+    Without a stored cluster, the styles are `OwnerStyles()`. `incoming`, from `present_pod`, is drawn where it
     would sit, or does if `is_placed`. The pods of `owner` are marked.
     """
     options = {"incoming": incoming, "isPlaced": is_placed, "owner": owner, "showsPriority": shows_priority}

@@ -22,7 +22,7 @@ from scheduler.services.retention import prune_history
 from scheduler.store.cache import LRUCache
 from tests.dashboard.roles import create_user, log_in
 from tests.sampling import IS_FULL
-from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.builders import a_cluster
 from tests.scheduler.mirror.feed import Feed
 from tests.scheduler.mirror.test_recording import change_randomly
 from tests.scheduler.test_rerun_properties import create_cluster, make_random_edit, read_head
@@ -167,21 +167,6 @@ def test_a_reason_names_the_taint_of_the_event_that_is_shown(admin_client, order
             assert f"Untolerated taint {key}:NoSchedule" in admin_client.get(f"/c/test/{path}?at={seq}").text
     services.undo(cluster.pk)
     assert "Untolerated taint early:NoSchedule" in admin_client.get("/c/test/state.json").text
-
-
-def test_an_owner_keeps_its_colour_whichever_event_is_seen_first(admin_client, restart):
-    cluster = a_cluster(nodes=1, pods=0, bound=0, name="test")
-    moments = []
-    for name in ("z-early", "a-late"):
-        pods = [a_pod("", nodeName="node-0") | {"metadata": {"name": f"{name}-{number}"}} for number in range(4)]
-        moments.append(services.objects_apply(cluster.pk, pods).last_seq)
-    colours = set()
-    for order in (1, -1):
-        restart()
-        for seq in moments[::order]:
-            text = admin_client.get(f"/c/test/node-rows.json?at={seq}").text
-            colours.update(re.findall(r'"owner":"(.*?)","colour":(\d)', text))
-    assert len(colours) == len(dict(colours)) > 5
 
 
 def test_a_preview_that_ran_out_of_time_is_tried_again(monkeypatch):

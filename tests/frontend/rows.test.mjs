@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findSharedRejection } from '../../static/js/rows/agreement.js';
-import { LAST, getWidth, hasColumn, span } from '../../static/js/rows/columns.js';
+import { LAST, getWidth, span } from '../../static/js/rows/columns.js';
 import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
 import { computeLayout } from '../../static/js/rows/layout.js';
 import { describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
+import { measureTrack } from '../../static/js/rows/pod-bar.js';
 import { Replay } from '../../static/js/rows/replay.js';
 import { totalOf } from '../../static/js/total.js';
 
@@ -49,13 +50,18 @@ test('a span is asked for by key, and an unknown key is an error', () => {
   assert.throws(() => span(layout, 'victims'), /no column "victims"/);
 });
 
-test('between cycles, bars widen only while paused, and no row moves', () => {
-  const nodes = ROWS.nodes.map((node) => ({ ...node, facts: ['europe-west4-a', '3.92 cpu, 14.5Gi'] }));
-  const between = { ...ROWS, nodes, attempt: undefined, scores: undefined };
-  const [cycle, running, paused] = [computeLayout(ROWS, ROOM), computeLayout(between, ROOM), computeLayout(between, ROOM, { isPaused: true })];
-  assert.deepEqual([cycle, running, paused].map((layout) => getWidth(layout, 'bar')), [220, 220, 610]);
-  assert.deepEqual(paused.lines.map(({ top }) => top), cycle.lines.slice(0, 3).map(({ top }) => top));
-  assert.deepEqual([0, 1].map((changed) => hasColumn(computeLayout({ ...between, changed_nodes: changed }, ROOM, { isPaused: true }), 'result')), [false, true]);
+test('names and bars keep their place in every mode', () => {
+  const between = { ...ROWS, attempt: undefined, scores: undefined };
+  const crowded = { ...ROWS, scores: { ...VIEW, algorithms: [...'ABCDEFGHIJ'].map((name) => ({ name, weight: 1, normalizes: true })) } };
+  const views = [ROWS, crowded, between, { ...between, question: {} }, { ...between, differing_nodes: 1 }, { ...between, attempt: { passed: 0 } }];
+  const places = views.map((view) => computeLayout(view, ROOM)).map((layout) => [getWidth(layout, 'name'), getWidth(layout, 'bar'), layout.lines[2].top]);
+  assert.deepEqual(places, views.map(() => [140, 220, 72]));
+});
+
+test('tracks share a scale, between a least width and the whole', () => {
+  const widths = [0, 1, 4, 8, 96].map((cpu) => measureTrack({ allocatable: [cpu], scale: [8] }, 0, 200));
+  assert.deepEqual(widths, [24, 25, 100, 200, 200]);
+  assert.equal(measureTrack({ allocatable: [2] }, 0, 200), 200);
 });
 
 test('a heading speaks for the cells only if every node has a row and all agree', () => {

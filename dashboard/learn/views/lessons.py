@@ -130,7 +130,7 @@ def _build_stage_rows(attempt: Attempt) -> dict[str, RowsView]:
 
 def _build_rows(attempt: Attempt, phase: str, query: RowQuery | None = None) -> RowsView:
     shown = replace(attempt, reached=min(attempt.reached, PHASES.index(phase)))
-    return build_cycle_rows(shown, OwnerStyles(attempt.cycle.snapshot.infos), query, _IN_PROCESS)
+    return build_cycle_rows(shown, OwnerStyles(), query, _IN_PROCESS)
 
 
 @require_safe

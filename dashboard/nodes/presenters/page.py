@@ -15,6 +15,7 @@ from dashboard.nodes.presenters.map import flatten_rows, present_map
 from dashboard.nodes.presenters.query import NodeQuery, list_menu_options, parse_query, shorten_resource
 from dashboard.nodes.presenters.search import search_nodes
 from dashboard.rows.bars import build_pod_bar, pair_resources
+from dashboard.rows.scale import compute_scale
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_memory
 from scheduler.engine.simulation.simulation import Simulation
@@ -127,7 +128,8 @@ def _list_shown_resources(all_nodes: Fleet, asked: NodeQuery) -> list[str]:
 def _build_bar_row(all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.Capacity | None) -> dict[str, Any]:
     info, names, styles = all_nodes.used.infos[row], _list_shown_resources(all_nodes, asked), all_nodes.rows.looks
     made = {usage.name: usage for usage in list_usage(info, names)}
-    facts = all_nodes.rows.facts[row]
+    facts, resources = all_nodes.rows.facts[row], pair_resources(asked.shade)
+    scale = compute_scale(all_nodes.used.allocatable.get(resource, ()) for resource in resources)
     return {
         "name": all_nodes.names[row],
         "state": facts.state,
@@ -137,7 +139,7 @@ def _build_bar_row(all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.
         "pods": len(info.pods),
         "most_pods": int(all_nodes.used.allocatable[PODS][row]),
         "copies": int(room.copies[row]) if room else None,
-        "bar": build_pod_bar(info, pair_resources(asked.shade), styles),
+        "bar": build_pod_bar(info, resources, styles, scale=scale),
     }
 
 

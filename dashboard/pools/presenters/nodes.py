@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 from dashboard.common.colours import OwnerStyles
 from dashboard.rows.bars import build_pod_bar, list_free, measure_free, pair_resources, present_pod
+from dashboard.rows.scale import measure_scale
 from dashboard.rows.schemas import BarPod, PodBar
 from scheduler.analysis.node_tiles import NodeTile
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -30,9 +31,10 @@ def list_node_rows(
     resources = pair_resources()
     incoming = present_pod(PodInfo(pod), resources) if pod else None
     requests = incoming["amounts"] if incoming else [0, 0]
+    scale = measure_scale((state.cluster.infos[tile.name] for tile in tiles), resources)
     rows = []
     for tile in sorted(tiles, key=lambda tile: (tile.zone, tile.name)):
-        bar = build_pod_bar(state.cluster.infos[tile.name], resources, styles)
+        bar = build_pod_bar(state.cluster.infos[tile.name], resources, styles, scale=scale)
         fits = [asked <= max(left, 0) for asked, left in zip(requests, measure_free(bar), strict=True)]
         rows.append(_NodeRow(tile, bar, incoming, list(zip(resources, list_free(bar, resources), fits, strict=True))))
     return rows

@@ -18,7 +18,6 @@ import { WINNER, getTaskKey, listParts } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
 import { getFlipKey, getShownCycle } from '../shown-cycle.js';
-import { isStreaming } from '../swap.js';
 import { getDisplayedCycle, getPreview } from '../weights.js';
 import { WeightFields, buildFixedWeight, setDraft } from './weight-fields.js';
 
@@ -85,7 +84,7 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto} ${Boolean(getAskingRows(state))}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, isStreaming(state), state.forecastSeq, state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, state.forecastSeq, state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -156,7 +155,6 @@ export class NodeRows extends HTMLElement {
     this.scene = this.picture.draw(view, this.replay.advance([...new Set(parts)], this.isGradual && !isPassing), {
       isPassing,
       guess: getGuess(this.state, view.question ?? view.attempt),
-      isPaused: !isStreaming(this.state),
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
       getAllScores: isOwn && this.opened.group === 'passed' ? () => /** @type {any} */ (getDisplayedCycle(this.state)) : null,
     });

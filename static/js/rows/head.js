@@ -94,11 +94,10 @@ function buildResultHeadings({ view, layout }, buildWeight) {
   if (mode === 'forecast') return buildForecastHeadings();
   if (nodes[0]?.forecast) return [buildPlain('Difference', 'forecast')];
   if (mode === 'compact' && view.question) return [buildHeading({ class: 'rows-guess' }, 'guess')];
-  if (mode === 'compact' || mode === 'step') return [buildPlain('Result', scores && 'total')];
-  if (mode === 'paused') {
+  if (mode === 'compact') return [buildPlain('Result', scores && 'total')];
+  if (mode === 'step') {
     const free = view.resources.map((name) => buildHeading({ class: 'rows-free' }, `free ${name}`));
-    if (view.question) return [...free, buildHeading({ class: 'rows-guess' }, 'guess')];
-    return hasColumn(layout, 'result') ? [...free, buildPlain('Result')] : free;
+    return [...free, view.question ? buildHeading({ class: 'rows-guess' }, 'guess') : buildPlain('Result')];
   }
   if (mode === 'no-fit') {
     const shared = findSharedRejection(view);

@@ -12,12 +12,13 @@ import { listColumns } from './parts.js';
 
 export const [CELL_INSET, RAW_SHARE] = [3, 0.38]; // of a column that has a task of its own
 const END_GAP = 16; // before each bar of a forecast, as in node-rows.css
-const DIFFERENCE = 184;
 const COMPACT_BELOW = 600;
 const [MIN_ROW, MAX_ROW, GROUP_ROW, REDUCE_ROW, HEATMAP_ROW] = [36, 50, 24, 32, 168];
 const AROUND_ROWS = 272; // headings, reduce tasks, the tie-break and the foot
-const [MIN_BAR, FILTER, MAP, TOTAL, RULE] = [96, 52, 60, 90, 92];
-const [USUAL_SCORES, CLASSIC_SCORES] = [390, 516]; // kept free, so that the bars stay in place when scores come
+const [MIN_BAR, FILTER, MAP, TOTAL, RULE] = [96, 52, 56, 90, 92];
+const [USUAL_SCORES, CLASSIC_SCORES] = [414, 516]; // kept free, so that the bars stay in place when scores come
+const LEAST_STRETCH = 0.9; // of score columns; if they need more room than that leaves, the rows scroll
+const GROUPED_LETTERS = 20; // kept free for names where each step lists other nodes
 const [FREE, GUESS, LEAST_PREEMPT] = [92, 56, 150];
 const [LETTER, SMALL_LETTER] = [7.4, 6];
 
@@ -29,8 +30,8 @@ export const toRem = (px) => `${px / 16}rem`;
 export const shortenName = ({ prefix, suffix }, name) => (name.startsWith(prefix) && name.endsWith(suffix) ? name.slice(prefix.length, name.length - suffix.length) : name);
 
 /** @param {RowsView} view @param {{width: number, height: number}} room @returns {Layout} */
-export function computeLayout(view, { width, height }, { hasAllScores = false, isPaused = false } = {}) {
-  const mode = chooseMode(view, width, isPaused);
+export function computeLayout(view, { width, height }, { hasAllScores = false } = {}) {
+  const mode = chooseMode(view, width);
   const plugins = mode === 'scores' && view.scores ? listColumns(view.scores) : [];
   const fitting = view.is_grouped ? MIN_ROW : (height - AROUND_ROWS) / view.nodes.length;
   const rowHeight = mode === 'compact' ? MAX_ROW : clamp(MIN_ROW, fitting || 0, MAX_ROW);
@@ -41,11 +42,11 @@ export function computeLayout(view, { width, height }, { hasAllScores = false, i
 /** @param {Layout} layout @param {number} height */
 export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => line.height)) - REDUCE_ROW + AROUND_ROWS <= height;
 
-/** @param {RowsView} view @param {number} width @param {boolean} isPaused @returns {Mode} */
-function chooseMode({ attempt, question, scores, differing_nodes: differing }, width, isPaused) {
+/** @param {RowsView} view @param {number} width @returns {Mode} */
+function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
   if (width < COMPACT_BELOW) return 'compact';
   if (differing !== undefined) return 'forecast';
-  if (!attempt) return isPaused || question ? 'paused' : 'step';
+  if (!attempt) return 'step';
   if (scores) return 'scores';
   return attempt.passed === 0 ? 'no-fit' : 'unscored';
 }
@@ -53,37 +54,29 @@ function chooseMode({ attempt, question, scores, differing_nodes: differing }, w
 /** The mode's columns, from left to right. @param {RowsView} view @param {Mode} mode @param {Layout['plugins']} plugins @param {number} width @returns {Record<string, number>} */
 function computeWidths(view, mode, plugins, width) {
   if (mode === 'compact') return { name: 0.36 * width, bar: 0.35 * width, result: 0.29 * width };
-  const letters = Math.max(0, ...view.nodes.map(({ name }) => shortenName(view, name).length));
+  const letters = view.is_grouped ? GROUPED_LETTERS : Math.max(0, ...view.nodes.map(({ name }) => shortenName(view, name).length));
   const name = clamp(width * 0.14, letters * LETTER + 12, width * 0.22);
-  if (mode === 'paused') return dividePaused(view, name, width);
-  const least = plugins.map((plugin) => (plugin.normalizes ? 74 : plugin.whole_list || plugin.weight > 99 ? 66 : 54));
-  const scores = Math.max(sum(least), view.is_classic ? CLASSIC_SCORES : USUAL_SCORES);
+  const scores = view.is_classic ? CLASSIC_SCORES : USUAL_SCORES;
   const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);
   const rest = width - name - bar;
-  if (mode === 'step') return { name, bar, result: rest };
+  if (mode === 'step') return { name, bar, ...divideStep(view, rest) };
   if (mode === 'forecast') return { name, ...divideForecast(bar, width - name) };
   if (mode === 'unscored') return { name, bar, filter: FILTER, map: rest - FILTER - TOTAL, total: TOTAL };
   if (mode === 'no-fit') return { name, bar, ...divideNoFit(view, rest) };
   const tasks = view.is_pod_page ? null : { map: MAP };
-  const stretch = Math.max(1, (rest - FILTER - (tasks?.map ?? 0) - TOTAL) / sum(least));
+  const least = plugins.map((plugin) => (plugin.normalizes ? 74 : plugin.whole_list || plugin.weight > 99 ? 66 : 54));
+  const stretch = Math.max(LEAST_STRETCH, (rest - FILTER - (tasks?.map ?? 0) - TOTAL) / sum(least));
   const scored = Object.fromEntries(plugins.map((plugin, at) => [getScoreKey(plugin), least[at] * stretch]));
   return { name, bar, filter: FILTER, ...tasks, ...scored, total: TOTAL };
 }
 
-/** A wide bar. Words get a column only if the step did more than the bars show. @param {RowsView} view @param {number} leastName @param {number} width */
-function dividePaused({ nodes, question, changes, changed_nodes: changed = 0 }, leastName, width) {
-  const letters = Math.max(0, ...nodes.map(({ facts }) => facts.join(' · ').length));
-  const name = clamp(leastName, letters * SMALL_LETTER + 8, width * 0.3);
-  const rest = width - name - 2 * FREE;
-  const free = { 'free 0': FREE, 'free 1': FREE };
-  if (question) return { name, bar: rest - GUESS, ...free, guess: GUESS };
-  const hasWords = changes?.length || changed > nodes.filter(({ deleted }) => deleted).length;
-  return hasWords ? { name, bar: rest * 0.45, ...free, result: rest * 0.55 } : { name, bar: rest, ...free };
+/** What is free, and then the step's change or the guess. @param {RowsView} view @param {number} width */
+function divideStep({ question }, width) {
+  return { 'free 0': FREE, 'free 1': FREE, [question ? 'guess' : 'result']: question ? GUESS : width - 2 * FREE };
 }
 
-/** Three bars to one scale, and their difference. @param {number} widest @param {number} width */
-function divideForecast(widest, width) {
-  const bar = clamp(MIN_BAR, (width - DIFFERENCE - 2 * END_GAP) / 3, widest);
+/** Three bars to one scale, and their difference. @param {number} bar @param {number} width */
+function divideForecast(bar, width) {
   return { bar, without: bar + END_GAP, with: bar + END_GAP, difference: width - 3 * bar - 2 * END_GAP };
 }
 

@@ -26,7 +26,7 @@ export function buildLine(scene, line) {
   const props = { role: 'row', class: 'rows-line', 'data-kind': line.kind, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
-    const isOutlined = node.name === chosen || node.is_named || node.forecast?.is_edited || (layout.mode === 'paused' && node.change);
+    const isOutlined = node.name === chosen || node.is_named || node.forecast?.is_edited || (layout.mode === 'step' && node.change);
     const outline = isOutlined ? 'win' : node.name === guess && 'guess';
     const state = scores?.leaders?.includes(node.name) ? 'preview' : outline;
     const marks = { 'data-node': node.name, 'data-state': state, 'data-verdict': node.verdict?.state, 'data-starts-zone': line.startsZone };
@@ -104,20 +104,18 @@ function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, forecas
     isPlaced,
     overflow: verdict?.is_short ? computeOverflow(layout) : 0,
     owner: attempt?.pod.owner,
-    isMuted: view.is_grouped && Boolean(attempt),
     showsPriority: Boolean(preemption?.nominated) || outranksAny(view),
-    showsRequest: layout.mode === 'paused',
   };
   const running = bar.pods.filter(({ state }) => state !== 'nominated');
   const label = `${plural(running.length, 'pod')}: ${bar.usage}${isPlaced ? `, before ${attempt.pod.key}` : ''}`;
   const props = { class: 'rows-bar', 'data-action': 'pods', 'aria-label': label };
-  if (!deleted.length || layout.mode !== 'paused') return buildCell(props, buildPodBar(bar, options));
+  if (!deleted.length) return buildCell(props, buildPodBar(bar, options));
   return buildCell({ ...props, 'aria-label': `${label}. ${change.replaceAll('`', '')}` }, buildPodBar({ ...bar, pods: [...bar.pods, ...deleted] }, options));
 }
 
 /** @param {Scene['layout']} layout @param {NodeRow} node */
 function buildStepCells(layout, { change = '', free = [] }) {
-  const cells = layout.mode === 'paused' ? free.map((amount) => buildCell({ class: 'rows-free' }, amount)) : [];
+  const cells = layout.mode === 'step' ? free.map((amount) => buildCell({ class: 'rows-free' }, amount)) : [];
   if (!hasColumn(layout, 'result')) return cells;
   return [...cells, buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null, ...span(layout, 'result') }, change && h('span', {}, sentence(change)))];
 }

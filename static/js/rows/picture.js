@@ -18,7 +18,6 @@ import { PlotLayer } from './plot-layer.js';
  * @property {(column: import('./types.js').Column) => Node} buildWeight
  * @property {boolean} isPassing whether the next view follows at once, so that Plotly is spared this one
  * @property {string | null} [guess] the node that the user has guessed, or "" for no node
- * @property {boolean} [isPaused] whether the bars may widen between cycles
  * @property {(() => Parameters<typeof buildAllScoresFigure>[1]) | null} getAllScores
  */
 
@@ -62,8 +61,8 @@ export class RowsPicture {
   }
 
   /** @param {import('./types.js').RowsView} view @param {Set<string>} parts @param {Options} options */
-  draw(view, parts, { buildWeight, isPassing, isPaused, getAllScores, guess = null }) {
-    const layout = computeLayout(view, this.room, { hasAllScores: Boolean(getAllScores), isPaused });
+  draw(view, parts, { buildWeight, isPassing, getAllScores, guess = null }) {
+    const layout = computeLayout(view, this.room, { hasAllScores: Boolean(getAllScores) });
     this.mayScroll = !fitsHeight(layout, this.room.height);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
     const scene = { view, layout, parts, guess, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };

@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{key: string, owner: string, colour: number, priority: number, amounts: number[], requests: string, state: string}} BarPod
- * @typedef {{allocatable: number[], usage: string, pods: BarPod[]}} PodBar
+ * @typedef {{allocatable: number[], usage: string, pods: BarPod[], scale?: number[], oversize?: string}} PodBar
  * @typedef {{state: string, text: string, filter: string, is_short: boolean}} Verdict
  * @typedef {{exists: boolean, is_edited: boolean, ends: (PodBar | null)[], difference: string, chance: string}} RowForecast
  * @typedef {{name: string, zone: string, facts: string[], flags: string[], taints: string[], bar: PodBar, verdict?: Verdict,
@@ -26,7 +26,7 @@
  * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'} | {kind: 'no-node'}
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
- * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'paused' | 'forecast'} Mode
+ * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'forecast'} Mode
  * @typedef {{mode: Mode, columns: {key: string, width: number}[], plugins: Column[], lines: Line[]}} Layout
  */
 export {};

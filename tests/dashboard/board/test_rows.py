@@ -5,6 +5,7 @@ from django.test import Client
 
 from dashboard.cycles.schemas import RowsView
 from dashboard.rows.changes import find_deleted_pods
+from dashboard.rows.scale import compute_scale
 from scheduler import services
 from scheduler.engine.objects import decode
 from scheduler.services.imports import DEMOS, rollout_create
@@ -109,6 +110,20 @@ def test_between_cycles_a_row_says_what_is_free_even_below_zero():
     services.objects_delete(cluster.pk, [("Pod", "default", "big")])
     [row] = load_rows(cluster)["nodes"]
     assert (row["free"][0], [pod["amounts"][0] for pod in row["deleted"]]) == ("2", [2500])
+
+
+def test_bars_share_a_scale_that_a_huge_node_does_not_set():
+    nodes = [a_node(f"node-{cpu}", cpu=cpu) for cpu in ("2", "4", "5", "15", "96")]
+    cluster = a_cluster(0, 0, 0, more=[*nodes, a_pod("new")])
+    before = load_rows(cluster)
+    services.take_step(cluster.pk)
+    for view in (before, load_rows(cluster)):
+        assert {row["bar"]["scale"][0] for row in view["nodes"]} == {15_000}
+        assert [row["bar"]["oversize"] for row in view["nodes"] if "oversize" in row["bar"]] == ["96 cpu"]
+
+
+def test_nodes_without_a_device_do_not_lower_its_scale():
+    assert compute_scale([[0, 0, 0, 4, 8], [0, 0], []]) == [8, 0, 0]
 
 
 def test_a_pod_without_nodes_has_no_rows():
