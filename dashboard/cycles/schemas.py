@@ -351,7 +351,7 @@ class RowsView(TypedDict):
 
     title: str
     is_grouped: bool  # too many nodes for a row each
-    prefix: str  # of all listed names, if they are long
+    prefix: str  # empty, like `suffix`: each row has its `short` name
     suffix: str
     resources: list[str]  # of the thick and the thin bar
     nodes: list[NodeRow]

@@ -7,6 +7,7 @@ class Card(TypedDict):
     """The data shown on a pod's card in a scheduling queue."""
 
     key: str  # namespace/name
+    short: NotRequired[str]  # the name, if the board lists the pod
     priority: int
     attempts: int
     since_us: int  # queue timestamp: time of the last add or failure

@@ -16,11 +16,10 @@ from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
 from scheduler.engine.values.taints import format_taint
 from scheduler.engine.versions import Behavior
 from scheduler.engine.volumes.zones import get_zone
-from scheduler.reports.short_names import common_prefix, common_suffix
+from scheduler.reports.short_names import shorten_names
 
 MAX_UNGROUPED = 24  # nodes
 LEADING_ROWS = 6
-_LONG_NAME = 20
 _STATE_TAINTS = {
     "node.kubernetes.io/unschedulable": "cordoned",
     "node.kubernetes.io/not-ready": "NotReady",
@@ -90,13 +89,15 @@ def assemble_view(
     """Return a view of the selected rows, without a cycle or a step."""
     leading = [build_row(row) for row in selection.rows]
     groups = [_present_group(group, query, build_row) for group in selection.groups if group.rows]
-    names = [row["name"] for rows in (leading, *(group["nodes"] for group in groups)) for row in rows]
-    prefix, suffix = _find_shared_parts(names)
+    short_names = shorten_names([info.name for info in nodes])
+    for rows in (leading, *(group["nodes"] for group in groups)):
+        for row in rows:
+            row["short"] = short_names[row["name"]]
     return {
         "title": selection.title,
         "is_grouped": len(nodes) > MAX_UNGROUPED,
-        "prefix": prefix,
-        "suffix": suffix,
+        "prefix": "",
+        "suffix": "",
         "resources": [shorten_key(resource) for resource in resources],
         "version": behavior.minor_version,
         "is_classic": behavior.is_classic,
@@ -115,16 +116,6 @@ def _present_group(group: Group, query: RowQuery, build_row: Callable[[int], Nod
         "note": group.note,
         "nodes": [build_row(row) for row in listed],
     }
-
-
-def _find_shared_parts(names: list[str]) -> tuple[str, str]:
-    if len(set(names)) < 2 or max(map(len, names)) <= _LONG_NAME:
-        return "", ""
-    prefix = common_prefix(names)
-    suffix = common_suffix(names, prefix)
-    if max(map(len, names)) - suffix <= _LONG_NAME:
-        prefix = 0
-    return names[0][:prefix], names[0][len(names[0]) - suffix :]
 
 
 def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_classic: bool = False) -> NodeRow:

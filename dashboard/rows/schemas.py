@@ -48,6 +48,7 @@ class _RowForecast(TypedDict):
 
 class NodeRow(TypedDict):
     name: str
+    short: NotRequired[str]
     zone: str
     facts: list[str]  # the labels that the pod asks about, or else zone and size
     flags: list[str]  # state and taints, in a word or two

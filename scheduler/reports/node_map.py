@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.engine.formatting import count, join_sentences
-from scheduler.reports.short_names import common_prefix
+from scheduler.reports.short_names import common_prefix, shorten_names
 from scheduler.reports.tables import Table
 
 WIDTH = 12
@@ -20,7 +20,6 @@ OTHERS = "others"
 _OTHER_POOLS = "other pools"
 _LETTERS_IN_LINE, _LEAST_WIDTH, _MAX_LINES, _ROOMY_LINES, _TABLE_ROWS = 120, 8, 8, 3, 100
 _DOTS_IN_LINE, _LARGE_DOTS_IN_LINE = 12, 4
-_DOMAIN = re.compile(r"\.[a-z].*?(?=(-new-\d+)?$)")
 _DOT_CLASSES = {
     "stuck": "dot-stuck",
     "present": "dot-present",
@@ -145,7 +144,7 @@ def arrange_maps(
     widths = _share_width(sizes | ({_OTHER_POOLS: 0} if len(drawn) < len(nodes) else {}))
     lines = [max(math.ceil(len(members[zone, pool]) / widths[pool]) for pool in sizes) for zone in zone_names]
     most_lines = 1 if any(tile.nodes > 1 for tile in drawn) or len(drawn) > MAX_TILES else _limit_lines(lines)
-    labels = _shorten_names(drawn, _LETTERS_IN_LINE // max(sum(widths.values()), 1))
+    labels = _label_tiles(drawn, _LETTERS_IN_LINE // max(sum(widths.values()), 1))
     in_line, dots_box = _fit_dots(drawn)
     prefix = common_prefix(zone_names)
 
@@ -188,7 +187,7 @@ def arrange_groups(
     """
     columns = next(iter(groups.values()), {})
     widths = _share_width({column: max(len(row[column].names) for row in groups.values()) for column in columns})
-    labels = _shorten_names(tiles, _LETTERS_IN_LINE // max(sum(widths.values()), 1))
+    labels = _label_tiles(tiles, _LETTERS_IN_LINE // max(sum(widths.values()), 1))
     in_line, dots_box = _fit_dots(tiles)
     placed = {tile.name: PlacedTile(tile, labels[tile.name], in_line, shades.get(tile.name, 0)) for tile in tiles}
 
@@ -281,26 +280,9 @@ def _share_width(sizes: dict[str, int]) -> dict[str, int]:
     return widths
 
 
-def _shorten_names(tiles: list[NodeTile], letters: int) -> dict[str, str]:
-    """Return each node's label. While a pool's labels are too long, they lose whole words, unless two become equal.
-
-    First goes the domain, then what all names start with, the pool's name, and what the pool's names start with.
-    """
-    pools = defaultdict[str, list[str]](list)
-    for tile in (tile for tile in tiles if not tile.label):
-        pools[tile.pool].append(tile.name)
-    hosts = {name: _DOMAIN.sub("", name, count=1) for names in pools.values() for name in names}
-    shared = common_prefix(list(hosts.values())) if any(len(host) > letters for host in hosts.values()) else 0
-    labels = {tile.name: tile.label for tile in tiles}
-    for pool, names in pools.items():
-        short = [hosts[name][shared:] for name in names]
-        if max(map(len, short)) > letters:
-            short = [label.removeprefix(f"{pool}-") for label in short]
-        if max(map(len, short)) > letters:
-            start = common_prefix(short)
-            short = [label[start:] for label in short]
-        labels |= zip(names, short if len(set(short)) == len(names) else names, strict=True)
-    return labels
+def _label_tiles(tiles: list[NodeTile], letters: int) -> dict[str, str]:
+    short = shorten_names((tile.name for tile in tiles if not tile.label), letters)
+    return {tile.name: tile.label or short[tile.name] for tile in tiles}
 
 
 def _describe_state(tile: NodeTile) -> str:

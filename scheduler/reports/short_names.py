@@ -1,6 +1,100 @@
-"""Finds the parts that all names share, so that a picture can leave them out."""
+"""Shortens the names of nodes and pods for pictures: `ip…92-115`, `admin…m7tm8`."""
 
-from collections.abc import Sequence
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from functools import lru_cache
+from typing import NamedTuple
+
+_LETTERS = 20
+_LEAST_END, _LEAST_MIDDLE = 4, 4  # letters
+_DOMAIN = re.compile(r"\.[a-z].*?(?=(-new-\d+)?$)")  # a copy of a node keeps its number
+_GENERATED = re.compile(r"\d+|(?=.*\d)[0-9a-f]{5,}|[bcdfghjklmnpqrstvwxz2-9]{8,}")
+
+
+class _Cut(NamedTuple):
+    """A name without the letters from `start` to `stop`."""
+
+    name: str
+    start: int
+    stop: int
+
+    @property
+    def text(self) -> str:
+        if self.stop - self.start < 2:
+            return self.name
+        return f"{self.name[: self.start]}…{self.name[self.stop :]}"
+
+    def lengthen_start(self) -> "_Cut":
+        return self._replace(start=f"{self.name}-".find("-", min(self.start + 1, len(self.name))))
+
+    def lengthen_end(self) -> "_Cut":
+        return self._replace(stop=self.name.rfind("-", 0, max(self.stop - 1, 0)) + 1)
+
+
+def shorten_names(names: Iterable[str], letters: int = _LETTERS) -> Mapping[str, str]:
+    """Return the short form of each name. It exceeds `letters` only to differ from another name's."""
+    return _shorten_all(tuple(names), letters)
+
+
+@lru_cache(maxsize=32)
+def _shorten_all(names: tuple[str, ...], letters: int) -> dict[str, str]:
+    cuts = {name: _cut_name(host, letters) for name, host in _drop_domains(set(names), letters).items()}
+    while collisions := _list_collisions(cuts):
+        for alike in collisions:
+            cuts |= _lengthen_cuts({name: cuts[name] for name in alike})
+    return {name: cut.text for name, cut in cuts.items()}
+
+
+def _drop_domains(names: set[str], letters: int) -> dict[str, str]:
+    """Drop each domain that is shared or lacks room, unless it tells two names apart."""
+    domains = {name: match[0] for name in names if (match := _DOMAIN.search(name))}
+    domain_uses = Counter(domains.values())
+    hosts = {name: name for name in names}
+    for name, domain in domains.items():
+        if domain_uses[domain] > 1 or len(name) > letters:
+            hosts[name] = name.replace(domain, "", 1)
+    host_uses = Counter(hosts.values())
+    return {name: host if host_uses[host] == 1 else name for name, host in hosts.items()}
+
+
+@lru_cache(maxsize=16384)
+def _cut_name(name: str, letters: int) -> _Cut:
+    first = name.split("-")
+    end = first.pop()
+    while first and len(end) < _LEAST_END:
+        end = f"{first.pop()}-{end}"
+    while len(first) > 1 and _GENERATED.fullmatch(first[-1]):
+        first.pop()
+    cut = _Cut(name, len("-".join(first)), len(name) - len(end))
+    if len(name) <= letters and cut.stop - cut.start < _LEAST_MIDDLE:
+        return _Cut(name, 0, 0)
+    if len(end) >= letters:
+        return _Cut(name, (letters - 1) // 2, len(name) - letters // 2)
+    while len(cut.text) > letters:
+        first.pop()
+        cut = cut._replace(start=len("-".join(first)))
+    return cut
+
+
+def _list_collisions(cuts: Mapping[str, _Cut]) -> list[list[str]]:
+    by_text = defaultdict[str, list[str]](list)
+    for name, cut in cuts.items():
+        by_text[cut.text].append(name)
+    return [
+        names
+        for names in by_text.values()
+        if len(names) > 1 and any(cuts[name].name != cuts[name].text for name in names)
+    ]
+
+
+def _lengthen_cuts(cuts: Mapping[str, _Cut]) -> dict[str, _Cut]:
+    """Add a word at the end that tells the names apart, or else at both ends."""
+    for lengthen in (_Cut.lengthen_start, _Cut.lengthen_end):
+        longer = {name: lengthen(cut) for name, cut in cuts.items()}
+        if len({cut.text for cut in longer.values()}) == len(cuts):
+            return longer
+    return {name: cut.lengthen_start().lengthen_end() for name, cut in cuts.items()}
 
 
 def common_prefix_length(names: Sequence[str]) -> int:

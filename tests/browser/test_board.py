@@ -188,7 +188,7 @@ def test_a_crowded_board_shows_every_queue_and_the_end_of_a_long_name(visit, sit
     page = board(visit())
     expect(page.locator("connection-chip")).to_have_text("")
     name = page.locator(".pod-card[title*=long-name] .pod-card-name")
-    expect(name).to_contain_text("long-name-0")
+    expect(name).to_contain_text("…name-0")
     assert name.evaluate("name => name.scrollWidth <= name.clientWidth")
     expect(lane(page, "unschedulable")).to_be_in_viewport()
     page.set_viewport_size(PHONE)

@@ -30,8 +30,8 @@ def test_zones_are_rows_and_pools_are_columns_without_what_all_names_share():
     ]
     added = NodeTile("general-x7k2p", "us-east-1a", "y", state="added")
     before, after = arrange_maps(tiles, [*tiles, added])
-    assert list_labels(before) == {"1a": [["ip-10-0-0-7"], ["ip-10-0-1-7"]], "1b": [[], ["ip-10-0-2-7", "ip-10-0-3-7"]]}
-    assert list_labels(after)["1a"] == [["ip-10-0-0-7"], ["ip-10-0-1-7", "general-x7k2p"]]
+    assert list_labels(before) == {"1a": [["ip…0-0-7"], ["ip…0-1-7"]], "1b": [[], ["ip…0-2-7", "ip…0-3-7"]]}
+    assert list_labels(after)["1a"] == [["ip…0-0-7"], ["ip…0-1-7", "general-x7k2p"]]
     assert before.pools == after.pools == [("x", 3), ("y", 5)]
 
 
@@ -40,7 +40,7 @@ def test_zones_are_rows_and_pools_are_columns_without_what_all_names_share():
     [
         (["medium-17", "small-42"], ["medium-17", "small-42"]),
         (["10.0.0.9", "10.0.0.10"], ["10.0.0.9", "10.0.0.10"]),
-        (["gke-shop-web-3f2a91bc-k2p9", "gke-shop-web-3f2a91bc-x7k2"], ["k2p9", "x7k2"]),
+        (["gke-shop-web-3f2a91bc-k2p9", "gke-shop-web-3f2a91bc-x7k2"], ["gke-shop…k2p9", "gke-shop…x7k2"]),
         (["a.ec2.internal", "a.ec2.internal-new-1"], ["a", "a-new-1"]),
         (["db.east", "db.west"], ["db.east", "db.west"]),
     ],

@@ -13,6 +13,7 @@ from scheduler.analysis.lives.records import PLACE_NAMES, STRANDED, TERMINATING,
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.engine.state.moves import BOUND, GONE
+from scheduler.reports.short_names import shorten_names
 
 _MAX_BARS = 60
 _NEW, _OLD = "new", "old"
@@ -39,6 +40,7 @@ class Painter:
     def __init__(self, lives: Lives, axis: Axis, seq: int) -> None:
         self._axis, self._seq, self._end_seq = axis, seq, lives.seq
         self._seqs = np.append(axis.find_last_seqs(lives), seq)
+        self._node_names = shorten_names(lives.node_names)
 
     def draw_pod(self, *namesakes: Life, until_seq: int | None = None) -> Lane:
         """Draw successive pods of one name, up to the end of the run or `until_seq`."""
@@ -98,7 +100,7 @@ class Painter:
             following = stretches[index + 1] if index + 1 < len(stretches) else None
             if following and following.at_us == stretch.at_us and (index or stretch.place == UNQUEUED):
                 continue
-            shade, label = _label_stretch(stretch)
+            shade, label = _label_stretch(stretch, self._node_names.get(stretch.node, stretch.node))
             if stretch.place == BACKOFF and following and stretch.cause:
                 label = format_duration(round(following.at_us - stretch.at_us, -4))
             title = f"{self._axis.format_time(stretch.at_us)}: {_describe_state(stretch)}"
@@ -109,12 +111,12 @@ class Painter:
         return bars
 
 
-def _label_stretch(stretch: Stretch) -> tuple[str, str]:
+def _label_stretch(stretch: Stretch, node: str) -> tuple[str, str]:
     if stretch.place == UNSCHEDULABLE and stretch.node:
         return "nominated", "nominated"
     labels = {
-        BOUND: stretch.node,
-        STRANDED: f"{stretch.node} is not ready",
+        BOUND: node,
+        STRANDED: f"{node} is not ready",
         TERMINATING: stretch.ending,
         GATED: "gated",
     }

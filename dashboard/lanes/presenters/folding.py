@@ -17,7 +17,6 @@ from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.models import Cluster
 
 _MAX_LANES, _MAX_OPENED = 5, 50
-_MAX_LETTERS = 22
 _REST = "rest"
 
 
@@ -95,8 +94,6 @@ class LaneChooser:
         lane = self._painter.draw_pod(*namesakes)
         lane.depth, lane.is_current = depth, self._current in namesakes
         namespace, _, name = lane.title.partition("/")
-        if depth and len(name) > _MAX_LETTERS:  # the pods of a workload differ at the end
-            lane.name = f"…{name[-_MAX_LETTERS + 1 :]}"
         if namesakes[0].find_stretch(self._seq):
             lane.href = get_object_url(self._cluster, ("Pod", namespace, name))
         return lane

@@ -15,6 +15,7 @@ from scheduler.analysis.lives.records import Mark
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
+from scheduler.reports.short_names import shorten_names
 from scheduler.selectors.cycle_numbers import count_started_cycles
 from scheduler.selectors.history import RecordedRun
 from scheduler.services.edit_wording import describe_edit
@@ -81,6 +82,10 @@ def present_pod_lane(lives: Lives, key: str, seq: int) -> Picture | None:
 
 def frame_lanes(lanes: list[Lane], lives: Lives, axis: Axis, seq: int, edits: Sequence[Mark] = ()) -> Picture:
     """Add the axis and the marks of a run to its lanes, and put the line at event `seq`."""
+    pod_lanes = [lane for lane in lanes if lane.bars]
+    short_names = shorten_names(lane.name for lane in pod_lanes)
+    for lane in pod_lanes:
+        lane.name = short_names[lane.name]
     flags = _build_flags([*edits, *_select_marks(lives.marks)], axis)
     now = axis.place(lives.clock.get(seq))
     return Picture(lanes, axis.list_stops(lives), axis.list_ticks(), flags, now, seq < lives.seq)

@@ -1,5 +1,6 @@
 """Cached display data derived from Node objects: zone, state and taints. Only changed nodes are recomputed."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from operator import is_
 from typing import Literal
@@ -12,7 +13,7 @@ from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.volumes.zones import get_zone
-from scheduler.reports.short_names import common_prefix, common_suffix
+from scheduler.reports.short_names import shorten_names
 from scheduler.store.cache import LRUCache
 
 CACHED_CLUSTERS = 8
@@ -34,15 +35,14 @@ class Facts:
 class NodeRows:
     """Display data for all nodes, as parallel lists in node tree order.
 
-    `prefix` and `suffix` are the lengths of the parts that all names share. `zones` holds (zone, rows sorted by node
-    name), with nodes that have no zone last. `looks` assigns styles to pod owners.
+    `zones` holds (zone, rows sorted by node name), with nodes that have no zone last. `looks` assigns styles to pod
+    owners.
     """
 
     names: list[str]
     objects: list[Node | None]
     facts: list[Facts]
-    prefix: int
-    suffix: int
+    short_names: Mapping[str, str]
     takes_pods: NDArray[np.bool_]
     zones: list[tuple[str, NDArray[np.intp]]]
     looks: OwnerStyles
@@ -64,10 +64,7 @@ def _build_rows(names: list[str], objects: list[Node | None], old: NodeRows | No
     known = dict(zip(old.names, old.facts, strict=True)) if old else {}
     facts = [_build_facts(node, known.get(name)) for name, node in zip(names, objects, strict=True)]
     takes_pods = np.array([one.state == "ready" for one in facts], bool)
-    prefix = common_prefix(names)
-    return NodeRows(
-        names, objects, facts, prefix, common_suffix(names, prefix), takes_pods, _group_by_zone(names, facts), styles
-    )
+    return NodeRows(names, objects, facts, shorten_names(names), takes_pods, _group_by_zone(names, facts), styles)
 
 
 def _build_facts(node: Node | None, known: Facts | None) -> Facts:

@@ -118,7 +118,7 @@ def _build_tile(shown: Shown, at: int, squares: Squares | None = None) -> Tile:
     offers, verdict, mark = shown.share[at] != NONE, shown.verdicts[at], shown.marks[at]
     tile: Tile = {
         "name": name,
-        "short": name[nodes.prefix : len(name) - nodes.suffix],
+        "short": nodes.short_names[name],
         "cpu": float(shown.cpu[at]),
         "memory": float(shown.memory[at]),
         "extra": float(shown.share[at]) if offers else None,

@@ -21,6 +21,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us, get_leftover_flush_us
 from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.models.mirror import Mirror
+from scheduler.reports.short_names import shorten_names
 from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.rejections import Rejection, decide_rejections, get_last_rejections, get_latest_events
 from scheduler.store import EventRow
@@ -51,9 +52,22 @@ def present_queues(simulation: Simulation, cluster_id: int) -> list[Lane]:
     for lane in made:
         if lane["count"] > _MAX_UNGROUPED:
             lane["workloads"] = _group_by_workload(simulation, lane, shown[lane["name"]])
+    _add_short_names(made)
     _add_rejection_details(made, cluster_id, simulation)
     _add_run_cycles(made, cluster_id, simulation.seq)
     return made
+
+
+def _add_short_names(lanes: list[Lane]) -> None:
+    """Shorten the names that the board lists: those of a long queue's workloads, and else its cards."""
+    cards: list[Card] = []
+    for lane in lanes:
+        for listed in lane.get("workloads", [lane]):
+            cards += listed["cards"]
+    names = [card["key"].partition("/")[2] for card in cards]
+    short_names = shorten_names(names)
+    for card, name in zip(cards, names, strict=True):
+        card["short"] = short_names[name]
 
 
 def _group_by_workload(simulation: Simulation, lane: Lane, shown: list[QueuedPod]) -> list[QueuedWorkload]:

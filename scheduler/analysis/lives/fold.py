@@ -55,12 +55,14 @@ class Lives:
         self.families: dict[ObjectKey, Family] = {}
         self.census, self.life_count = Census(), 0
         self.marks: list[Mark] = []
+        self.setback_seq: int | None = None  # of the first backoff, preemption or eviction
         self.moment_us, self.moment_seqs = array("q", [self.now_us]), array("q", [self.seq])
         self.clock, self.cycle = Series(self.now_us), Series(state.last_cycle)
         self.last_moved, self.last_changed = Series[Life | None](None), Series[Family | None](None)
         self._all_families: dict[ObjectKey, Family] = {}
         self._ownership, self._pods = Ownership(), dict(state.pods)
         self._nodes = {node.name: cast(Node, node) for node in state.objects("Node")}
+        self.node_names = list(self._nodes)  # with those that are gone
         self._down = {name for name, node in self._nodes.items() if is_down(node)}
         self._residents = defaultdict[str, set[str]](set)
         self._recent = deque[events.Event](maxlen=2)
@@ -204,6 +206,8 @@ class Lives:
     def _put_node(self, node: Node) -> None:
         is_new = node.name not in self._nodes
         self._nodes[node.name] = node
+        if is_new:
+            self.node_names.append(node.name)
         if is_new:
             self._mark("node", f"{node.name} added")
         if is_down(node) == (node.name in self._down):
@@ -373,6 +377,8 @@ class Lives:
 
     def _note_move(self, life: Life) -> None:
         family, stretch = self.families[life.owner], life.stretches[-1]
+        if self.setback_seq is None and (stretch.place == BACKOFF or stretch.ending in ("preempted", "evicted")):
+            self.setback_seq = self.seq
         is_trouble = stretch.place in (UNSCHEDULABLE, STRANDED) or stretch.ending in ("preempted", "evicted")
         family.weight += _TROUBLE_WEIGHT if is_trouble else 1
         is_displaced = stretch.place == STRANDED or bool(stretch.ending)

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from scheduler.engine.formatting import count
 from scheduler.reports.charts.chart import LINE, Box, Chart, Label, Mark, Trace
-from scheduler.reports.short_names import common_suffix
+from scheduler.reports.short_names import shorten_names
 from scheduler.reports.tables import Name, Table
 
 MAX_STOPS, MAX_ROWS = 10, 100
@@ -150,13 +150,12 @@ def _build_trace(links: _Links, colours: list[str], blocks: dict[_Place, Box], s
 
 
 def _list_labels(blocks: dict[_Place, Box], sizes: Counter[_Place], columns: int) -> list[Label]:
-    """Label the last column on its right and the others on their left. Nodes lose the domain that they share."""
+    """Label the last column on its right and the others on their left."""
     nodes = [stop.name for _, stop in blocks if (getattr(stop.name, "key", None) or ("",))[0] == "Node"]
-    dotted = sorted({name for name in nodes if "." in name})
-    domain = dotted[0][-length:] if (length := common_suffix(dotted, 0)) else ""
+    short = shorten_names(nodes)
     labels = []
     for (column, stop), box in blocks.items():
-        text = Name(stop.name.removesuffix(domain), getattr(stop.name, "key", None))
+        text = Name(short.get(stop.name, stop.name), getattr(stop.name, "key", None))
         start = _locate_column(column - 1, columns) + _THICKNESS if column else 0
         label = Label(text, start, box.x - start - 1, box.y + box.height / 2, "end", f"{sizes[column, stop]:,}")
         if column == columns - 1:

@@ -8,7 +8,7 @@ import { count } from '../format.js';
 import { getAskingRows } from '../guess.js';
 import { morph } from '../morph.js';
 import { drawCyclePod } from '../queue/cycle-pod.js';
-import { drawPod, drawWorkload, linkToTable } from '../queue/pod-card.js';
+import { drawPod, drawWorkload, linkToTable, listSharedLines } from '../queue/pod-card.js';
 import { getShownCycle } from '../shown-cycle.js';
 import { isPlaying } from '../swap.js';
 import { Arrivals } from './lane-arrivals.js';
@@ -69,7 +69,7 @@ class QueueColumn extends HTMLElement {
     const places = Math.abs(cluster.seq - this.seq) > MAX_ANIMATED_EVENTS ? null : measure(this, moved);
     [this.drawn, this.seq] = [inputs, cluster.seq];
     const byName = Object.fromEntries(lanes.map((/** @type {any} */ lane) => [lane.name, lane]));
-    const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked, canPick };
+    const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked, canPick, showsPriority: lanes.flatMap(listCards).some((/** @type {any} */ card) => card.priority) };
     this.drawCycle(cycle, question);
     this.style.setProperty('--filled', String(this.boxes.filter(({ name }) => byName[name].count).length || 1));
     for (const { name, size, list } of this.boxes) {
@@ -113,8 +113,23 @@ class QueueColumn extends HTMLElement {
   }
 }
 
-/** @param {{count: number, cards: any[], workloads?: any[]}} lane @param {Context} context @param {string} openWorkload @returns {Entry[]} */
-function listEntries({ count: pods, cards, workloads }, context, openWorkload) {
+/** @typedef {{count: number, cards: any[], workloads?: any[]}} Lane */
+
+/** @param {Lane} lane */
+const listCards = ({ cards, workloads = [] }) => [...cards, ...workloads.flatMap((workload) => workload.cards)];
+
+/** What holds for every pod of a queue is said once, above them. @param {Lane} lane @param {Context} context @param {string} openWorkload @returns {Entry[]} */
+function listEntries(lane, context, openWorkload) {
+  const isWhole = lane.cards.length === lane.count;
+  const said = context.lane === 'unschedulable' && isWhole ? listSharedLines(lane.cards, context) : [];
+  const entries = listPodEntries(lane, { ...context, said }, openWorkload);
+  if (!said.length) return entries;
+  const lines = said.toReversed().map((line, at) => h('span', { class: 'pod-card-why', title: line }, at ? line : `All: ${line}`));
+  return [{ key: 'shared', parts: [h('p', { class: 'queue-shared' }, lines)] }, ...entries];
+}
+
+/** @param {Lane} lane @param {Context} context @param {string} openWorkload @returns {Entry[]} */
+function listPodEntries({ count: pods, cards, workloads }, context, openWorkload) {
   const presentPod = (/** @type {any} */ card) => ({ key: card.key, parts: [drawPod(card, context)] });
   if (!workloads) return cards.map(presentPod);
   const entries = workloads.map((workload) => {

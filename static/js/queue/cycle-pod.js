@@ -1,8 +1,7 @@
 // @ts-check
 // The card of a cycle's pod: what it asks for, and whom it preempted in earlier attempts.
 import { h } from '../dom.js';
-import { plural } from '../format.js';
-import { drawName } from './pod-card.js';
+import { plural, splitKey } from '../format.js';
 
 const MAX_VICTIMS = 3;
 
@@ -19,7 +18,7 @@ export function drawCyclePod({ number, pod, attempt, needs: [requests, ...needs]
     lines.push(h('li', {}, 'preempted ', h('a', { href: `${base}cycles/${cycle}/` }, `${names} on ${node}`)));
   }
   return [
-    h('a', { class: 'cycle-pod-name', href: `${base}pods/${pod}/`, title: pod }, drawName(pod)),
+    h('a', { class: 'cycle-pod-name', href: `${base}pods/${pod}/`, title: pod }, splitKey(pod)[1]),
     h('p', {}, requests.text),
     h('ul', {}, attempt > 1 && h('li', {}, `attempt ${attempt} `), lines),
   ];

@@ -4,14 +4,13 @@ import { h, icon, meter } from '../dom.js';
 import { SECOND, age, count, splitKey } from '../format.js';
 import { backoffOf } from '../waiting.js';
 
-/** @typedef {{base: string, lane: string, nowUs: number, picked: string, canPick: boolean}} Context */
+/** @typedef {{base: string, lane: string, nowUs: number, picked: string, canPick: boolean, showsPriority?: boolean, said?: string[]}} Context `said` has the lines that stand above all pods */
 
-const TAIL = 6; // letters that tell generated names apart
-
-/** A name that loses its middle if it lacks room. @param {string} key */
-export function drawName(key) {
-  const [, name] = splitKey(key);
-  return h('span', { class: 'pod-card-name' }, h('span', { class: 'clip' }, name.slice(0, -TAIL)), name.slice(-TAIL));
+/** A name keeps its end if it lacks room. @param {string} name */
+function drawName(name) {
+  const at = name.includes('…') ? name.indexOf('…') : Math.max(0, name.lastIndexOf('-'));
+  const end = name.slice(at);
+  return h('span', { class: 'pod-card-name' }, h('span', { class: 'clip' }, name.slice(0, at)), h('span', { class: end.startsWith('…') ? 'soft' : null }, end));
 }
 
 /** @param {number} us */
@@ -33,6 +32,16 @@ function describeWait(card, { lane, nowUs }) {
   return [facts.join(', '), nomination, card.waits_for ? `waits for ${listPods(card.waits_for)} to stop` : reason].filter(Boolean);
 }
 
+/** Return the lines that all of several waiting pods would have. @param {any[]} cards @param {Context} context */
+export function listSharedLines(cards, context) {
+  if (cards.length < 2) return [];
+  const [first, ...others] = cards.map((card) => describeWait(card, context));
+  return first.filter((line) => others.every((lines) => lines.includes(line)));
+}
+
+/** @param {any} card @param {Context} context */
+const listOwnLines = (card, context) => describeWait(card, context).filter((line) => !context.said?.includes(line));
+
 /** @param {any} card @param {Context} context @param {string[]} lines */
 function drawWait(card, { nowUs }, lines) {
   const notes = lines.map((line) => h('span', { class: 'pod-card-why', title: line }, line));
@@ -48,8 +57,8 @@ export function drawPod(card, context) {
     'data-key': card.key,
     'aria-current': context.picked === card.key && 'true',
   };
-  const priority = h('span', { title: 'Priority' }, h('span', { class: 'vh' }, ' priority '), count(card.priority));
-  return h('a', link, drawName(card.key), priority, drawWait(card, context, describeWait(card, context)));
+  const priority = context.showsPriority && h('span', { title: 'Priority' }, h('span', { class: 'vh' }, ' priority '), count(card.priority));
+  return h('a', link, drawName(card.short ?? splitKey(card.key)[1]), priority, drawWait(card, context, listOwnLines(card, context)));
 }
 
 /** @param {number} pods @param {Context} context */
@@ -58,14 +67,14 @@ export const linkToTable = (pods, { base, lane }, words = 'more') => h('a', { cl
 /** @param {{key: string, count: number, cards: any[]}} workload @param {Context} context @param {boolean} isOpen */
 export function drawWorkload({ key, count: pods, cards }, context, isOpen) {
   const [first] = cards;
-  const [wait = `priority ${count(first.priority)}`, ...reasons] = describeWait(first, context);
+  const [wait = context.showsPriority && `priority ${count(first.priority)}`, ...reasons] = listOwnLines(first, context);
   const head = h(
     'button',
     { class: 'pod-card', type: 'button', title: key, 'data-workload': key, 'aria-expanded': String(isOpen) },
     icon(isOpen ? 'down' : 'right', 'icon-s'),
-    drawName(key),
+    drawName(splitKey(key)[1]),
     h('span', {}, ` ×${count(pods)}`),
-    isOpen ? [] : drawWait(first, context, [`first: ${wait}`, ...reasons]),
+    isOpen ? [] : drawWait(first, context, wait ? [`first: ${wait}`, ...reasons] : []),
   );
   if (!isOpen) return [head];
   return [head, h('div', { class: 'queue-members' }, cards.map((card) => drawPod(card, context)), pods > cards.length && linkToTable(pods - cards.length, context))];

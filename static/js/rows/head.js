@@ -13,17 +13,14 @@ import { hasTask } from './score-cells.js';
 
 /** @typedef {import('./types.js').Scene} Scene */
 
-/** @param {import('./types.js').RowsView} view */
-const describeNames = ({ prefix, suffix }) => (prefix || suffix) && `names are ${prefix}*${suffix}`;
-
 /** What a pod's page, which has a title of its own, needs of the rows'. @param {import('./types.js').RowsView} view */
-export const describeSelection = (view) => [view.is_grouped && view.title, describeNames(view)].filter(Boolean).join(' · ');
+export const describeSelection = (view) => (view.is_grouped ? view.title : '');
 
 /** @param {import('./types.js').RowsView} view */
 export function buildTitle(view) {
   const { title, version, attempt } = view;
   if (view.is_pod_page) return [];
-  const about = [attempt?.number && `Cycle ${count(attempt.run_number)}`, describeNames(view), `Kubernetes ${version}`].filter(Boolean).join(' · ');
+  const about = [attempt?.number && `Cycle ${count(attempt.run_number)}`, `Kubernetes ${version}`].filter(Boolean).join(' · ');
   return [h('h2', { class: 'clip' }, title), h('small', { class: 'clip', title: about }, about)];
 }
 

@@ -26,8 +26,6 @@ const [LETTER, SMALL_LETTER] = [7.4, 6];
 const clamp = (least, value, most) => Math.floor(Math.max(least, Math.min(value, most)));
 /** @param {number} px */
 export const toRem = (px) => `${px / 16}rem`;
-/** A node's name without what all names share. @param {RowsView} view @param {string} name */
-export const shortenName = ({ prefix, suffix }, name) => (name.startsWith(prefix) && name.endsWith(suffix) ? name.slice(prefix.length, name.length - suffix.length) : name);
 
 /** @param {RowsView} view @param {{width: number, height: number}} room @returns {Layout} */
 export function computeLayout(view, { width, height }, { hasAllScores = false } = {}) {
@@ -54,7 +52,7 @@ function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
 /** The mode's columns, from left to right. @param {RowsView} view @param {Mode} mode @param {Layout['plugins']} plugins @param {number} width @returns {Record<string, number>} */
 function computeWidths(view, mode, plugins, width) {
   if (mode === 'compact') return { name: 0.36 * width, bar: 0.35 * width, result: 0.29 * width };
-  const letters = view.is_grouped ? GROUPED_LETTERS : Math.max(0, ...view.nodes.map(({ name }) => shortenName(view, name).length));
+  const letters = view.is_grouped ? GROUPED_LETTERS : Math.max(0, ...view.nodes.map(({ name, short = name }) => short.length));
   const name = clamp(width * 0.14, letters * LETTER + 12, width * 0.22);
   const scores = view.is_classic ? CLASSIC_SCORES : USUAL_SCORES;
   const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);

@@ -7,7 +7,7 @@ import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText } from './cells.js';
 import { LAST, getAfterFilter, getWidth, hasColumn, span } from './columns.js';
 import { buildForecastCells } from './forecast.js';
-import { shortenName, toRem } from './layout.js';
+import { toRem } from './layout.js';
 import { buildPodBar } from './pod-bar.js';
 import { buildPreemptionCells } from './preemption.js';
 import { buildReduceCells, buildScoreCells, buildTotal } from './score-cells.js';
@@ -67,8 +67,8 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
 }
 
 /** A node's state stands beside a short name, and else before its labels. @param {Scene} scene @param {NodeRow} node */
-function buildName({ view, layout }, { name, facts, flags, taints, forecast }) {
-  const [short, state] = [shortenName(view, name), flags.join(', ')];
+function buildName({ layout }, { name, short = name, facts, flags, taints, forecast }) {
+  const state = flags.join(', ');
   const flag = state && h('small', { class: 'rows-flag' }, state);
   const isBeside = short.length * 7.4 + state.length * 5.8 + 10 < getWidth(layout, 'name');
   return buildCell(

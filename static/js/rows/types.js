@@ -6,7 +6,7 @@
  * @typedef {{allocatable: number[], usage: string, pods: BarPod[], scale?: number[], oversize?: string}} PodBar
  * @typedef {{state: string, text: string, filter: string, is_short: boolean}} Verdict
  * @typedef {{exists: boolean, is_edited: boolean, ends: (PodBar | null)[], difference: string, chance: string}} RowForecast
- * @typedef {{name: string, zone: string, facts: string[], flags: string[], taints: string[], bar: PodBar, verdict?: Verdict,
+ * @typedef {{name: string, short?: string, zone: string, facts: string[], flags: string[], taints: string[], bar: PodBar, verdict?: Verdict,
  *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string, forecast?: RowForecast,
  *   is_named?: boolean, deleted?: BarPod[], free?: string[]}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
@@ -14,7 +14,7 @@
  * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, passed: number | null, winner: string, note: string, error: string}} Attempt
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
- * @typedef {{title: string, is_grouped: boolean, prefix: string, suffix: string, resources: string[], version: string, is_classic: boolean,
+ * @typedef {{title: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
  *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, differing_nodes?: number, is_pod_page?: boolean,
  *   changes?: {subject: string, text: string}[]}} RowsView
  * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, chosen: string, guess?: string | null}} Scene
