@@ -175,6 +175,14 @@ class CancelScenario(_Command, tag="cancel-scenario", frozen=True):
     """Discards the scenario steps that have not been executed yet."""
 
 
+class ChooseTieWinner(_Command, tag="choose-tie-winner", frozen=True):
+    """Lets `node` win the tie of `pod`, the next in the queue. `cycle` is the number of the cycle that is repeated."""
+
+    pod: str
+    node: str
+    cycle: int
+
+
 Command: TypeAlias = (
     AddObject
     | CreateObject
@@ -197,4 +205,5 @@ Command: TypeAlias = (
     | ChangeProfile
     | LoadScenario
     | CancelScenario
+    | ChooseTieWinner
 )

@@ -221,6 +221,17 @@ class ProfileChanged(_Payload, tag="ProfileChanged", frozen=True):
     settings: dict[str, Any] | None = None
 
 
+class TieWinnerChosen(_Payload, tag="TieWinnerChosen", frozen=True):
+    """A user chose the `node` that wins the pod's next cycle, if it then ties for the highest total.
+
+    The tie is first drawn as in cycle number `cycle`, which that one repeats under a new number.
+    """
+
+    pod: str
+    node: str
+    cycle: int
+
+
 class ScenarioLoaded(_Payload, tag="ScenarioLoaded", frozen=True):
     """A scenario's steps were added, to be executed at their virtual times. Each gets the next step number."""
 
@@ -392,6 +403,7 @@ EventPayload: TypeAlias = (
     | ClusterEventRecorded
     | ClockAdvanced
     | ProfileChanged
+    | TieWinnerChosen
     | ScenarioLoaded
     | ScenarioStepPlayed
     | ScenarioCancelled

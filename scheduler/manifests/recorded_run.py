@@ -87,6 +87,8 @@ def _list_left_out(state: Simulation) -> Iterator[str]:
         yield "deletions that controllers have yet to handle"
     if state.agenda.edits:
         yield count(len(state.agenda.edits), "planned edit")
+    if state.tie_choices or (state.open_cycle and state.open_cycle.tie_choice):
+        yield "the chosen winner of a tie"
     if not state.settings.keyed_draws and (state.last_cycle or state.settings.controllers):
         yield "the event and cycle numbers that decide ties and names"
     elif state.settings.keyed_draws and _has_name_history(state):

@@ -8,9 +8,10 @@ from scheduler import store
 from scheduler.engine.events import read_termination
 from scheduler.models import Event
 from scheduler.models.edit import Edit
+from scheduler.services.edit_marks import SETTING_EVENTS
 
 _SCHEDULER, _CONTROLLER, _SIMULATION = "the scheduler", "a controller", "the simulation"
-_COMMANDS = ("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled", "Reset")
+_COMMANDS = (*SETTING_EVENTS, "Reset")
 _STEPS = ("Reconciled", "NodesChecked", "DrainRetried", "ScenarioStepPlayed", "CycleFinished")
 
 

@@ -14,9 +14,9 @@ from scheduler.models.edit import Edit
 
 _Journal = Sequence[tuple[Command, Sequence[Event]]]
 _LOGGED = ("manifest", "steps", "configuration", "settings")
-_CHANGES = frozenset(
-    {"ObjectAdded", "ObjectUpdated", "ObjectDeleted", "ProfileChanged", "ScenarioLoaded", "ScenarioCancelled"}
-)
+SETTING_EVENTS = ("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled", "TieWinnerChosen")
+"""The kinds of event by which a user changes something other than an object."""
+_CHANGES = frozenset({"ObjectAdded", "ObjectUpdated", "ObjectDeleted", *SETTING_EVENTS})
 
 
 def get_snapshot_seq(cluster: Cluster) -> int:

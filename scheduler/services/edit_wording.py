@@ -17,7 +17,7 @@ from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
-from scheduler.services.edit_marks import is_applied_fix
+from scheduler.services.edit_marks import SETTING_EVENTS, is_applied_fix
 from scheduler.services.merge import changed_paths
 from scheduler.services.purposes import read_purpose
 from scheduler.store.cache import LRUCache
@@ -132,11 +132,13 @@ def _split_key(text: str) -> ObjectKey:
 
 
 def _describe_settings(rows: QuerySet[Event]) -> Change:
-    row = rows.filter(kind__in=("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled")).first()
+    row = rows.filter(kind__in=SETTING_EVENTS).first()
     if row is None and (retries := rows.filter(cause=FORCE_ACTIVATE.label)):  # an edit only in the past
         return Change(RETRY, retries[0].payload["pod"] if len(retries) == 1 else count(len(retries), "Pod"))
     if row is None:  # a branch can end inside an edit
         return Change("Change")
+    if row.kind == "TieWinnerChosen":
+        return Change(f"Let {row.payload['node']} win", row.payload["pod"])
     if row.kind != "ProfileChanged":
         return Change("Load scenario", row.payload["name"]) if "name" in row.payload else Change("Cancel scenario")
     return describe_configuration_change(row)

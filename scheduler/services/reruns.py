@@ -33,12 +33,20 @@ class NotNow(Refused):
 
 
 def edit_at(
-    cluster_id: int, seq: int, head: int, change: Callable[[], object], actor: str = "", *, has_profiles: bool = False
+    cluster_id: int,
+    seq: int,
+    head: int,
+    change: Callable[[], object],
+    actor: str = "",
+    *,
+    has_profiles: bool = False,
+    supersedes: int = 0,
 ) -> Committed:
     """Go back to event `seq`, call `change`, and plan the edits that followed, all in one transaction.
 
     `change` calls ordinary services, whose writes become one edit. Return its events. If it raises or changes nothing,
     the cluster stays as it was. With `has_profiles`, it saves the latest profiles, so their edits are not skipped.
+    The later edit that begins at event `supersedes` is dropped.
     Raises `NotNow` if `head` is no longer the latest event or the cluster is running, and `Refused`.
     """
     with transaction.atomic():
@@ -50,10 +58,9 @@ def edit_at(
             transaction.set_rollback(True)
             return Committed(head + 1, head)
         if start != head:
+            included = {supersedes, *(_find_profile_changes(cluster_id, seq, head) if has_profiles else ())}
             steps = collect_later_edits(cluster_id, later)
-            if has_profiles:
-                included = _find_profile_changes(cluster_id, seq, head)
-                steps = [step for step in steps if step.get_edit().first_seq not in included]
+            steps = [step for step in steps if step.get_edit().first_seq not in included]
             end = write(cluster_id, partial(_plan_steps, steps), actor, is_step=True).last_seq
             _mark_rerun(cluster_id, store.EventRange(start, events[-1].seq), end, head)
         return Committed(start + 1, events[-1].seq, events)

@@ -47,7 +47,7 @@ class TriedChange(NamedTuple):
     """`apply` makes the change on a state that has its stored manifests, and returns the events.
 
     The objects `keys` must be as they were at event `result_seq`, for which the change was worked out.
-    So must the annotations of those that it `replaces`. `has_profiles` is that of `edit_at`.
+    So must the annotations of those that it `replaces`. `has_profiles` and `supersedes` are those of `edit_at`.
     """
 
     apply: Callable[[Simulation, LoadFacts], Sequence[Event]]
@@ -57,6 +57,7 @@ class TriedChange(NamedTuple):
     is_drain: bool = False
     has_profiles: bool = False
     replaces: Collection[ObjectKey] = ()
+    supersedes: int = 0
 
 
 class Moment(NamedTuple):
@@ -75,9 +76,10 @@ def try_change(cluster: Cluster, change: TriedChange, user: Any, moment: Moment 
     if hasattr(cluster, "mirror") or (moment and moment.at < get_snapshot_seq(cluster)):
         return _try_in_branch(cluster, change, user, moment.at if moment else None)
     save = partial(_save_change, cluster.pk, change, user, _read_result_objects(cluster, change))
+    edit_past = partial(edit_at, has_profiles=change.has_profiles, supersedes=change.supersedes)
     if moment is None:
         save()
-    elif not edit_at(cluster.pk, *moment, save, user.get_username(), has_profiles=change.has_profiles).events:
+    elif not edit_past(cluster.pk, *moment, save, user.get_username()).events:
         raise Refused(_NO_CHANGE)
     cluster.refresh_from_db()
     return cluster

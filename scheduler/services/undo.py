@@ -17,10 +17,11 @@ from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.services.clusters import cluster_reset, describe_undo_conflict
 from scheduler.services.commit import Committed
+from scheduler.services.edit_marks import SETTING_EVENTS
 
 MAX_LOOKBACK = 2_000  # events; to undo a longer action, name the event to go back to
 OBJECTS = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectDeleted": "deleted"}
-BEGINNINGS = {"Reconciled", "CycleStarted", "PhaseReached", "ProfileChanged", "ScenarioLoaded", "ScenarioCancelled"}
+BEGINNINGS = {"Reconciled", "CycleStarted", "PhaseReached", *SETTING_EVENTS}
 BY_TIMER = {"BackoffComplete": "the BackoffQ flush", "UnschedulableTimeout": "the Unschedulable flush"}
 BY_HAND = {"ForceActivate": "the activation of pods"}
 CONSEQUENCES = ("preempted", "evicted", "owner deleted", "namespace deleted")
@@ -284,6 +285,7 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
         "ObjectPatched": f"Pod {name} ready" if kind == "Pod" else f"a change to {kind} {name}",
         "PhaseReached": f"phase {row.payload.get('phase')} of cycle {row.cycle}",
         "ProfileChanged": "the change to profiles or settings",
+        "TieWinnerChosen": f"the choice of {row.payload.get('node')} for {row.payload.get('pod')}",
         "ScenarioLoaded": f"the scenario {row.payload.get('name')}",
         "ScenarioCancelled": "the scenario cancellation",
         "ScenarioStepPlayed": _describe_scenario_step(row.payload),

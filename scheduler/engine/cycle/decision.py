@@ -24,7 +24,7 @@ class Decision(msgspec.Struct, frozen=True, omit_defaults=True):
     FitError or error text, or "" for a bound pod. `nominated_node` is None to keep the pod's nomination, or "" to clear
     it. `victims` are `namespace/name`, most important first. `volumes` and `devices` are the PersistentVolumeClaim
     bindings and ResourceClaim reservations from Reserve. `deallocated_claim` is a ResourceClaim whose devices
-    PostFilter releases.
+    PostFilter releases. `overruled_node` is the node that the draw gave, if a user chose another of the tied ones.
     """
 
     outcome: Outcome
@@ -46,6 +46,7 @@ class Decision(msgspec.Struct, frozen=True, omit_defaults=True):
     volumes: tuple[ClaimBinding, ...] = ()
     devices: tuple[DeviceReservation, ...] = ()
     deallocated_claim: str = ""
+    overruled_node: str = ""
 
     def to_data(self) -> dict[str, Any]:
         """Convert the decision to JSON data for the event log."""

@@ -23,7 +23,7 @@ from scheduler.engine.cycle.gangs import check_gang
 from scheduler.engine.cycle.map_reduce import ExtraScore, Scoring
 from scheduler.engine.cycle.phases import phase_of
 from scheduler.engine.cycle.score_errors import CellErrors, ScoreErrors
-from scheduler.engine.cycle.scores import ScoreError, Scores, prioritize_nodes, score_and_select, sum_scores
+from scheduler.engine.cycle.scores import ScoreError, Scores, TieChoice, prioritize_nodes, score_and_select, sum_scores
 from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
@@ -59,6 +59,7 @@ class Cycle(CycleContext):
     They accumulate in `score_errors`, which is otherwise None.
 
     Clear `checks_gang` to evaluate the pod alone, whatever group it belongs to.
+    Set `tie_choice` to decide a tie.
 
     After `filter()`, `feasible` has the rows that passed, in the order found, and `needs_scoring` is whether map and
     reduce will run. `state` holds each plugin's own data under its name.
@@ -100,6 +101,7 @@ class Cycle(CycleContext):
         self.extra_scores = tuple(extra_scores)
         self.draws_at_each_tie = draws_at_each_tie
         self.checks_gang = True
+        self.tie_choice: TieChoice | None = None
         self.skipped_scores: list[str] = []
         self.next_start_index = start_index
         self.post_filter_result: PostFilterResult | None = None
@@ -158,7 +160,7 @@ class Cycle(CycleContext):
             now_us=self.now_us,
             has_keyed_draws=self.has_keyed_draws,
         )
-        other.checks_gang = self.checks_gang
+        other.checks_gang, other.tie_choice = self.checks_gang, self.tie_choice
         return other
 
     def map_and_reduce(self) -> tuple[dict[str, Int64Array], dict[str, Int64Array]]:
@@ -513,6 +515,7 @@ def build_bound_decision(cycle: Cycle) -> Decision:
         tied=tuple([names[row] for row in rows[scores.tied[:LISTED_TIES]].tolist()]),
         tied_count=len(scores.tied),
         drawn=scores.drawn,
+        overruled_node="" if scores.overruled is None else names[int(rows[scores.overruled])],
         feasible=len(rows),
         evaluated=len(rows) + refused,
         node_count=len(cycle.snapshot),

@@ -43,7 +43,7 @@ class Scores:
     """A cycle's raw and normalized scores by plugin, their weighted totals, and the selected node.
 
     Arrays are indexed by feasible node, in the order found. `tied` has the indices with the highest total, and `winner`
-    is the selected index, `tied[drawn]`.
+    is the selected index, `tied[drawn]`. `overruled` is the index that the draw gave, if a user chose another.
     """
 
     raw: Mapping[str, Int64Array]
@@ -53,9 +53,17 @@ class Scores:
     tied: Int64Array
     drawn: int
     winner: int
+    overruled: int | None = None
 
     def weighted(self, algorithm: str) -> Int64Array:
         return self.normalized[algorithm] * self.weights[algorithm]
+
+
+class TieChoice(NamedTuple):
+    """The node that a user lets win a tie, and the number of the cycle whose draws that overrules."""
+
+    node: str
+    cycle: int
 
 
 class Draw(NamedTuple):
@@ -104,19 +112,37 @@ def select_node(
     """Select the node with the highest total.
 
     Ties are broken by one random number, or by reservoir sampling if configured. With keyed draws, both come to
-    the node with the lowest lot.
+    the node with the lowest lot. A user's choice among the tied nodes overrules the draw.
     Upstream: `selectHost`.
     """
     tied = (totals == find_max(totals)).nonzero()[0]
-    drawn = 0
-    if len(tied) > 1 and cycle.has_keyed_draws:
-        drawn = int(_draw_node_lots(cycle, cycle.found.feasible[tied]).argmin())
-    elif len(tied) > 1 and cycle.draws_at_each_tie:
-        place = sample_reservoir(totals.tolist(), build_intn(cycle.seed, cycle.number))
-        drawn = int(tied.searchsorted(place))
-    elif len(tied) > 1:
-        drawn = draw(cycle.seed, cycle.number, 0, len(tied))
-    return Scores(raw, normalized, weights, totals, tied, drawn, int(tied[drawn]))
+    drawn = _draw_winner(cycle, totals, tied) if len(tied) > 1 else 0
+    chosen = _find_chosen(cycle, tied)
+    if chosen is None or chosen == drawn:
+        return Scores(raw, normalized, weights, totals, tied, drawn, int(tied[drawn]))
+    return Scores(raw, normalized, weights, totals, tied, chosen, int(tied[chosen]), int(tied[drawn]))
+
+
+def _draw_winner(cycle: Cycle, totals: Int64Array, tied: Int64Array) -> int:
+    """Return an index into `tied`."""
+    if cycle.has_keyed_draws:
+        return int(_draw_node_lots(cycle, cycle.found.feasible[tied]).argmin())
+    if cycle.draws_at_each_tie:
+        place = sample_reservoir(totals.tolist(), build_intn(cycle.seed, _get_draw_number(cycle)))
+        return int(tied.searchsorted(place))
+    return draw(cycle.seed, _get_draw_number(cycle), 0, len(tied))
+
+
+def _get_draw_number(cycle: Cycle) -> int:
+    return cycle.tie_choice.cycle if cycle.tie_choice else cycle.number
+
+
+def _find_chosen(cycle: Cycle, tied: Int64Array) -> int | None:
+    """Return the index in `tied` of the node that a user has chosen, or None if there is none or it does not tie."""
+    if cycle.tie_choice is None:
+        return None
+    rows, row = cycle.found.feasible[tied].tolist(), cycle.snapshot.row_of.get(cycle.tie_choice.node)
+    return rows.index(row) if row in rows else None
 
 
 def _draw_node_lots(cycle: Cycle, rows: Int64Array) -> NDArray[np.uint64]:
@@ -158,7 +184,7 @@ def list_draws(cycle: Cycle, totals: Int64Array) -> list[Draw]:
     if cycle.has_keyed_draws:
         return list(_rank_lots(totals.tolist(), _draw_node_lots(cycle, cycle.found.feasible).tolist()))
     draws: list[Draw] = []
-    sample_reservoir(totals.tolist(), build_intn(cycle.seed, cycle.number), draws)
+    sample_reservoir(totals.tolist(), build_intn(cycle.seed, _get_draw_number(cycle)), draws)
     return draws
 
 

@@ -11,6 +11,7 @@ from scheduler.engine import clock, events
 from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.deletions import track_deletion
 from scheduler.engine.controllers.names import record_name
+from scheduler.engine.cycle.scores import TieChoice
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import KubernetesObject, Node, Pod, PodStatus, decode, key_of, patch_object
@@ -142,6 +143,7 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
     if isinstance(old, Pod):
         state.queue.nominator.remove(old)
         state.messages.pop(old.key, None)
+        state.tie_choices.pop(old.key, None)
         state.node_timers.forget(old.key)
         if state.node_timers.drains.blocked:
             state.node_timers.drains.forget_pod(old.node_name, uid_of(old))
@@ -257,6 +259,10 @@ def _pod_nominated(state: SimulationState, happening: events.PodNominated) -> No
 # --- cycles -----------------------------------------------------------------------------------------------------------
 
 
+def _choose_tie_winner(state: SimulationState, happening: events.TieWinnerChosen) -> None:
+    state.tie_choices[happening.pod] = TieChoice(happening.node, happening.cycle)
+
+
 def _cycle_started(state: SimulationState, happening: events.CycleStarted) -> None:
     queued = state.queue.start(happening.pod, happening.attempt)
     pod = queued.pod
@@ -275,6 +281,7 @@ def _cycle_started(state: SimulationState, happening: events.CycleStarted) -> No
         snapshot=state.cluster.snapshot(),
         nominated=state.nominated_pods(),
         start_index=state.start_index,
+        tie_choice=state.tie_choices.pop(happening.pod, None),
     )
 
 
@@ -407,6 +414,7 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.ObjectDeleted: _object_deleted,
     events.PodMoved: _pod_moved,
     events.PodUnqueued: _pod_unqueued,
+    events.TieWinnerChosen: _choose_tie_winner,
     events.CycleStarted: _cycle_started,
     events.PhaseReached: _phase_reached,
     events.CycleFinished: _cycle_finished,

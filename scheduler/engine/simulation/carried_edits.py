@@ -19,12 +19,14 @@ from scheduler.engine.scenario import CarriedCommand, CarriedEdit, ScenarioStep
 from scheduler.engine.simulation.actions import check_edit
 from scheduler.engine.simulation.changes import OBJECT_HANDLERS, update_object
 from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.ties import choose_winner
 from scheduler.engine.state.objects import decode_manifest
 from scheduler.engine.state.policies import check_creation, check_deletion, check_update, explain_refusal
 from scheduler.engine.state.state import SimulationState
 
 CARRIED_COMMANDS = frozenset(
-    command.__struct_config__.tag for command in (*OBJECT_HANDLERS, commands.LoadScenario, commands.CancelScenario)
+    command.__struct_config__.tag
+    for command in (*OBJECT_HANDLERS, commands.LoadScenario, commands.CancelScenario, commands.ChooseTieWinner)
 )
 _SeparateArrival = Callable[[SimulationState], None]
 
@@ -92,6 +94,8 @@ def _play_command(
             _repeat_loading(state, command.name, carried)
         case commands.CancelScenario():
             state.emit(ScenarioCancelled(len(state.agenda) - len(state.agenda.list_edits_after(number)), number))
+        case commands.ChooseTieWinner():
+            choose_winner(state, command)
         case commands.CreateObject() if carried.is_unapplied:
             OBJECT_HANDLERS[type(command)](state, _admit_again(state, command))
         case commands.CreateObject() if command.kind != "Pod":

@@ -18,6 +18,7 @@ from scheduler.engine.commands import (
     AdvanceToNextTimer,
     CancelScenario,
     ChangeProfile,
+    ChooseTieWinner,
     Command,
     CompleteDeletions,
     FailPods,
@@ -43,7 +44,7 @@ from scheduler.engine.queue.classic import ClassicQueueControl
 from scheduler.engine.queue.control import QueueControl
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import apply as folding
-from scheduler.engine.simulation import changes, invariants, scenarios
+from scheduler.engine.simulation import changes, invariants, scenarios, ties
 from scheduler.engine.simulation import cycles as simulation_cycles
 from scheduler.engine.simulation import time as simulation_time
 from scheduler.engine.simulation.queue_plugins import build_gates, build_hints, run_pre_enqueue
@@ -214,6 +215,7 @@ _HANDLERS: dict[type[Command], Callable[[Simulation, Any], None]] = {
     AdvanceClock: simulation_time.advance,
     AdvanceToNextTimer: simulation_time.advance_to_next_timer,
     ChangeProfile: _change_profile,
+    ChooseTieWinner: ties.choose_winner,
     LoadScenario: scenarios.load,
     CancelScenario: scenarios.cancel,
 }

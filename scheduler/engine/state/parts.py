@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any, TypeAlias
 
 from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.cycle.scores import TieChoice
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import ObjectKey, Pod
 
@@ -35,6 +36,7 @@ class OpenCycle:
     start_index: int
     phase: str = ""
     has_keyed_draws: bool = False
+    tie_choice: TieChoice | None = None
 
 
 class Departures:

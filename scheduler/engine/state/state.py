@@ -17,6 +17,7 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.cycle.scores import TieChoice
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event, EventPayload
 from scheduler.engine.framework.profile import Profile
@@ -70,6 +71,7 @@ class SimulationState(ABC):
         self.garbage: dict[ObjectKey, tuple[ObjectKey, ...]] = {}  # the owners deleted while controllers were off
         self.deleted_pods: dict[ObjectKey, Pod] = {}  # which their operators have yet to replace
         self.name_histories: dict[str, int] = {}  # see `controllers.names`
+        self.tie_choices: dict[str, TieChoice] = {}  # by pod, until it is popped
         # Only simulations of files set these three; they are not part of the log.
         self.ignored_workloads: frozenset[ObjectKey] = frozenset()
         self.unseen_quota_usage: dict[tuple[str, str], ResourceList] = {}
@@ -237,6 +239,7 @@ class SimulationState(ABC):
             self.nominated_pods(),
             self.now_us,
             bool(self.settings.keyed_draws),
+            self.tie_choices.get(pod.key) if self.tie_choices else None,
             100 if all_nodes else None,
         )
 
@@ -252,6 +255,7 @@ class SimulationState(ABC):
             opened.nominated,
             opened.popped_us,
             opened.has_keyed_draws,
+            opened.tie_choice,
         )
 
     def get_open_cycle(self) -> OpenCycle:
@@ -270,9 +274,10 @@ class SimulationState(ABC):
         nominated: Mapping[str, Sequence[Pod]],
         now_us: int,
         has_keyed_draws: bool,
+        tie_choice: TieChoice | None,
         percentage: int | None = None,
     ) -> Cycle:
-        return Cycle(
+        cycle = Cycle(
             snapshot,
             profile,
             pod,
@@ -287,3 +292,5 @@ class SimulationState(ABC):
             now_us=now_us,
             has_keyed_draws=has_keyed_draws,
         )
+        cycle.tie_choice = tie_choice
+        return cycle

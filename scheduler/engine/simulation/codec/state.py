@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.cycle.scores import TieChoice
 from scheduler.engine.events import Entry, kind_of, to_plain_data
 from scheduler.engine.framework.cluster_event import ClusterEvent
 from scheduler.engine.objects import ObjectKey, Pod, decode
@@ -82,6 +83,7 @@ class OpenCycleData(msgspec.Struct, array_like=True):
     cluster: ClusterData | None
     version: str = DEFAULT_VERSION
     has_keyed_draws: bool = False
+    tie_choice: TieChoice | None = None
 
 
 class WorkData(msgspec.Struct, array_like=True):
@@ -122,6 +124,7 @@ class Checkpoint(msgspec.Struct, array_like=True):
     garbage: list[tuple[ObjectKey, ObjectKey]] = []
     deleted_pods: list[tuple[ObjectKey, Pod]] = []
     name_histories: dict[str, int] = {}
+    tie_choices: dict[str, TieChoice] = {}
 
 
 def build_checkpoint(state: Simulation) -> Checkpoint:
@@ -151,6 +154,7 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
         garbage=[(key, owner) for key, owners in state.garbage.items() for owner in owners],
         deleted_pods=list(state.deleted_pods.items()),
         name_histories=state.name_histories,
+        tie_choices=state.tie_choices,
     )
 
 
@@ -176,7 +180,7 @@ def restore(data: Checkpoint) -> Simulation:
     for dependent, owner in data.garbage:
         state.garbage[dependent] = (*state.garbage.get(dependent, ()), owner)
     state.deleted_pods = dict(data.deleted_pods)
-    state.name_histories = dict(data.name_histories)
+    state.name_histories, state.tie_choices = dict(data.name_histories), dict(data.tie_choices)
     if data.open_cycle is not None:
         state.open_cycle = _restore_cycle(state, data.open_cycle)
     state.take_changes()
@@ -260,6 +264,7 @@ def _dump_cycle(state: Simulation, opened: OpenCycle) -> OpenCycleData:
         version=opened.profile.behavior.version,
         cluster=None if is_current else codec_cluster.dump_snapshot(opened.snapshot),
         has_keyed_draws=opened.has_keyed_draws,
+        tie_choice=opened.tie_choice,
     )
 
 
@@ -282,4 +287,5 @@ def _restore_cycle(state: Simulation, data: OpenCycleData) -> OpenCycle:
         start_index=data.start_index,
         phase=data.phase,
         has_keyed_draws=data.has_keyed_draws,
+        tie_choice=data.tie_choice,
     )
