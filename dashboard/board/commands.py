@@ -7,13 +7,14 @@ advance (to `to_us`, or the next timer), undo and redo
 early-pop-on and early-pop-off, weights (`profile`, and `weights` by score plugin).
 With `head`, the latest event that the client knows of, a cordon, Early Pop or weights are changed `at` a past event.
 try-weights is the board's Try for the scores of `pod`. Its `address` is that of the cluster, or of a new branch.
+let-win repeats `cycle` with `node` as the winner of its tie. It needs `head`, and answers with an `address` and `at`.
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 from django.core.exceptions import RequestDataTooBig
@@ -32,6 +33,7 @@ from scheduler.services.access import may_create, may_write
 from scheduler.services.profiles import set_early_pop
 from scheduler.services.reruns import NotNow, edit_at
 from scheduler.services.runs import set_run_pace
+from scheduler.services.ties import let_node_win
 from scheduler.services.tries import Moment
 
 BODY_LIMIT = 10_000
@@ -58,6 +60,7 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     steps_per_second: int | None = None
     head: int | None = None
     pod: str = ""
+    cycle: Annotated[int, msgspec.Meta(ge=0, lt=2**31)] = 0
 
 
 @require_POST
@@ -71,7 +74,8 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
         return refuse(f"The request body exceeds {BODY_LIMIT} bytes.", 413)
     try:
         order = msgspec.json.decode(body, type=CommandRequest)
-        carry_out = partial(_try_weights, request) if order.command == _TRY_WEIGHTS else COMMANDS[order.command]
+        tried = _TRIES.get(order.command)
+        carry_out = partial(tried, request) if tried else COMMANDS[order.command]
     except (msgspec.DecodeError, RecursionError) as error:
         return refuse(f"Invalid command: {error}.", 400)
     except KeyError:
@@ -202,6 +206,16 @@ def _try_weights(request: HttpRequest, cluster_id: int, order: CommandRequest, a
     return {"seq": edited.seq, "address": edited.get_absolute_url()}
 
 
+def _let_node_win(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    if order.head is None:
+        raise Invalid("is required", "head")
+    cluster = Cluster.objects.get(pk=cluster_id)
+    edited, at = let_node_win(cluster, order.cycle, order.node, order.head, request.user)
+    if edited.pk != cluster_id:
+        announce_branch(request, cluster.name, edited)
+    return {"seq": edited.seq, "address": edited.get_absolute_url(), "at": at}
+
+
 def _edit_past(at: int, head: int, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
     if order.command == "weights":
         committed = rerun_with_weights(cluster_id, at, head, order.profile, order.weights, actor)
@@ -216,6 +230,7 @@ def _read_head_seq(cluster_id: int) -> dict[str, Any]:
     return {"seq": Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id)}
 
 
+_TRIES = {_TRY_WEIGHTS: _try_weights, "let-win": _let_node_win}  # which may create a branch
 COMMANDS: dict[str, Callable[[int, CommandRequest, str], dict[str, Any]]] = {
     "next": _take_step,
     "step": _make_step_handler(services.cycle_step),

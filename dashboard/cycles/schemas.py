@@ -132,6 +132,7 @@ class Tie(TypedDict):
     count: int  # all of them
     drawn: int  # index into the full list
     seed: int  # of the cluster
+    overruled: NotRequired[str]  # the node that the draw gave, if a user chose another
 
 
 class OtherDraw(TypedDict):
@@ -284,6 +285,7 @@ class TiedNode(TypedDict):
     ordinal: int  # among the tied nodes in the order found, from 1
     value: int | None  # of `rand.Intn(ordinal)`; None for the first node, and with a single draw
     leader: str  # the node that led before this draw, or ""
+    old_value: NotRequired[int]  # what was drawn, if a user's choice has changed it
 
 
 class TieBreak(TypedDict):
@@ -323,6 +325,7 @@ class MapReduceView(TypedDict):
     winner: str
     tie: Tie | None
     tie_break: TieBreak | None
+    is_choosable: bool  # whether another tied node can be made the winner
     today: Comparison | None
 
 

@@ -11,6 +11,7 @@ from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.edits.menu import read_latest_result
 from dashboard.status.markers import CUT_SHORT, PAST, list_markers
 from dashboard.status.schemas import State, StatusLine, StatusPage
+from dashboard.status.ties import add_tie_choice
 from scheduler import store
 from scheduler.analysis.health import describe_short
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences
@@ -72,6 +73,8 @@ def present_status(
         line.sentence = cluster.wanted_reason
     elif line.state in ("reversal", "past") and log.reversal:
         line.sentence = log.reversal.text
+    if steps and steps.cycle:
+        add_tie_choice(line, cluster)
     if page.kind == "admin":
         _add_pending_count(line, cluster)
     return line

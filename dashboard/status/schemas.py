@@ -50,3 +50,4 @@ class StatusLine:
     is_first: bool = False
     awaits_forecast: bool = False
     offers_keyed_draws: bool = False
+    shows_edit: bool = False  # whether the step is part of the latest edit

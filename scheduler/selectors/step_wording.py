@@ -160,7 +160,8 @@ def _describe_cycle(cycle: CycleFinished, events: Sequence[Event]) -> str:
     decision = cycle.decision
     if decision["outcome"] == "bound":
         tied = decision.get("tied_count", 0)
-        draw = f", drawn from {tied:,} tied nodes" if tied > 1 and not cycle.observation else ""
+        how = "your choice of" if decision.get("overruled_node") else "drawn from"
+        draw = f", {how} {tied:,} tied nodes" if tied > 1 and not cycle.observation else ""
         return f"`{cycle.pod}` is scheduled to `{decision['node']}`{draw}."
     if decision.get("victims"):
         return f"`{cycle.pod}` preempts {list_names(decision['victims'])} on `{decision['nominated_node']}`."

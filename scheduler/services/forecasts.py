@@ -10,7 +10,7 @@ import msgspec
 from django.db import DatabaseError
 
 from scheduler import store
-from scheduler.engine.events import Event
+from scheduler.engine.events import Event, TieWinnerChosen
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.masking import Masker
@@ -120,7 +120,7 @@ def play_edits(
     _, before = store.borrow(cluster.pk, first.first_seq - 1)  # not given back, as the copies depend on it
     ranges = store.clip_ranges(store.lineage(cluster.pk, edits[-1].recorded_seq), first.first_seq - 1)
     history = list(store.events_in(cluster.pk, ranges))
-    shared = plan_later_edits(first, fork_for_run(before)) if shares_later and first.replaced_seq else []
+    shared = _list_shared_events(first, history[0], before, shares_later=shares_later) if first.replaced_seq else []
     if are_values_hidden():
         before, history, shared = _mask_inputs(before, history, shared)
     by_seq = {event.seq: event for event in history}
@@ -138,6 +138,14 @@ def play_edits(
         fixed=[purposes[-1].fixed] if purposes[-1].fixed else [],
     )
     return forecast_edit(planned, MAX_STEPS, progress)
+
+
+def _list_shared_events(edit: Edit, first: Event, before: Simulation, *, shares_later: bool) -> list[Event]:
+    """Return how the run without an edit in the past begins. Without a choice, a tie is drawn as it was."""
+    state = fork_for_run(before)
+    if isinstance(first.happening, TieWinnerChosen):
+        state.emit(msgspec.structs.replace(first.happening, node=""))
+    return plan_later_edits(edit, state) if shares_later else state.take_emitted()
 
 
 def _mask_inputs(

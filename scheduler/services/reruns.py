@@ -50,7 +50,7 @@ def edit_at(
     Raises `NotNow` if `head` is no longer the latest event or the cluster is running, and `Refused`.
     """
     with transaction.atomic():
-        _check_unchanged(Cluster.objects.lock().get(pk=cluster_id), head, actor)
+        check_unchanged(Cluster.objects.lock().get(pk=cluster_id), head, actor)
         start, later = _rewind(cluster_id, seq, head, actor)
         change()
         events = tuple(store.events_between(cluster_id, start, store.identity_of(cluster_id)[1]))
@@ -91,7 +91,8 @@ def list_skipped_edits(edit: Edit, events: Iterable[Event]) -> list[str]:
     return [describe_carried_edit(title, reason) for (_, title), reason in reasons.items() if reason]
 
 
-def _check_unchanged(cluster: Cluster, head: int, actor: str) -> None:
+def check_unchanged(cluster: Cluster, head: int, actor: str) -> None:
+    """Raise `NotNow` if the cluster is running, or `head` is no longer its latest event."""
     check_writable(cluster.pk)
     if cluster.wanted == Cluster.Wanted.RUNNING:
         raise NotNow("The cluster is running, so nothing was saved. Pause it to edit the past.")

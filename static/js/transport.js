@@ -10,6 +10,7 @@ import { startTicking } from './ticking.js';
 import { startEditMenu } from './edits.js';
 import { startPageRefresh } from './page-refresh.js';
 import { startPastEdits } from './past-edits.js';
+import { startTieChoices } from './tie-choice.js';
 import { then } from './past.js';
 import { asked } from './query.js';
 import { encodePace, loadPace } from './speeds.js';
@@ -57,6 +58,7 @@ export function startTransport(
   if (!whole) startAges(store); // on the board the server writes none
   startWaysBack(store);
   startPastEdits(store, stepper);
+  startTieChoices(store, stepper);
   startEditMenu(store);
   startPageRefresh(store, isScripted);
   paintOn(store, all);

@@ -40,6 +40,7 @@ def test_random_lives_meet_every_kind_of_event():
     assert kinds >= {one.__struct_config__.tag for one in get_args(EventPayload)} - {
         "PodNominated",
         "BindingAwaited",
+        "TieWinnerChosen",
         *only_in_mirrors,
     }
 

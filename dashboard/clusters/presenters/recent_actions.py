@@ -14,7 +14,7 @@ from scheduler.services.actors import ActorFinder
 from scheduler.services.edit_wording import CHANGE_PROFILES, KEEP_SETTINGS, describe_configuration_change
 from scheduler.services.restrictions import Reader, get_visible_clusters
 
-KINDS = (*OBJECT_KINDS, *SCENARIO_KINDS, "ProfileChanged", "Reset")
+KINDS = (*OBJECT_KINDS, *SCENARIO_KINDS, "ProfileChanged", "TieWinnerChosen", "Reset")
 MAX_EVENTS = 50_000  # events examined per cluster
 CLUSTERS = 100  # only the newest clusters are examined
 SINGLY = 3  # longer runs of similar events are summarized as a count

@@ -24,6 +24,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
 from scheduler.engine.state.work import AUTOSCALER
 from scheduler.models import Cluster, Event
+from scheduler.services.edit_marks import SETTING_EVENTS
 from scheduler.services.edit_wording import describe_carried_edit
 from scheduler.store.cache import LRUCache
 from scheduler.store.step_references import count_steps
@@ -39,7 +40,15 @@ QUEUES = {NOWHERE: "new", **NAMES, ERROR_BACKOFF: NAMES[BACKOFF]}
 DONE = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectPatched": "changed", "ObjectDeleted": "deleted"}
 OBJECT_KINDS = tuple(DONE)
 SCENARIO_KINDS = ("ScenarioLoaded", "ScenarioStepPlayed", "ScenarioCancelled")
-OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", "EventRecorded", "GapObserved", *SCENARIO_KINDS)
+OTHER_KINDS = (
+    "CycleFinished",
+    "PodMoved",
+    "Reset",
+    "EventRecorded",
+    "GapObserved",
+    "ScenarioStepPlayed",
+    *SETTING_EVENTS,
+)
 SCALING_REASONS = ("Launched", "Nominated", "TriggeredScaleUp", "NodeReady", "DisruptionTerminating")
 """The Normal Events that get a mark, as they tell of nodes that come and go."""
 KINDS = {*OBJECT_KINDS, *OTHER_KINDS, "Reconciled"}
@@ -128,6 +137,8 @@ def build_mark(row: Event | store.EventRow, payload: dict[str, Any]) -> Mark:
         made["title"] = f"{kind} {name.removeprefix('/')} {DONE[row.kind]}"
     elif row.kind == "ProfileChanged":
         made["sign"], made["title"] = "profile", "Profiles or settings changed"
+    elif row.kind == "TieWinnerChosen":
+        made["sign"], made["title"] = "profile", f"{payload['node']} chosen to win the tie of {payload['pod']}"
     elif row.kind in SCENARIO_KINDS:
         made["sign"], made["title"] = "scenario", _describe_scenario_event(row.kind, payload)
     elif row.kind == "Reconciled" and payload["object_kind"] == AUTOSCALER:

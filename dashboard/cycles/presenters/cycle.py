@@ -105,7 +105,10 @@ def build_tie(made: Attempt) -> Tie | None:
     if scores is None or len(scores.tied) < 2 or not made.shows("Select") or made.record.observation:
         return None
     listed = [made.feasible_names[place] for place in scores.tied[:LISTED_TIES].tolist()]
-    return {"nodes": listed, "count": len(scores.tied), "drawn": scores.drawn, "seed": made.cycle.seed}
+    tie: Tie = {"nodes": listed, "count": len(scores.tied), "drawn": scores.drawn, "seed": made.cycle.seed}
+    if scores.overruled is not None:
+        tie["overruled"] = made.feasible_names[scores.overruled]
+    return tie
 
 
 def _format_event_message(made: Attempt) -> str:
@@ -158,7 +161,7 @@ def redraw_tie(made: Attempt) -> list[OtherDraw]:
     drawn: list[OtherDraw] = []
     for seed in range(made.cycle.seed + 1, made.cycle.seed + 1 + SEEDS):
         other = copy(made.cycle)
-        other.seed = seed
+        other.seed, other.tie_choice = seed, None
         found = select_node(other, scores.raw, scores.normalized, scores.weights, scores.totals)
         drawn.append({"seed": seed, "lot": found.drawn, "node": made.feasible_names[found.winner]})
     return drawn

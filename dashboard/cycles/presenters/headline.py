@@ -67,7 +67,8 @@ def _explain_choice(attempt: Attempt) -> str:
     if scores is None:
         return ""
     if len(scores.tied) > 1:
-        return f", drawn from {count(len(scores.tied), 'node')} that tie at {int(scores.totals.max()):,}"
+        how = "drawn from" if scores.overruled is None else "your choice of"
+        return f", {how} {count(len(scores.tied), 'node')} that tie at {int(scores.totals.max()):,}"
     return _explain_lead(attempt.feasible_names, scores)
 
 

@@ -75,6 +75,7 @@ def build_map_reduce(
         "tasks": tasks,
         "winner": _get_winner(made, scores),
         "tie": build_tie(made),
+        "is_choosable": made.scores is not None and len(made.scores.tied) > 1 and made.shows("Select"),
         "tie_break": _build_tie_break(made, picked),
         "today": compare_with_today(made),
     }
@@ -82,7 +83,10 @@ def build_map_reduce(
 
 def build_today(attempt: Attempt, limit: int = SAMPLED_ROWS) -> MapReduceView | None:
     """Return the view of this cycle as the default version's scheduler would score it, with every column."""
-    return build_map_reduce(recompute_today(attempt), limit, "Computed in process.", every_column=True)
+    view = build_map_reduce(recompute_today(attempt), limit, "Computed in process.", every_column=True)
+    if view is not None:
+        view["is_choosable"] = False
+    return view
 
 
 def _get_winner(attempt: Attempt, scores: ScoreMatrix) -> str:
@@ -97,13 +101,16 @@ def _build_tie_break(attempt: Attempt, picked: list[int]) -> TieBreak | None:
         return None
     ordinals = {place: at for at, place in enumerate(scores.tied.tolist(), 1)}
     draws = list_draws(cycle, scores.totals) if cycle.draws_at_each_tie else []
-    values = {draw.place: draw.value for draw in draws if draw.place in ordinals}
+    drawn = {draw.place: draw.value for draw in draws if draw.place in ordinals}
+    values = _change_draws(drawn, scores.winner)
     listed = range(1, _LISTED_TIES + 1) if len(ordinals) <= _LISTED_TIES else (1, 2, scores.drawn + 1, len(ordinals))
     nodes: list[TiedNode] = []
     leader = ""
     for place, ordinal in ordinals.items():
         if ordinal in listed:
             nodes.append({"node": names[place], "ordinal": ordinal, "value": values.get(place), "leader": leader})
+            if values.get(place) != drawn.get(place):
+                nodes[-1]["old_value"] = drawn[place]
         if draws and not values.get(place):
             leader = names[place]
     return {
@@ -113,6 +120,12 @@ def _build_tie_break(attempt: Attempt, picked: list[int]) -> TieBreak | None:
         "earlier_draws": len(draws) - len(values),
         "has_equal_chances": cycle.profile.behavior.equal_tie_chances,
     }
+
+
+def _change_draws(values: dict[int, int], winner: int) -> dict[int, int]:
+    """Change the fewest draws so that the node at index `winner` takes the lead, and keeps it."""
+    changes = {place: 1 for place, value in values.items() if place > winner and not value}
+    return values | changes | ({winner: 0} if winner in values else {})
 
 
 def _list_columns(made: Attempt) -> list[ScoreColumn]:

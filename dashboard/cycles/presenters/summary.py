@@ -78,8 +78,6 @@ def _describe_selection(made: Attempt, pod: str) -> str:
     assert scores is not None
     chosen, total = made.feasible_names[scores.winner], int(scores.totals.max())
     if len(scores.tied) > 1:
-        return (
-            f"Selected `{chosen}` for {pod} by random tie-break among {count(len(scores.tied), 'node')} with "
-            f"score {total}."
-        )
+        how = "random tie-break" if scores.overruled is None else "your choice"
+        return f"Selected `{chosen}` for {pod} by {how} among {count(len(scores.tied), 'node')} with score {total}."
     return f"Selected `{chosen}` for {pod}. Score {total}. {finished.describe_lead(made.feasible_names, scores)}."

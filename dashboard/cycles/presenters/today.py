@@ -15,7 +15,7 @@ _NAMED_TIES = 3
 def recompute_today(attempt: Attempt) -> Attempt:
     """Run the cycle again on the same snapshot, with the default version's default profile."""
     cycle = attempt.cycle.with_profile(Profiles.default(DEFAULT_BEHAVIOR).first)
-    cycle.draws_at_each_tie = False
+    cycle.draws_at_each_tie, cycle.tie_choice = False, None
     return recompute_attempt(cycle, replace(attempt.record, phase="Select", decision=None, observation=None), None)
 
 

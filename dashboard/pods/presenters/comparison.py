@@ -67,7 +67,8 @@ def _compare_scored_nodes(made: Attempt, scores: Scores, there: str) -> Versus:
     sentence = in_words(compare_scores(scores, scores.winner, place), decision.node, there)
     margin = int(scores.totals[scores.winner] - scores.totals[place])
     if not margin and scores.winner in scores.tied:
-        sentence += f" Random tie-break among {count(len(scores.tied), 'node')}."
+        how = "Your choice" if decision.overruled_node else "Random tie-break"
+        sentence += f" {how} among {count(len(scores.tied), 'node')}."
     least = smallest(found)
     return _build_comparison(
         decision.node, there, sentence, margin, [], parts, _simulate_flip(made, least, there) if least else None

@@ -139,7 +139,8 @@ def _describe_choice(decision: Decision) -> str:
     if decision.feasible == 1:
         return "the only node that it fits" if decision.evaluated == decision.node_count else "it fits there"
     if decision.tied_count > 1:
-        return f"drawn from {count(decision.tied_count, 'node')} with the highest score"
+        how = "your choice of" if decision.overruled_node else "drawn from"
+        return f"{how} {count(decision.tied_count, 'node')} with the highest score"
     return f"the highest score of {count(decision.feasible, 'node')}" if decision.feasible else ""
 
 

@@ -4,6 +4,7 @@ import { h, icon } from '../dom.js';
 import { ExplainCard } from '../elements/explain-card.js';
 import { read } from '../source.js';
 import { totalOf } from '../total.js';
+import { buildWinButton } from './draws.js';
 import { getReduceKey } from './parts.js';
 
 /** @typedef {{node: string, action: string, plugin?: string}} Selection a cell, by its `data-` attributes and its row's */
@@ -34,7 +35,7 @@ export class ScoreDock {
     const { node, action, plugin } = selection;
     const column = scores?.algorithms.find(({ name }) => name === plugin);
     this.selection = selection;
-    this.extra.replaceChildren();
+    this.extra.replaceChildren(...(scores && action === 'score' && !plugin ? buildWinButton(scores, parts, node) : []));
     if (action === 'filters' || !scores) this.load(url, { node }, {});
     else if (!column) this.card.update({ explained: { node, total: totalOf(scores, node) } });
     else if (column.error) this.card.update({ explained: { node, algorithm: plugin, title: column.title, error: column.error } });

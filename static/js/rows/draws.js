@@ -1,7 +1,8 @@
 // @ts-check
-// The tie-break below the rows: a card for each tied node, with its draw, and the chosen node.
+// The tie-break below the rows: a card for each tied node, with its draw. A losing card is a button that lets its node win.
 import { h, icon, sentence } from '../dom.js';
 import { count } from '../format.js';
+import { mayChooseWinner } from '../tie-choice.js';
 import { buildOrdinal } from './cells.js';
 import { WINNER, describeTieBreak, getDrawKey } from './parts.js';
 
@@ -9,44 +10,70 @@ import { WINNER, describeTieBreak, getDrawKey } from './parts.js';
 /** @typedef {import('./parts.js').TiedNode} TiedNode */
 
 const MOST_CARDS = 3; // of more tied nodes, only the winning draw is shown
-const MOST_SLOTS = 4; // of more outcomes, those that keep the leader share one slot
 
 /** @param {View} view @param {Set<string>} parts those that have appeared */
-export function buildTieBreak({ tie, tie_break: tieBreak, winner }, parts) {
+export function buildTieBreak(view, parts) {
+  const { tie, tie_break: tieBreak, winner } = view;
   if (!tie || !tieBreak) return [];
-  const [isWalk, isDecided] = [tieBreak.draws_at_each_tie, parts.has(WINNER)];
   const about = describeTieBreak(tieBreak, tie.count);
-  if (tie.count > MOST_CARDS) return isDecided ? [h('p', {}, h('b', {}, 'Tie-break'), ` ${about} `, sentence(describeWinningDraw(tieBreak, winner, tie.count)))] : [];
-  const cards = tieBreak.nodes.map((tied) => {
-    const isChosen = tied.node === winner && isDecided;
-    const head = h('p', {}, buildOrdinal(tied.ordinal, isChosen), ' ', h('b', { class: 'mono clip', title: tied.node }, tied.node), ' ', buildChance(isWalk ? tied.ordinal : tie.count));
-    const result = isWalk ? buildDraw(tied, parts.has(getDrawKey(tied))) : h('p', { class: 'rows-slots' }, buildSlot(isChosen ? 'drawn' : isDecided ? 'not drawn' : '', isChosen, true));
-    return h('li', { class: 'rows-card', 'data-state': isChosen && 'win' }, head, result);
-  });
-  const chosen = h('li', { class: 'rows-chosen', 'data-state': isDecided && 'win' }, isDecided ? [h('b', { class: 'mono clip', title: winner }, winner), ' chosen'] : '…');
-  return [h('p', {}, h('b', {}, 'Tie-break'), ' ', h('small', {}, about)), h('ol', { class: 'rows-cards', 'data-walk': isWalk }, cards, chosen)];
+  if (tie.count > MOST_CARDS) return parts.has(WINNER) ? [h('p', {}, h('b', {}, 'Tie-break'), ` ${about} `, sentence(describeWinningDraw(tieBreak, tie, winner)))] : [];
+  const cards = tieBreak.nodes.map((tied) => h('li', {}, buildCard(view, tied, parts)));
+  return [h('p', {}, h('b', {}, 'Tie-break'), ' ', h('small', {}, about)), h('ol', { class: 'rows-cards tie-cards', 'data-walk': tieBreak.draws_at_each_tie }, cards)];
 }
 
-/** @param {import('./parts.js').TieBreak} tieBreak @param {string} winner @param {number} tied */
-function describeWinningDraw({ nodes, draws_at_each_tie: isWalk }, winner, tied) {
+/** For a tied total that has no card. @param {View} view @param {Set<string>} parts @param {string} node */
+export function buildWinButton(view, parts, node) {
+  const { rows, tie, winner } = view;
+  const hasCard = tie && tie.count <= MOST_CARDS;
+  const isTied = rows.totals && rows.totals[rows.names.indexOf(node)] === Math.max(...rows.totals);
+  if (hasCard || !isTied || node === winner || !mayOfferChoice(view, parts)) return [];
+  return [h('button', { class: 'button', ...describeButton(view, node) }, 'Let it win')];
+}
+
+/** Edited weights show totals that the cycle did not have. @param {View} view @param {Set<string>} parts */
+const mayOfferChoice = (view, parts) => parts.has(WINNER) && !view.leaders && mayChooseWinner(view);
+
+/** @param {View} view @param {string} node */
+const describeButton = ({ number }, node) => ({ type: 'button', 'data-lets-win': node, 'data-tie-cycle': number });
+
+/** @param {import('./parts.js').TieBreak} tieBreak @param {NonNullable<View['tie']>} tie @param {string} winner */
+function describeWinningDraw({ nodes, draws_at_each_tie: isWalk }, tie, winner) {
+  if (tie.overruled) return `The draw gave \`${tie.overruled}\`, and you chose \`${winner}\`.`;
   const ordinal = nodes.find(({ node }) => node === winner)?.ordinal ?? 1;
   if (!isWalk) return `It drew number ${count(ordinal)}, \`${winner}\`.`;
   const lead = ordinal > 1 ? `was the last to take it: \`rand.Intn(${ordinal}) = 0\`` : 'kept it in every draw';
-  return `Number ${count(ordinal)} of ${count(tied)}, \`${winner}\`, ${lead}.`;
+  return `Number ${count(ordinal)} of ${count(tie.count)}, \`${winner}\`, ${lead}.`;
 }
 
-/** @param {number} outcomes */
-const buildChance = (outcomes) => h('span', { class: 'rows-chance' }, 'chance ', h('b', {}, `1/${count(outcomes)}`));
+/** The winner's card stays a button, so that it keeps the focus. @param {View} view @param {TiedNode} tied @param {Set<string>} parts */
+function buildCard(view, tied, parts) {
+  const { tie, tie_break: tieBreak, winner } = view;
+  const isChosen = tied.node === winner && parts.has(WINNER);
+  const isButton = mayOfferChoice(view, parts);
+  const isWalk = tieBreak?.draws_at_each_tie;
+  const chance = h('span', { class: 'tie-aside' }, 'chance ', h('b', {}, `1/${count(isWalk ? tied.ordinal : tie?.count)}`));
+  const head = buildLine(buildOrdinal(tied.ordinal, isChosen), h('b', { class: 'mono clip', title: tied.node }, tied.node), chance);
+  const draw = isWalk ? buildDraw(tied, parts.has(getDrawKey(tied))) : buildSingleDraw(view, tied, parts.has(WINNER));
+  const choice = isChosen ? h('b', { class: 'tie-chosen' }, tie?.overruled ? 'chosen by you' : 'chosen') : isButton && h('span', { class: 'tie-offer' }, 'Let it win');
+  const button = isChosen ? { type: 'button', 'aria-disabled': 'true' } : describeButton(view, tied.node);
+  return h(isButton ? 'button' : 'div', { class: 'rows-card', 'data-state': isChosen && 'win', ...(isButton && button) }, head, ' ', draw, ' ', buildLine(choice));
+}
 
-/** @param {string} text @param {boolean} isHit @param {boolean} isRandom */
-const buildSlot = (text, isHit, isRandom) => h('span', { 'data-hit': isHit }, isHit && isRandom && icon('dice'), text);
+/** @param {any[]} children */
+const buildLine = (...children) => h('span', { class: 'tie-line' }, children.flatMap((child) => [child, ' ']));
 
-/** The possible outcomes of one draw, and the actual one. @param {TiedNode} tied @param {boolean} isDrawn */
-function buildDraw({ ordinal, value, leader }, isDrawn) {
-  const buildSlots = (/** @type {Node[]} */ slots) => h('p', { class: 'rows-slots', 'aria-hidden': 'true' }, slots);
-  if (value === null) return [buildSlots([buildSlot('lead', isDrawn, false)]), h('p', { class: 'rows-draw' }, 'first with the top total')];
-  const texts = ordinal <= MOST_SLOTS ? ['replace', ...Array(ordinal - 1).fill('keep')] : ['replace', `keep × ${count(ordinal - 1)}`];
-  const slots = texts.map((text, at) => buildSlot(text, isDrawn && at === Math.min(value, texts.length - 1), true));
-  const result = isDrawn && h('span', {}, value ? [h('span', { class: 'clip', title: leader }, leader), ' stays'] : 'takes the lead');
-  return [buildSlots(slots), h('p', { class: 'rows-draw' }, h('span', { class: 'mono' }, `rand.Intn(${ordinal})${isDrawn ? ` = ${value}` : ''}`), ' ', result)];
+/** @param {View} view @param {TiedNode} tied @param {boolean} isDecided */
+function buildSingleDraw({ tie, winner }, { node }, isDecided) {
+  if (!isDecided) return buildLine();
+  if (node !== (tie?.overruled ?? winner)) return buildLine('not drawn');
+  return buildLine(icon('dice'), h(tie?.overruled ? 's' : 'span', {}, 'drawn'));
+}
+
+/** One draw of reservoir sampling, with the value that a choice has replaced. @param {TiedNode} tied @param {boolean} isDrawn */
+function buildDraw({ ordinal, value, old_value: oldValue, leader }, isDrawn) {
+  const buildResult = (/** @type {any} */ words) => isDrawn && h('span', { class: 'tie-aside tie-line' }, words);
+  if (value === null) return buildLine('first with the top total', buildResult('leads'));
+  const values = oldValue === undefined ? [value] : [h('del', {}, oldValue), ' ', h('ins', {}, value)];
+  const call = h('span', { class: 'mono tie-call' }, `rand.Intn(${ordinal})`, isDrawn && [' = ', ...values]);
+  return buildLine(icon('dice'), call, buildResult(value ? [h('span', { class: 'clip', title: leader }, leader), ' stays'] : 'takes the lead'));
 }

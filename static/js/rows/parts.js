@@ -9,12 +9,12 @@ import { count, plural } from '../format.js';
  *   totals: number[] | null, rank: number[] | null, failed?: ((string | null)[] | null)[]}} Rows
  * @typedef {{first: number, last: number, shown: number}} MapRange
  * @typedef {{kind: string, label: string, worker: string, start_ms: number, ms: number}} Task
- * @typedef {{node: string, ordinal: number, value: number | null, leader: string}} TiedNode
+ * @typedef {{node: string, ordinal: number, value: number | null, old_value?: number, leader: string}} TiedNode
  * @typedef {{draws_at_each_tie: boolean, nodes: TiedNode[], ordinals: number[], earlier_draws: number,
  *   has_equal_chances: boolean}} TieBreak
  * @typedef {{number: number, phase: string, version: string, is_classic: boolean, has_functions: boolean,
  *   max_score: number, algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string, skipped: string[],
- *   tasks: Task[], winner: string, leaders?: string[], tie: {count: number, seed: number, nodes: string[]} | null,
+ *   tasks: Task[], winner: string, leaders?: string[], tie: {count: number, seed: number, nodes: string[], overruled?: string} | null, is_choosable?: boolean,
  *   tie_break: TieBreak | null, today: {version: string, sentence: string, has_scores: boolean} | null}} View
  */
 
