@@ -13,6 +13,15 @@ export function mayChooseWinner({ is_choosable: isChoosable }) {
 export function startTieChoices(store, stepper) {
   const { dataset } = document.documentElement;
   let isSaving = false;
+  let awaitedNode = '';
+  // The button is gone once the cycle is repeated, so its row takes the focus.
+  const focusWinner = () => {
+    const row = document.querySelector('node-rows .rows-line[data-state=win]');
+    if (!awaitedNode || !(row instanceof HTMLElement) || row.dataset.node !== awaitedNode) return;
+    awaitedNode = '';
+    /** @type {HTMLElement | null} */ (row.querySelector('.rows-total'))?.focus({ preventScroll: true });
+  };
+  store.addEventListener('change', () => awaitedNode && requestAnimationFrame(() => requestAnimationFrame(focusWinner)));
   document.addEventListener('click', async ({ target }) => {
     const button = target instanceof Element && target.closest('[data-lets-win]');
     if (!(button instanceof HTMLElement) || isSaving) return;
@@ -23,7 +32,10 @@ export function startTieChoices(store, stepper) {
     if (head) dataset.head = head;
     store.dispatch({ type: 'command', command: { error } });
     if (!ok) return;
-    if (address === location.pathname) stepper.goTo(at);
-    else location.assign(address);
+    if (address !== location.pathname) return location.assign(address);
+    awaitedNode = command.node;
+    button.closest('dialog')?.close();
+    stepper.goTo(at);
+    requestAnimationFrame(focusWinner);
   });
 }

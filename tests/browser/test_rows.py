@@ -120,8 +120,8 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
 
     tasks = [*(f"map {index}" for index in (0, 3, 6, 1, 4, 7, 2, 5)), "reduce 0", "reduce 1", "reduce 2", "function"]
     expect(page.locator(".rows-task[title^='Worker w']")).to_have_text(tasks)
-    draws = ["first with the top total", "rand.Intn(2) = 0 takes the lead", "rand.Intn(3) = 2 node-b1 stays"]
-    expect(page.locator(".rows-draw")).to_have_text(draws)
+    draws = ["first with the top total leads", "rand.Intn(2) = 0 takes the lead", "rand.Intn(3) = 2 node-b1 stays"]
+    expect(page.locator(".rows-card > :nth-child(2)")).to_have_text(draws)
     card = page.get_by_role("dialog", name="Calculation")
     page.get_by_label("node-a1, Filter").click()
     expect(card).to_contain_text("PodFitsResources")
@@ -131,6 +131,10 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
     expect(card).to_contain_text("cpu")
     page.get_by_role("button", name="Back to 1.16").click()
     expect(page.locator(CHOSEN)).to_have_text("node-b1")
+    page.get_by_role("button", name="node-c1 chance 1/3").press("Enter")
+    expect(page.locator("#status-sentence")).to_contain_text("goes to node-c1, your choice of 3 nodes")
+    expect(page.locator(".rows-card del")).to_have_text("2")
+    expect(page.get_by_label("node-c1, total")).to_be_focused()
     assert violations_in_both(page) == []
 
     page.set_viewport_size(PHONE)

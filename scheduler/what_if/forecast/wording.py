@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.workloads import list_pending_pods
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.events import CycleFinished
 from scheduler.engine.formatting import (
     age,
     capitalize,
@@ -24,6 +25,7 @@ from scheduler.what_if.forecast.differences import Effect, Fate
 from scheduler.what_if.forecast.failures import describe_causes, describe_ready_replicas, list_failure_clauses
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.reasons import explain_doubt, explain_failure, make_clause
+from scheduler.what_if.forecast.runs import ForecastRun
 from scheduler.what_if.result import FAILING, describe_launches, merge_by_owner
 from scheduler.what_if.tense import Tense
 
@@ -65,6 +67,12 @@ def select_effects(pair: RunPair) -> list[Effect]:
 def list_affected_owners(pair: RunPair) -> list[ObjectKey]:
     """Return the top-level owners of `select_effects`, the most notable first."""
     return list(dict.fromkeys(effect.owner for effect in select_effects(pair)))
+
+
+def _list_choices(run: ForecastRun) -> list[tuple[str, str]]:
+    """Return each pod and node for which a user has overruled the draw of a tie."""
+    cycles = (event.happening for event in run.events if isinstance(event.happening, CycleFinished))
+    return [(cycle.pod, cycle.decision["node"]) for cycle in cycles if cycle.decision.get("overruled_node")]
 
 
 class _Wording:
@@ -151,6 +159,8 @@ class _Wording:
         verb = "gained or lost" if tense is Tense.PAST else "would gain or lose"
         if differences.moves_daemons:
             return f"only DaemonSets {verb} pods"
+        if not differences.effects and _list_choices(self._pair.edited) != _list_choices(self._pair.without):
+            return f"pods of the same workload {tense.inflect('trade')} nodes"
         return f"no workload {verb} a pod" if differences.effects else f"no pod {tense.inflect('be')} affected"
 
     def _describe_downtime(self) -> Iterator[str]:

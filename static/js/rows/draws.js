@@ -45,18 +45,18 @@ function describeWinningDraw({ nodes, draws_at_each_tie: isWalk }, tie, winner) 
   return `Number ${count(ordinal)} of ${count(tie.count)}, \`${winner}\`, ${lead}.`;
 }
 
-/** The winner's card stays a button, so that it keeps the focus. @param {View} view @param {TiedNode} tied @param {Set<string>} parts */
+/** @param {View} view @param {TiedNode} tied @param {Set<string>} parts */
 function buildCard(view, tied, parts) {
   const { tie, tie_break: tieBreak, winner } = view;
   const isChosen = tied.node === winner && parts.has(WINNER);
-  const isButton = mayOfferChoice(view, parts);
+  const isButton = !isChosen && mayOfferChoice(view, parts);
   const isWalk = tieBreak?.draws_at_each_tie;
   const chance = h('span', { class: 'tie-aside' }, 'chance ', h('b', {}, `1/${count(isWalk ? tied.ordinal : tie?.count)}`));
   const head = buildLine(buildOrdinal(tied.ordinal, isChosen), h('b', { class: 'mono clip', title: tied.node }, tied.node), chance);
   const draw = isWalk ? buildDraw(tied, parts.has(getDrawKey(tied))) : buildSingleDraw(view, tied, parts.has(WINNER));
   const choice = isChosen ? h('b', { class: 'tie-chosen' }, tie?.overruled ? 'chosen by you' : 'chosen') : isButton && h('span', { class: 'tie-offer' }, 'Let it win');
-  const button = isChosen ? { type: 'button', 'aria-disabled': 'true' } : describeButton(view, tied.node);
-  return h(isButton ? 'button' : 'div', { class: 'rows-card', 'data-state': isChosen && 'win', ...(isButton && button) }, head, ' ', draw, ' ', buildLine(choice));
+  const props = isButton ? describeButton(view, tied.node) : { 'data-state': isChosen && 'win' };
+  return h(isButton ? 'button' : 'div', { class: 'rows-card', ...props }, head, ' ', draw, ' ', buildLine(choice));
 }
 
 /** @param {any[]} children */

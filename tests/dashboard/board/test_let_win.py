@@ -3,6 +3,7 @@
 from functools import partial
 
 import pytest
+from django.utils.html import strip_tags
 
 from dashboard.cycles.presenters.map_reduce import _change_draws
 from scheduler import services, store
@@ -16,7 +17,9 @@ from scheduler.selectors.edits import load_edits
 from scheduler.services import forecasts
 from scheduler.services.projection.rebuild import differences
 from scheduler.services.reruns import edit_at
-from tests.scheduler.builders import a_cluster
+from scheduler.what_if.forecast.wording import describe_forecast
+from tests.scheduler.builders import a_cluster, a_node
+from tests.scheduler.mirror.feed import Feed
 
 EVERY_DRAW = pytest.mark.parametrize("keyed", [True, False])
 EVERY_VERSION = pytest.mark.parametrize("version", ["1.16", "1.34"])
@@ -77,6 +80,7 @@ def test_the_forecast_compares_the_choice_with_the_draw_that_was_shown(admin_cli
         pod = read_cycle(cluster).pod
         pair = forecasts.play_edits(cluster, forecasts.list_edits_since(cluster, 0, cluster.seq))
         assert [run.after.pods[pod].node_name for run in (pair.without, pair.edited)] == [drawn, node]
+        assert describe_forecast(pair).heading != "No pod would be affected."
     assert admin_client.get("/c/demo/edits/compare/").status_code == 200
 
 
@@ -121,6 +125,29 @@ def test_a_branch_before_the_cycle_has_the_choice_and_its_export_says_that_it_la
         assert "the chosen winner of a tie" in record_run(state, is_masked=False).left_out
     assert services.cycle_step(branch.pk).decision.node == node
     assert differences(cluster.pk) == differences(branch.pk) == []
+
+
+def test_a_mirror_branches_first(admin_client):
+    feed = Feed(nodes=[a_node("left"), a_node("right")])
+    feed.schedule("web", "left")
+    mirror = feed.cluster
+    assert admin_client.get("/c/prod/state.json").json()["cycle"]["node_rows"]["scores"]["is_choosable"]
+    answer = let_win(admin_client, mirror, "right").json()
+    branch = Cluster.objects.get(parent=mirror)
+    assert answer["address"] == branch.get_absolute_url()
+    assert read_cycle(branch).decision.node == "right"
+    assert feed.cluster.seq == mirror.seq
+
+
+def test_the_status_line_names_the_draw_and_offers_undo_until_the_next_step(admin_client):
+    cluster = create_tie()
+    drawn = read_cycle(cluster).decision.node
+    let_win(admin_client, cluster, list_losers(cluster)[0])
+    words = (f"Edit 1: the draw gave {drawn}.", ">Undo</button>", 'id="status-compare"')
+    for is_shown in (True, False):
+        page = admin_client.get("/c/demo/status/wait/", {"page": "lanes", "next": "/c/demo/"}).text
+        assert [word in page + strip_tags(page) for word in words] == [is_shown] * 3
+        services.cycle_step(cluster.pk)
 
 
 @pytest.mark.parametrize("is_popped", [True, False])
