@@ -149,7 +149,7 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     held = _list_held(state, facts)
     if needs_autoscaler:
         return _start_controllers(state, facts, held) + _wake_autoscalers(state)
-    if has_deletions:
+    if has_deletions or state.node_timers.down_seqs:  # a lost node changes its workloads' statuses at once
         return _start_controllers(state, facts, held)
     trial = fork(state)
     _start_controllers(trial, facts, held)

@@ -50,7 +50,10 @@ class WorkloadChange:
 
     @property
     def fails(self) -> bool:
-        lacks_node = self.after.scheduled < self.after.needed or bool(list_waiting(self.after) or self.after.lacking)
+        after = self.after
+        stranded = {pod.key for pod in self.before.stranded} if not after.is_node_bound else set()
+        kept = sum(pod.key in stranded for pod in after.pods)  # the change has not touched them
+        lacks_node = after.scheduled + kept < after.needed or bool(list_waiting(after) or after.lacking)
         return self.is_worse or (self.is_required and lacks_node)
 
     @property

@@ -132,6 +132,11 @@ class WorkloadSummary:
         return [pod for pod in self.pods if not pod.node_name]
 
     @property
+    def bound(self) -> int:
+        """The number of active pods that have a node, even a lost one."""
+        return len(self.pods) - len(self.pending)
+
+    @property
     def reserved(self) -> list[Pod]:
         """The Pending pods that wait by design: other subsets have all wanted replicas of their revision on nodes."""
         waiting = [pod for pod in self.pending if is_reserved(pod)]
@@ -456,6 +461,10 @@ def _count_daemon_nodes(
         targets |= _list_target_nodes(before.pods) & nodes.keys()
     running = {pod.node_name for pod in placed}
     wanted = targets if eligible is None else {*eligible, *(running - nodes.keys())}
+    reported = read_status_count(status_of(workload), "desiredNumberScheduled") if workload else 0
+    tainted = targets.intersection(nodes).difference(wanted, state.node_timers.down_seqs)
+    if tainted and reported == len(wanted) + len(tainted):  # the controller has not counted since the taints came
+        wanted |= tainted
     summary.desired = len(wanted)
     summary.ready = len(wanted.intersection(pod.spec.node_name for pod in ready))
     summary.on_lost_nodes = len(wanted.intersection(lost) - running)
@@ -465,7 +474,6 @@ def _count_daemon_nodes(
     summary.lacking = frozenset(name for name in expected - running if name in nodes and name not in lost)
     if workload is None or (is_controlled and state.settings.controllers):
         return
-    reported = read_status_count(status_of(workload), "desiredNumberScheduled")
     if reported and (eligible is None or not nodes):
         summary.desired, summary.is_desired_known = reported, True
     elif reported and summary.ready + summary.on_lost_nodes <= reported:  # admission may add a node selector
@@ -590,7 +598,7 @@ def report_workload(state: SimulationState, summary: WorkloadSummary) -> dict[st
         "namespace": summary.key[1],
         "name": summary.key[2],
         "desired": summary.desired,
-        "scheduled": len(summary.pods) - len(summary.pending),
+        "scheduled": summary.bound,
         "pending": len(summary.pending),
         "not_created": summary.missing,
         "reported": summary.reported_failure,

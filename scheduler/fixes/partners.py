@@ -32,7 +32,7 @@ def suggest_more_partners(state: Simulation, cycle: Cycle) -> list[Candidate]:
     own, lacking = find_workload(state, cycle.pod.pod), 1
     if own:
         summary = summarize_workload(state, own)
-        lacking = summary.desired - summary.scheduled
+        lacking = summary.desired - summary.bound
     if lacking <= 0:  # only a rollout waits
         return []
     terms = incoming_terms(cycle.pod, cycle.snapshot.kind("Namespace")).required

@@ -127,7 +127,7 @@ def _count_wanted(composite: CompositeWorkload, pods: list[Pod]) -> int:
     """Return the number of replicas that a fix for these Pending pods has to place."""
     summary, names = composite.summary, set(map(get_subset_name, pods))
     if composite.owner.adaptive:
-        return max(summary.desired - summary.scheduled, len(summary.reserved), 1)
+        return max(summary.desired - summary.bound, len(summary.reserved), 1)
     return max(sum(subset.desired - subset.scheduled for subset in composite.subsets if subset.name in names), 1)
 
 

@@ -487,7 +487,7 @@ class _RolloutTrial(_Trial):
             )
             placed = tuple((pod.key, run.bound[pod.key]) for pod in foreign if pod.key in run.bound)
             result = replace(result, also=(*placed, *result.also))
-        replicas = Replicas(whole.desired, len(whole.pods) - len(whole.pending), len(whole.pending))
+        replicas = Replicas(whole.desired, whole.bound, len(whole.pending))
         peers = (pod for pod in summary.pods if get_subset_name(pod) == get_subset_name(self.pod))
         result = replace(result, nodes=tuple(sorted(pod.node_name for pod in summary.pods if pod.node_name)))
         result = replace(result, subset_nodes=tuple(sorted(pod.node_name for pod in peers if pod.node_name)))

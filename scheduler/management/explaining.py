@@ -273,7 +273,7 @@ def _restore_withdrawn(state: Simulation, summary: WorkloadSummary) -> list[tupl
 def _find_running_workload(simulation: Simulation, key: str) -> ObjectKey | None:
     """Return the workload named `namespace/name` if it has a pod on a node."""
     for (kind, namespace, name), summary in summarize_workloads(simulation).items():
-        if f"{namespace}/{name}" == key and summary.scheduled and simulation.cluster.get(kind, namespace, name):
+        if f"{namespace}/{name}" == key and summary.bound and simulation.cluster.get(kind, namespace, name):
             return kind, namespace, name
     return None
 

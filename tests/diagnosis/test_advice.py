@@ -74,7 +74,7 @@ CASES = {
     "gang without members": (build_gang(2, "1", 3), ("custom-resource", "down", "Only 2 of the 3", "room")),
     "suspended children": (
         [N1, assigned(), JOB_SET, *CHILDREN, event(CHILDREN[0], "Suspended", "Held", 9, "Normal", "gatekeeper")],
-        ("suspended", "down", "crew and lead|gatekeeper reports|jobset.jobs.example.com/sweep", "spec.suspend"),
+        ("suspended", "stuck", "crew and lead|gatekeeper reports|jobset.jobs.example.com/sweep", "spec.suspend"),
     ),
     "suspended owner": (
         [N1, assigned(), merge(JOB_SET, spec={"suspend": True}), *CHILDREN],

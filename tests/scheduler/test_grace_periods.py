@@ -149,7 +149,7 @@ def test_simulate_counts_every_eviction_and_until_judges_its_own_moment(simulate
     objects = [a_node("n1"), a_node("n2", cpu="1m"), {"apiVersion": "apps/v1", **a_workload("StatefulSet", 1)}]
     down = {"kind": "Node", "metadata": {"name": "n1"}, "status": {"conditions": [{"type": "Ready", "status": status}]}}
     text = simulate(objects, "--until", "10m", steps=[{"at": "10s", "action": "patch", "object": down}])
-    assert ("1 pod evicted." in text, "Still Terminating, and not replaced yet" in text) == (True, waits)
+    assert ("1 pod evicted." in text, "is on a lost node, and a StatefulSet does not replace" in text) == (True, waits)
     options = "--scenario", tmp_path / "steps.json", "--fail-on", "pending"
     whole = run(capsys, "simulate", *written(tmp_path, objects), *options)
     assert (whole.status, "1 pod evicted." in whole.out) == (3, True)

@@ -175,7 +175,7 @@ def test_step_runs_the_cluster_autoscaler_that_the_input_shows(mode, nodes):
 
 def test_the_end_names_untouched_workloads_that_are_not_ready():
     ending = summarize(finish(DEMOS["autoscaled"]())).next
-    assert "`shop/checkout`" in ending.partition("Placed but not all Ready:")[2]
+    assert "`shop/checkout`" in ending.partition("Short of pods:")[2]
 
 
 def test_a_stopped_rollout_names_its_partition():

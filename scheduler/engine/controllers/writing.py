@@ -55,10 +55,12 @@ def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[PodDele
 def write_counts(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:
     """Write a workload's status. An imported status is left unchanged for as long as its counts are correct."""
     workload = state.cluster.get(*key)
-    if workload is None or (old := status_of(workload)) == status:
+    if workload is None:
         return
+    old = status_of(workload)
     is_imported = not old.keys().isdisjoint((_GENERATION, "conditions", "startTime"))
-    observed = {_GENERATION: workload.metadata.generation or old[_GENERATION]} if _GENERATION in old else {}
+    generation = workload.metadata.generation or old.get(_GENERATION)
+    observed = {_GENERATION: generation} if generation and key[0] != "Job" else {}
     if not is_imported or any(
         old.get(field, 0) != value for field, value in status.items() if field in old or field not in _KRUISE_COUNTS
     ):

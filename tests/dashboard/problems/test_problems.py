@@ -74,13 +74,13 @@ def autoscaled():
 
 def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
     response = browser.get("/c/autoscaled/problems/")
-    assert [counter.number for counter in response.context["counters"]] == [0, 4, 2, 2]
+    assert [counter.number for counter in response.context["counters"]] == [0, 3, 4, 2]
     tiles = [placed.tile for _, cells in response.context["map"].zones for cell in cells for placed in cell.tiles]
     badges = {"general-c-06": "1", "batch-a-01": "2", "batch-b-02": "2", "general-b-04": "3"}
     assert {tile.name: tile.badge for tile in tiles if tile.badge} == {
         name: f"#{number}" for name, number in badges.items()
     }
-    for counter, numbers in (("nodes", [1, 3]), ("pending", [2]), ("down", [])):
+    for counter, numbers in (("nodes", [1, 3]), ("pending", [2, 4]), ("down", [])):
         assert [row.number for row in browser.get(f"/c/autoscaled/problems/?show={counter}").context["rows"]] == numbers
     assert '<span class="rail-badge" data-answer>3</span>' in browser.get("/c/autoscaled/nodes/").text
     assert '<dt>problems</dt><dd class="mono no">3</dd>' in browser.get("/").text

@@ -311,4 +311,4 @@ def test_the_end_of_a_tried_drain_names_unready_pods_and_a_blocked_drain(operato
     try_question(operator, kind="drain", nodes="n1", node="n1")
     finish_run(cluster)
     sentence = read_sentence(operator.get("/c/shop/status/?page=quiet").text)
-    assert sentence.startswith("The run has ended. default/web has pods that are not Ready. The drain of n1 waits")
+    assert sentence.endswith("The drain of n1 waits for a disruption budget. default/web is short of pods.")
