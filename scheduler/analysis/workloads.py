@@ -271,7 +271,7 @@ def _recall_counts(state: SimulationState, families: Iterable[Family]) -> list[_
     uncached = find_starting_owners(state) | {find_top_owner(state, key) for key in state.work.failures}
     on_lost_nodes = find_pod_owners(state, (info.pod for node in lost for info in state.cluster.pods_on(node)))
     nodes = state.cluster.get_version("Node"), settings.controllers, settings.has_node_lifecycle
-    inputs = nodes, state.ignored_workloads, len(state.unmarked_pods)
+    inputs = nodes, state.ignored_workloads, bool(state.unmarked_pods)
     compute = partial(_count_family, state, lost)
     counts = []
     for family in families:
