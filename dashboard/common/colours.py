@@ -89,6 +89,12 @@ def get_owner_key(pod: Pod) -> str:
     return f"{pod.namespace}/{name or reference.name}"
 
 
+def get_sibling_key(pod: Pod) -> str:
+    """Return the owner's key, or `namespace/app` for a bare pod with that label: affinity terms select by it."""
+    owner = get_owner_key(pod)
+    return f"{pod.namespace}/{pod.labels['app']}" if owner == pod.key and "app" in pod.labels else owner
+
+
 @lru_cache(maxsize=65_536)
 def get_default_style(name: str) -> int:
     """Return the solid style that an owner gets unless another owner has it."""

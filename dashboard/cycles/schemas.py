@@ -125,6 +125,7 @@ class Task(TypedDict):
     start_ms: float
     ms: float
     resent: bool
+    node: NotRequired[str]  # of a map task for one node
 
 
 class Tie(TypedDict):

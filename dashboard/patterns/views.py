@@ -142,8 +142,7 @@ def load_samples() -> dict[str, Any]:
     return {
         "sample": json.loads(SAMPLE.read_text()),
         "united": render_to_string("uniteddeployments/_patterns.html", united | {"cluster": {"name": "rollout"}}),
-        "colours": [name for name in dict.fromkeys(colours) if not name.startswith("heat")],
-        "heat": [f"heat-{step:02}" for step in range(21)],
+        "colours": list(dict.fromkeys(colours)),
         "icons": re.findall(r'id="i-([\w-]+)"', icons),
     }
 

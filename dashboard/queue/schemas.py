@@ -8,6 +8,7 @@ class Card(TypedDict):
 
     key: str  # namespace/name
     short: NotRequired[str]  # the name, if the board lists the pod
+    owner: str  # as in a node's bar
     priority: int
     attempts: int
     since_us: int  # queue timestamp: time of the last add or failure

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
-from dashboard.common.colours import COLOURS, OwnerStyles, get_owner_key
+from dashboard.common.colours import COLOURS, OwnerStyles, get_owner_key, get_sibling_key
 from dashboard.rows.schemas import BarPod, PodBar, PodState
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -57,12 +57,9 @@ def build_pod_bar(
 
 def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 0) -> BarPod:
     amounts = [get_request(pod, resource) for resource in resources]
-    owner = get_owner_key(pod.pod)
-    if owner == pod.key and "app" in pod.pod.labels:  # bare pods that affinity terms select together are siblings
-        owner = f"{pod.pod.namespace}/{pod.pod.labels['app']}"
     return {
         "key": pod.key,
-        "owner": owner,
+        "owner": get_sibling_key(pod.pod),
         "colour": (style - 1) % COLOURS + 1 if style else 0,
         "priority": pod.priority,
         "amounts": amounts,

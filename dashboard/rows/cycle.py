@@ -23,6 +23,7 @@ from dashboard.rows.nodes import (
     sort_by_zone,
 )
 from dashboard.rows.preemption import find_preemption, present_preemption, present_victims, rank_nodes
+from dashboard.rows.samples import list_differing_places
 from dashboard.rows.scale import compute_scale
 from dashboard.rows.schemas import NodeRow, PodState
 from dashboard.rows.verdicts import choose_resources, group_rejected, group_unexamined, has_verdicts, judge_node
@@ -47,6 +48,8 @@ def build_cycle_rows(
     view = assemble_view(nodes, selection, query, resources, cycle.profile.behavior, build_row)
     rows = view["nodes"] + [row for group in view["groups"] for row in group["nodes"]]
     places = [row["place"] for row in rows if "place" in row]
+    if len(places) < len(cycle.feasible):
+        places += list_differing_places(build_score_matrix(attempt))
     if scores := build_map_reduce(attempt, unrecorded=unrecorded, every_column=True, places=places):
         view["scores"] = scores
     if record := find_preemption(attempt):

@@ -53,7 +53,7 @@ def test_collected_files_are_hashed_compressed_and_import_one_another_by_their_h
     assert all(re.search(r"\.[0-9a-f]{12}\.js$", name) for name in imports)
     styles = next((tmp_path / "css").glob("podium.*.css")).read_text()
     assert "@import" not in styles
-    assert styles.index("--heat-00:") < styles.index(".pod-card {") < styles.rindex("forced-colors")
+    assert styles.index("--heat-low:") < styles.index(".pod-card {") < styles.rindex("forced-colors")
 
 
 @pytest.mark.parametrize(

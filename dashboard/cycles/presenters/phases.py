@@ -4,6 +4,7 @@ from dashboard.cycles.schemas import Phase, PhaseState, PluginColumn, PluginStat
 from scheduler.engine.cycle.phases import PHASES, SCORING_PHASES, UNSCHEDULABLE_PHASES
 from scheduler.engine.explain.plugin_names import abbreviate_plugin, describe_plugin
 from scheduler.engine.formatting import count
+from scheduler.execution.ranges import parse_range
 from scheduler.selectors.attempts import Attempt
 
 LOST = "this cycle can no longer be recomputed"
@@ -135,7 +136,13 @@ def list_tasks(made: Attempt) -> list[Task]:
     """Return the task timings of the phases that the cycle has reached."""
     kinds = {"map": "Map", "reduce": "Reduce"}
     shown = [task for task in made.report.get("tasks", []) if _task_phase(task, kinds) in PHASES]
-    return [task for task in shown if made.shows(_task_phase(task, kinds))]
+    return [_name_node(task, made) for task in shown if made.shows(_task_phase(task, kinds))]
+
+
+def _name_node(task: Task, attempt: Attempt) -> Task:
+    first, last = parse_range(task["label"]) or (0, 0)
+    names = attempt.feasible_names[first:last]
+    return {**task, "node": names[0]} if last - first == 1 and names else task
 
 
 def _task_phase(task: Task, kinds: dict[str, str]) -> str:

@@ -6,7 +6,7 @@ from functools import lru_cache
 from itertools import chain, islice
 from typing import NamedTuple, cast
 
-from dashboard.common.colours import get_owner_key
+from dashboard.common.colours import get_owner_key, get_sibling_key
 from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.schemas import Card, Lane, LaneName, QueuedWorkload
 from scheduler.analysis.reported import read_rejections
@@ -159,6 +159,7 @@ def build_card(simulation: Simulation, queued: QueuedPod, move: EventRow | None)
     entry, pod = queued.entry, queued.pod
     made: Card = {
         "key": queued.key,
+        "owner": get_sibling_key(pod),
         "priority": pod.priority,
         "attempts": entry.attempts,
         "since_us": entry.timestamp_us,

@@ -14,7 +14,6 @@ MAX_STOPS, MAX_ROWS = 10, 100
 """The most stops in a column, and rows in the table."""
 _LEFT, _RIGHT, _THICKNESS, _GAP = 35.0, 64.0, 1.5, 4
 _POD_HEIGHT, _ALL_PODS_HEIGHT = 28, 170
-_COLOURS = ("own-1", "own-7", "own-4", "own-3", "own-5", "own-6")
 
 
 class Stop(NamedTuple):
@@ -34,7 +33,7 @@ def build_pod_flow(routes: Mapping[Route, int], head: Sequence[str], max_stops: 
     """Return the diagram of the number of pods on each route, of which there must be at least one.
 
     `head` names the two or more columns. A route has a stop in the first two, and may then end. Bands have the colour
-    of their stop in the last column but one. The smallest stops of a column are merged.
+    of the stop that they reach. The smallest stops of a column are merged.
     """
     shown = _merge_small_stops(routes, len(head), max_stops)
     sizes, links = Counter[_Place](), _Links()
@@ -44,7 +43,7 @@ def build_pod_flow(routes: Mapping[Route, int], head: Sequence[str], max_stops: 
     unit = min(_POD_HEIGHT, _ALL_PODS_HEIGHT / shown.total())
     blocks, height = _stack_blocks(_order_places(shown, len(head)), sizes, unit)
     chart = Chart(height, _build_table(routes, head))
-    colours = [_choose_band_colour(blocks[source], blocks[target]) for source, target in links]
+    colours = [blocks[target].colour for _, target in links]
     chart.marks = [*_draw_bands(links, colours, blocks, unit), *(box.mark for box in blocks.values())]
     chart.traces = [_build_trace(links, colours, blocks, unit * shown.total(), height)]
     chart.labels = _list_labels(blocks, sizes, len(head))
@@ -88,8 +87,8 @@ def _stack_blocks(columns: list[list[_Place]], sizes: Counter[_Place], unit: flo
     blocks, height = {}, int(max(heights)) + 1
     for column, places in enumerate(columns):
         x, y = _locate_column(column, len(columns)), (height - heights[column]) / 2
-        for position, place in enumerate(places):
-            colour = _COLOURS[position % len(_COLOURS)] if column == len(columns) - 2 else "bar"
+        colour = "ok-mark" if column == len(columns) - 1 else "bar"
+        for place in places:
             size = sizes[place] * unit
             top = y + (slots[place] - size) / 2
             blocks[place] = Box(x, top, _THICKNESS, size, "no-mark" if place[1].is_problem else colour)
@@ -101,10 +100,6 @@ def _locate_column(column: int, columns: int) -> float:
     """With more than two columns, the first gives up room for the labels of those in between."""
     left = _LEFT if columns == 2 else _LEFT / 3
     return left + (_RIGHT - left) * column / (columns - 1)
-
-
-def _choose_band_colour(source: Box, target: Box) -> str:
-    return source.colour if target.colour == "bar" else target.colour
 
 
 def _draw_bands(links: _Links, colours: list[str], blocks: dict[_Place, Box], unit: float) -> list[Mark]:

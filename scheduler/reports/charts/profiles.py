@@ -10,10 +10,10 @@ from scheduler.reports.tables import Table
 from scheduler.what_if.result import OverTime, Side
 
 STROKES = (
-    *(Stroke("bar"), Stroke("own-1", (12, 2)), Stroke("own-2", (6, 4)), Stroke("own-3", (2, 3))),
-    *(Stroke("own-4", (8, 3, 2, 3)), Stroke("own-6", (2, 7)), Stroke("own-7", (9, 8)), Stroke("own-5", (2, 2, 2, 7))),
+    *(Stroke("bar"), Stroke("accent", (12, 2)), Stroke("ink", (6, 4)), Stroke("ink-3", (2, 3))),
+    *(Stroke("accent", (8, 3, 2, 3)), Stroke("ink", (2, 7)), Stroke("ink-3", (9, 8)), Stroke("accent", (2, 2, 2, 7))),
 )
-"""One for each side. The dashes tell them apart without colour, and where they coincide."""
+"""One for each side. The dashes tell them apart, also where they coincide."""
 _LEFT, _RIGHT, _TOP, _HEIGHT, _TICKS = 11, 94, 16, 170, 4
 
 

@@ -37,7 +37,7 @@ def build_timeline(recovery: Recovery) -> Chart:
     on_new = [moment for moment in recovery.replacements if moment.on_new_nodes]
     late = sum(moment.pods for moment in on_new)
     layers: list[tuple[str, str, int, Sequence[Replacements]]] = [
-        ("part-1", "replaced on existing nodes", recovery.lost, recovery.replacements),
+        ("bar-2", "replaced on existing nodes", recovery.lost, recovery.replacements),
         ("ok-mark", "replaced on new nodes", never + recovery.unknown + late, on_new),
         ("warn-line", "unknown", never + recovery.unknown, ()),
         ("no-mark", "not replaced", never, ()),

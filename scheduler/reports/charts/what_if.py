@@ -15,9 +15,9 @@ _NAMES, _ROW = 46, 26
 _CELLS = {
     "down": ("no", "surface"),
     "degraded": ("no-tint", "no"),
-    "down for a while": ("part-2", "ink"),
+    "down for a while": ("lost", "ink"),
     "unknown": ("warn-tint", "warn"),
-    "recovers": ("ok-tint", "ok"),
+    "recovers": ("bar-2", "ink"),
     "unaffected": ("sunken", "ink-3"),
 }
 """The fill and the text colour of each status in the heatmap."""
@@ -95,7 +95,7 @@ def build_attempts(candidate: Candidate) -> Chart:
         text = f"{attempt.unplaced:,} unplaced" if attempt.unplaced else "every pod has a node"
         chart.labels += [
             Label(f"+{count(attempt.nodes, 'node')}", 0, 24, y, "end"),
-            Label(text, 27 + length, 73 - length, y, colour="no" if attempt.unplaced else "ok"),
+            Label(text, 27 + length, 73 - length, y, colour="no" if attempt.unplaced else "ink-2"),
         ]
     chart.add_bars(boxes)
     chart.legend = [("sunken", "the number that this answer adds")]
@@ -108,7 +108,7 @@ def build_node_usage(cpu_by_node: Sequence[Sequence[int]], names: Sequence[str])
     table = Table("Requested cpu by node", ("Side", "Fullest", "Median", "Emptiest"), [], (1, 2, 3))
     chart, boxes = Chart(top + height + 1, table), []
     chart.labels += [Label("100%", 0, 10, top, "end"), Label("50%", 0, 10, top + height / 2, "end")]
-    for name, samples, left, colour in zip(names, cpu_by_node, (12, 58), ("bar", "ok-mark"), strict=True):
+    for name, samples, left, colour in zip(names, cpu_by_node, (12, 58), ("bar", "ink-2"), strict=True):
         boxes += [Box(left, top + line * height / 2, 42, 1, "line") for line in range(3)]
         for number, percent in enumerate(samples):
             size = height * min(percent, 100) / 100

@@ -26,6 +26,6 @@ export function savePicture(cluster, cycle, format) {
     xaxis: { ...buildAxis(columns.map(({ short, weight }) => `${short}<br>×${weight}`)), side: 'top' },
     yaxis: { ...buildAxis(names), autorange: 'reversed' },
   };
-  const data = [{ type: 'heatmap', z, zmin: 0, zmax: most, colorscale: colours.heat, xgap: 2, ygap: 2, showscale: false, texttemplate: '%{z}', textfont: { size: 12 } }];
+  const data = [{ type: 'heatmap', z, zmin: 0, zmax: most, colorscale: colours.heat, xgap: 2, ygap: 2, showscale: false, texttemplate: '%{z}', textfont: { size: 12, color: colours.token('--ink') } }];
   return downloadImage({ data, layout }, `${cluster}-cycle-${number}.${format}`, { width: WIDTH, height: z.length * ROW + HEAD + MARGIN, colours });
 }

@@ -39,11 +39,11 @@ function resolved(name, scheme = '') {
   return getComputedStyle(probe).color;
 }
 
-const heatScale = (of) => Array.from({ length: 21 }, (_, at) => [at / 20, of(`--heat-${String(at).padStart(2, '0')}`)]);
+const heatScale = (of) => [[0, of('--heat-low')], [1, of('--heat-high')]];
 
 // What a figure is drawn with; `mono`: the family of its figures.
 export function look() {
-  looks ??= { token, heat: heatScale(token), mono: getComputedStyle(document.documentElement).getPropertyValue('--mono') };
+  looks ??= { token, mono: getComputedStyle(document.documentElement).getPropertyValue('--mono') };
   return looks;
 }
 

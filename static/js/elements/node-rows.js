@@ -154,6 +154,7 @@ export class NodeRows extends HTMLElement {
     const isPassing = cluster.wanted === 'running' || Boolean(isReplaying);
     this.scene = this.picture.draw(view, this.replay.advance([...new Set(parts)], this.isGradual && !isPassing), {
       isPassing,
+      hidesAnswers: this.state.hidesAnswers,
       guess: getGuess(this.state, view.question ?? view.attempt),
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
       getAllScores: isOwn && this.opened.group === 'passed' ? () => /** @type {any} */ (getDisplayedCycle(this.state)) : null,

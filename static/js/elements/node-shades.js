@@ -7,7 +7,6 @@ const OUTLINES = 144; // of one path: the browser works out all of a path to dra
 
 const square = (x, y, side) => `M${x} ${y}h${side}v${side}h-${side}z`;
 const shadeOf = (share) => Math.min(SHADES - 1, Math.max(0, Math.round(share * (SHADES - 1))));
-const shadeClass = (shade) => `f${String(shade).padStart(2, '0')}`;
 const diamond = (x, y, r) => `M${x - r} ${y}l${r} ${-r}l${r} ${r}l${-r} ${r}z`;
 const ring = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
 const cross = (x, y, r) => `M${x - r} ${y - r}l${2 * r} ${2 * r}m0 ${-2 * r}l${-2 * r} ${2 * r}`;
@@ -37,7 +36,7 @@ export function shades(cells, across, pitch) {
     Array.from({ length: Math.ceil(parts.length / OUTLINES) }, (_, at) => path(name, parts.slice(at * OUTLINES, (at + 1) * OUTLINES)));
   return [
     ...requested.map((parts, shade) => path('f-used', parts, { 'fill-opacity': (12 + 8.8 * shade).toFixed() / 100 })),
-    ...totals.map((parts, shade) => path(shadeClass(shade), parts)),
+    ...totals.map((parts, shade) => path('f-total', parts, { style: `--shade: ${20 + 8 * shade}%;` })),
     ...SIGNS.flatMap((name) => outlines(name, lines[name.slice(2)])),
   ].filter(Boolean);
 }

@@ -30,8 +30,8 @@ export function createName(key) {
 }
 
 /** @param {Pod} pod @param {string} base @param {...Node} more */
-export const createChip = ({ key, colour }, base, ...more) =>
-  createLink(base && `${base}pods/${key}/`, { class: `qd-pod o${colour}`, 'data-pod': key, title: key, 'aria-label': base ? key : null }, createName(key), ...more);
+export const createChip = ({ key }, base, ...more) =>
+  createLink(base && `${base}pods/${key}/`, { class: 'qd-pod', 'data-pod': key, title: key, 'aria-label': base ? key : null }, createName(key), ...more);
 
 /** A chip with the pod's priority on a second line. @param {Pod} pod @param {string} base */
 export function createCard(pod, base) {
@@ -43,7 +43,7 @@ export function createCard(pod, base) {
 }
 
 /** A pod that is created again under its name may have another priority or node. @param {Pod} pod */
-export const identifyPod = ({ key, colour, priority, node }) => `${key} ${colour} ${priority} ${node}`;
+export const identifyPod = ({ key, priority, node }) => `${key} ${priority} ${node}`;
 
 /** Make the children of `parent` one bar for each share. @param {Element} parent @param {Share[]} shares @param {number} most */
 export function drawBars(parent, shares, most) {
@@ -51,7 +51,7 @@ export function drawBars(parent, shares, most) {
     parent,
     shares,
     (/** @type {Share} */ { label }) => label,
-    (/** @type {Share} */ { label, colour }) => h('div', { class: `qd-share o${colour}`, title: label }, createName(label), h('i'), h('span')),
+    (/** @type {Share} */ { label }) => h('div', { class: 'qd-share', title: label }, createName(label), h('i'), h('span')),
     (/** @type {HTMLElement} */ row, /** @type {Share} */ share) => {
       setShare(row, share.count / most);
       setText(row.lastChild, count(share.count));

@@ -55,6 +55,7 @@ export function drawPod(card, context) {
     href: `${context.base}pods/${card.key}/`,
     title: context.canPick ? `${card.key}: click to check it against all nodes; click again to open it` : card.key,
     'data-key': card.key,
+    'data-owner': card.owner,
     'aria-current': context.picked === card.key && 'true',
   };
   const priority = context.showsPriority && h('span', { title: 'Priority' }, h('span', { class: 'vh' }, ' priority '), count(card.priority));

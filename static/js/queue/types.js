@@ -1,8 +1,8 @@
 // @ts-check
 // The shapes of the queue diagram's data. They are documented in dashboard/queue/schemas.py.
 
-/** @typedef {{key: string, colour: number, priority: number, node?: string, since_us?: number, release_us?: number, backoff?: string, is_error?: boolean}} Pod */
-/** @typedef {{label: string, count: number, colour: number}} Share */
+/** @typedef {{key: string, priority: number, node?: string, since_us?: number, release_us?: number, backoff?: string, is_error?: boolean}} Pod */
+/** @typedef {{label: string, count: number}} Share */
 /** @typedef {{count: number, heap: Pod[], priorities: Share[]}} Active */
 /** @typedef {{count: number, structure: string, note: string, pods: Pod[], releases: [number, number][]}} Backoff */
 /** @typedef {{lead: string, subject: string, plugins: string, count: number, pods: Pod[], owners: Share[]}} Group */

@@ -74,5 +74,5 @@ function shareRows(needs) {
 function fitOwners({ count: size, owners }, room) {
   const countRest = (/** @type {number} */ shown) => owners.slice(0, shown).reduce((rest, owner) => rest - owner.count, size);
   if (!countRest(room)) return owners.slice(0, room);
-  return [...owners.slice(0, room - 1), { label: room > 1 ? 'others' : 'several owners', count: countRest(room - 1), colour: 0 }];
+  return [...owners.slice(0, room - 1), { label: room > 1 ? 'others' : 'several owners', count: countRest(room - 1) }];
 }

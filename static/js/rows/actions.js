@@ -41,21 +41,22 @@ export class RowMenu {
   /** @param {HTMLElement} cell @param {BarPod} pod */
   showPod(cell, pod) {
     const [NAMESPACE, NAME] = splitKey(pod.key);
-    this.show(cell, pod.key, [describePod(pod)], copyEntries('pod-menu', { NAMESPACE, NAME }));
+    this.show(cell, pod.key, [describePod(pod)], copyEntries('pod-menu', { NAMESPACE, NAME }), pod.owner);
   }
 
   /** @param {HTMLElement} cell @param {string} title @param {BarPod[]} pods @param {string[]} facts */
   showPods(cell, title, pods, facts = []) {
     if (pods.length === 1) return this.showPod(cell, pods[0]);
-    const entries = pods.map((pod) => h('button', { type: 'button', onclick: () => this.showPod(cell, pod) }, pod.key, ' ', h('small', {}, describePod(pod))));
+    const entries = pods.map((pod) => h('button', { type: 'button', 'data-owner': pod.owner, onclick: () => this.showPod(cell, pod) }, pod.key, ' ', h('small', {}, describePod(pod))));
     this.show(cell, title, pods.length ? facts : ['None.'], entries);
   }
 
   /** @param {HTMLElement} cell @param {string} title @param {string[]} facts @param {HTMLElement[]} entries */
-  show(cell, title, facts, entries) {
+  show(cell, title, facts, entries, owner = '') {
     const { root } = this;
     this.cell = cell;
     root.ariaLabel = title;
+    root.dataset.owner = owner;
     root.replaceChildren(h('p', { class: 'menu-note' }, h('b', {}, title), facts.map((fact) => h('span', {}, fact))), ...entries);
     root.togglePopover(true);
     const { left, bottom } = cell.getBoundingClientRect();

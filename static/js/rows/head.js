@@ -84,7 +84,7 @@ function buildLegend({ attempt, nodes }) {
 }
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
-function buildResultHeadings({ view, layout }, buildWeight) {
+function buildResultHeadings({ view, layout, decision }, buildWeight) {
   const { scores, preemption, nodes, is_pod_page: isPodPage } = view;
   const { mode, plugins } = layout;
   const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
@@ -105,12 +105,12 @@ function buildResultHeadings({ view, layout }, buildWeight) {
   if (!scores) return ['Filter', 'Scores', 'Total'].map((name) => buildPlain(name));
   const headings = plugins.map((column) =>
     buildHeading(
-      { class: 'rows-column', 'data-framed': hasTask(column), title: column.name },
+      { class: 'rows-column', 'data-tone': decision.tones[column.name], 'data-framed': hasTask(column), title: column.name },
       h('span', { class: 'rows-plugin' }, worded(column.title)),
       buildWeight(column),
       h('small', { class: 'rows-layers', 'aria-hidden': 'true' }, column.normalizes && [h('span', {}, 'raw'), h('span', {}, 'reduced')]),
     ),
   );
-  const tasks = scores.ranges.length === scores.feasible ? 'one task per node' : plural(scores.ranges.length, 'range');
+  const tasks = scores.ranges.length === scores.feasible ? 'one task per node' : `in ${plural(scores.ranges.length, 'task')}`;
   return [buildPlain('Filter'), ...(isPodPage ? [] : [buildPlain('Map', tasks)]), ...headings, buildPlain('Total', 'Σ score×weight')];
 }

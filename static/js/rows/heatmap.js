@@ -2,13 +2,21 @@
 // The Plotly heatmaps of the rows, with their cells' edges in the px of layout.js. Pure.
 import { getLeft, getScoreKey, getWidth } from './columns.js';
 import { CELL_INSET, RAW_SHARE } from './layout.js';
-import { SHADES, computeShade, hasTask, readScore } from './score-cells.js';
+import { computeShade, hasTask, readScore } from './score-cells.js';
 
-/** @typedef {{token: (name: string) => string, heat: (string | number)[][]}} Look */
+/** @typedef {{token: (name: string) => string}} Look */
 /** @typedef {import('./parts.js').Rows} Rows */
 /** @typedef {{from: number, to: number}} Span */
 
-const RAW = -1; // the shade of raw scores, which have no common scale
+// One colour scale holds both ramps, with a gap between them.
+const RAMPS = ['--heat-quiet-low', '--heat-quiet-high', '--heat-low', '--heat-high'];
+const [TEAL, TOP] = [200, 300];
+
+/** A cell's place on that scale, or null if it has no fill. @param {number | null | undefined} score @param {number} most @param {string} tone */
+function locateScore(score, most, tone) {
+  if (score === null || score === undefined || tone === 'equal') return null;
+  return computeShade(score, most) + (tone === 'quiet' ? 0 : TEAL);
+}
 
 /** Return the edges of consecutive bricks, and the span of each: null for a gap. @template {Span} Item @param {Item[]} spans */
 function fillGaps(spans) {
@@ -30,26 +38,18 @@ function listColumnSpans(layout) {
   return layout.plugins.map((column) => {
     const key = getScoreKey(column);
     const [left, inset] = [getLeft(layout, key), hasTask(column) ? CELL_INSET : 0];
-    return { column, from: left + inset, to: left + getWidth(layout, key) - inset, isRaw: false };
+    return { column, from: left + inset, to: left + getWidth(layout, key) - inset };
   });
 }
 
 /** The heatmap under the figures of the rows, or null if no row has any. @param {import('./types.js').Scene} scene @param {Look} look */
-export function buildRowsFigure({ view: { scores }, layout, parts }, look) {
+export function buildRowsFigure({ view: { scores }, layout, parts, decision }, look) {
   const lines = layout.lines.flatMap((line) => (line.kind === 'node' && line.node.place !== undefined ? [{ node: line.node, from: line.top, to: line.top + line.height }] : []));
   if (!scores || !layout.plugins.length || !lines.length || !parts.size) return null;
-  const halves = listColumnSpans(layout).flatMap((span) => {
-    const middle = span.from + (span.to - span.from) * RAW_SHARE;
-    return span.column.normalizes ? [{ ...span, to: middle, isRaw: true }, { ...span, from: middle }] : [span];
-  });
-  const [x, y] = [fillGaps(halves), fillGaps(lines)];
+  const spans = listColumnSpans(layout).map((span) => (span.column.normalizes ? { ...span, from: span.from + (span.to - span.from) * RAW_SHARE } : span));
+  const [x, y] = [fillGaps(spans), fillGaps(lines)];
   const z = y.items.map((line) =>
-    x.items.map((half) => {
-      if (!line || !half) return null;
-      const { raw, score } = readScore(scores, parts, line.node, half.column);
-      if (half.isRaw) return raw === null ? null : RAW;
-      return score === null ? null : computeShade(score, scores.max_score);
-    }),
+    x.items.map((span) => line && span && locateScore(readScore(scores, parts, line.node, span.column).score, scores.max_score, decision.tones[span.column.name])),
   );
   return buildFigure({ x: x.edges, y: y.edges, z, ygap: 8 }, look);
 }
@@ -58,21 +58,21 @@ export function buildRowsFigure({ view: { scores }, layout, parts }, look) {
  * The heatmap of every scored node, best first, or null while it is closed.
  * @param {import('./types.js').Scene} scene @param {{algorithms: {name: string}[], rows: Rows}} cycle @param {Look} look
  */
-export function buildAllScoresFigure({ view: { scores }, layout }, { algorithms, rows }, look) {
+export function buildAllScoresFigure({ view: { scores }, layout, decision }, { algorithms, rows }, look) {
   const line = layout.lines.find(({ kind }) => kind === 'heatmap');
   if (!line || !scores) return null;
   const x = fillGaps(listColumnSpans(layout));
-  const layers = x.items.map((span) => rows.normalized[algorithms.findIndex(({ name }) => name === span?.column.name)]);
+  const plugins = x.items.map((span) => span?.column.name ?? '');
+  const layers = plugins.map((plugin) => rows.normalized[algorithms.findIndex(({ name }) => name === plugin)]);
   const y = Array.from({ length: rows.names.length + 1 }, (_, row) => line.top + (line.height * row) / rows.names.length);
-  const z = rows.names.map((_, row) => layers.map((layer) => (layer ? computeShade(layer[row], scores.max_score) : null)));
+  const z = rows.names.map((_, row) => layers.map((layer, at) => locateScore(layer?.[row], scores.max_score, decision.tones[plugins[at]])));
   return buildFigure({ x: x.edges, y, z, ygap: 0 }, look);
 }
 
 /** @param {{x: number[], y: number[], z: (number | null)[][], ygap: number}} bricks @param {Look} look */
 function buildFigure(bricks, look) {
   const [left, right, top, bottom] = [bricks.x, bricks.y].flatMap((edges) => [edges[0], edges[edges.length - 1]]);
-  const colours = [look.token('--sunken'), ...look.heat.map(([, colour]) => colour)];
-  const colorscale = colours.map((colour, at) => [at / (colours.length - 1), colour]);
+  const colorscale = RAMPS.map((name, at) => [at / (RAMPS.length - 1), look.token(name)]);
   const layout = {
     width: right - left,
     height: bottom - top,
@@ -82,5 +82,5 @@ function buildFigure(bricks, look) {
     xaxis: { range: [left, right], visible: false, type: 'linear' },
     yaxis: { range: [bottom, top], visible: false, type: 'linear' },
   };
-  return { left, top, layout, data: [{ type: 'heatmap', ...bricks, xgap: 2, colorscale, zmin: RAW, zmax: SHADES, showscale: false }] };
+  return { left, top, layout, data: [{ type: 'heatmap', ...bricks, xgap: 2, colorscale, zmin: 0, zmax: TOP, showscale: false }] };
 }

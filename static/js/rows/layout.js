@@ -14,7 +14,7 @@ export const [CELL_INSET, RAW_SHARE] = [3, 0.38]; // of a column that has a task
 const END_GAP = 16; // before each bar of a forecast, as in node-rows.css
 const COMPACT_BELOW = 600;
 const [MIN_ROW, MAX_ROW, GROUP_ROW, REDUCE_ROW, HEATMAP_ROW] = [36, 50, 24, 32, 168];
-const AROUND_ROWS = 272; // headings, reduce tasks, the tie-break and the foot
+const AROUND_ROWS = 272; // headings, reduce tasks, the tie-break or the difference, and the foot
 const [MIN_BAR, FILTER, MAP, TOTAL, RULE] = [96, 52, 56, 90, 92];
 const [USUAL_SCORES, CLASSIC_SCORES] = [414, 516]; // kept free, so that the bars stay in place when scores come
 const LEAST_STRETCH = 0.9; // of score columns; if they need more room than that leaves, the rows scroll
@@ -28,17 +28,17 @@ const clamp = (least, value, most) => Math.floor(Math.max(least, Math.min(value,
 export const toRem = (px) => `${px / 16}rem`;
 
 /** @param {RowsView} view @param {{width: number, height: number}} room @returns {Layout} */
-export function computeLayout(view, { width, height }, { hasAllScores = false } = {}) {
+export function computeLayout(view, { width, height }, { hasAllScores = false, hasDifference = false } = {}) {
   const mode = chooseMode(view, width);
   const plugins = mode === 'scores' && view.scores ? listColumns(view.scores) : [];
   const fitting = view.is_grouped ? MIN_ROW : (height - AROUND_ROWS) / view.nodes.length;
   const rowHeight = mode === 'compact' ? MAX_ROW : clamp(MIN_ROW, fitting || 0, MAX_ROW);
   const columns = Object.entries(computeWidths(view, mode, plugins, width)).map(([key, px]) => ({ key, width: Math.floor(px) }));
-  return { mode, columns, plugins, lines: listLines(view, mode, rowHeight, hasAllScores) };
+  return { mode, columns, plugins, lines: listLines(view, mode, rowHeight, { hasAllScores, hasDifference }) };
 }
 
 /** @param {Layout} layout @param {number} height */
-export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => line.height)) - REDUCE_ROW + AROUND_ROWS <= height;
+export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => (line.kind === 'difference' ? 0 : line.height))) - REDUCE_ROW + AROUND_ROWS <= height;
 
 /** @param {RowsView} view @param {number} width @returns {Mode} */
 function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
@@ -93,8 +93,8 @@ function divideNoFit(view, width) {
   return { filter: half, victims: half, ...fixed };
 }
 
-/** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {boolean} hasAllScores */
-function listLines({ nodes, groups, question, scores, is_grouped: isGrouped, is_pod_page: isPodPage }, mode, rowHeight, hasAllScores) {
+/** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {{hasAllScores: boolean, hasDifference: boolean}} options */
+function listLines({ nodes, groups, question, scores, is_grouped: isGrouped, is_pod_page: isPodPage }, mode, rowHeight, { hasAllScores, hasDifference }) {
   /** @type {Line[]} */ const lines = [];
   let top = 0;
   const add = (/** @type {Content} */ content, /** @type {number} */ height) => {
@@ -111,6 +111,7 @@ function listLines({ nodes, groups, question, scores, is_grouped: isGrouped, is_
     for (const node of group.nodes) add({ kind: 'node', node }, rowHeight);
     if (group.nodes.length < group.count) add({ kind: 'more', group }, REDUCE_ROW);
   }
+  if (mode === 'scores' && hasDifference) add({ kind: 'difference' }, REDUCE_ROW);
   if (question) add({ kind: 'no-node' }, MIN_ROW);
   return lines;
 }

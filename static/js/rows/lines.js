@@ -6,6 +6,7 @@ import { count, plural } from '../format.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText } from './cells.js';
 import { LAST, getAfterFilter, getWidth, hasColumn, span } from './columns.js';
+import { buildDifferenceCells } from './difference.js';
 import { buildForecastCells } from './forecast.js';
 import { toRem } from './layout.js';
 import { buildPodBar } from './pod-bar.js';
@@ -40,6 +41,7 @@ export function buildLine(scene, line) {
     const about = scores?.algorithms.some((column) => column.normalizes) && `one task per ${scores.is_classic ? 'priority' : 'plugin'} →`;
     return h('div', props, buildCell(span(layout, 'name', 'map'), h('small', { class: 'push' }, about)), scores && buildReduceCells(scene, scores));
   }
+  if (line.kind === 'difference') return h('div', props, buildDifferenceCells(scene));
   const { group } = line;
   if (line.kind === 'group') return h('div', { ...props, 'data-verdict': group.state }, buildGroupCells(scene, group));
   if (line.kind === 'heatmap') {

@@ -35,8 +35,9 @@ export function overlayPreview(view, preview, isRanked) {
   const { names } = preview.rows;
   const known = new Map(listNodes(view).map((node) => [node.name, node]));
   const nodes = isRanked ? listLeading(preview, view.nodes.length).map((name) => known.get(name) ?? createPlaceholder(name, names.indexOf(name))) : view.nodes;
-  const listed = listNodes({ ...view, nodes }).map(({ name }) => names.indexOf(name)).filter((row) => row >= 0);
-  return { ...view, nodes, scores: applyPreview(view.scores, preview, [...new Set([...preview.order.slice(0, 2), ...listed])]) };
+  const listed = [...listNodes({ ...view, nodes }).map(({ name }) => name), ...view.scores.rows.names].map((name) => names.indexOf(name)).filter((row) => row >= 0);
+  const best = preview.order.slice(0, Math.max(2, preview.leaders.length));
+  return { ...view, nodes, scores: applyPreview(view.scores, preview, [...new Set([...best, ...listed])]) };
 }
 
 /** @param {string} name @param {number} place @returns {NodeRow} */

@@ -55,7 +55,7 @@ export function listColumns({ algorithms }) {
 
 /** @param {View} view */
 export function describeTasks({ tasks }) {
-  if (!tasks.length) return 'Dashed: no task is on record.';
+  if (!tasks.length) return '';
   const workers = new Set(tasks.map(({ worker }) => worker));
   const places = [workers.delete('core') && 'in process', workers.size && `on ${plural(workers.size, 'Celery worker')}`];
   return `${plural(tasks.length, 'task')} ran ${places.filter(Boolean).join(' and ')}.`;

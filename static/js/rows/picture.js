@@ -5,18 +5,20 @@ import { h, setProps } from '../dom.js';
 import { morph, morphInert } from '../morph.js';
 import { LAST, getLeft, hasColumn, place, sum } from './columns.js';
 import { GridCursor } from './cursor.js';
+import { findDecision } from './decision.js';
 import { buildHeadings, buildPhases, buildTitle } from './head.js';
 import { buildAllScoresFigure, buildRowsFigure } from './heatmap.js';
 import { computeLayout, fitsHeight, toRem } from './layout.js';
 import { buildLine } from './lines.js';
 import { buildOutcome, buildSummary } from './outcome.js';
-import { WINNER } from './parts.js';
+import { TOTALS, WINNER } from './parts.js';
 import { PlotLayer } from './plot-layer.js';
 
 /**
  * @typedef {object} Options
  * @property {(column: import('./types.js').Column) => Node} buildWeight
  * @property {boolean} isPassing whether the next view follows at once, so that Plotly is spared this one
+ * @property {boolean} [hidesAnswers] whether to leave it to the user to find the columns that decided
  * @property {string | null} [guess] the node that the user has guessed, or "" for no node
  * @property {(() => Parameters<typeof buildAllScoresFigure>[1]) | null} getAllScores
  */
@@ -61,11 +63,13 @@ export class RowsPicture {
   }
 
   /** @param {import('./types.js').RowsView} view @param {Set<string>} parts @param {Options} options */
-  draw(view, parts, { buildWeight, isPassing, getAllScores, guess = null }) {
-    const layout = computeLayout(view, this.room, { hasAllScores: Boolean(getAllScores) });
+  draw(view, parts, { buildWeight, isPassing, getAllScores, hidesAnswers, guess = null }) {
+    const winner = view.scores?.leaders ? '' : view.attempt?.winner ?? '';
+    const decision = view.scores ? findDecision(view.scores, parts.has(TOTALS) && !hidesAnswers, winner) : { tones: {}, contenders: [], differences: null };
+    const layout = computeLayout(view, this.room, { hasAllScores: Boolean(getAllScores), hasDifference: Boolean(decision.differences) });
     this.mayScroll = !fitsHeight(layout, this.room.height);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
-    const scene = { view, layout, parts, guess, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
+    const scene = { view, layout, parts, decision, guess, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
     const focusedRow = this.body.querySelector(':scope > :focus-within');
     const focusedNode = focusedRow?.dataset.node;
     // Plotly goes first: it measures the page, which is cheap only before the rows change.

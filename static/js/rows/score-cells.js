@@ -11,14 +11,12 @@ import { TOTALS, WINNER, getListKey, getRangeKey, getReduceKey, getTaskKey } fro
 /** @typedef {import('./types.js').Column} Column */
 /** @typedef {import('./types.js').NodeRow} NodeRow */
 
-export const SHADES = 20;
 const WIDE_TOTAL = 10_000; // leaves no room for a word beside it
-const LIGHT_FROM = 9; // the first shade that takes dark text
 
 /** @param {Column} column */
 export const hasTask = (column) => column.normalizes || column.whole_list;
-/** @param {number} score @param {number} most */
-export const computeShade = (score, most) => Math.round((Math.min(most, Math.max(0, score)) * SHADES) / most);
+/** A score's place on its ramp, from 0 to 100. @param {number} score @param {number} most */
+export const computeShade = (score, most) => Math.round((Math.min(most, Math.max(0, score)) * 100) / most);
 /** @param {Scores} scores @param {NodeRow} node */
 const findRange = ({ ranges }, { place = -1 }) => ranges.findIndex(({ first, last }) => first <= place && place < last);
 
@@ -38,25 +36,26 @@ export function readScore(scores, parts, node, column) {
 /** @param {Scene} scene @param {Scores} scores @param {NodeRow} node */
 export function buildScoreCells(scene, scores, node) {
   const { view, parts, layout: { plugins } } = scene;
-  const cells = [...plugins.map((column) => buildScore(scores, parts, node, column)), buildTotal(scene, scores, node)];
+  const cells = [...plugins.map((column) => buildScore(scene, scores, node, column)), buildTotal(scene, scores, node)];
   if (view.is_pod_page) return cells;
   const index = findRange(scores, node);
   const hasMap = index >= 0 && plugins.some((column) => !column.whole_list);
-  const task = hasMap && buildTask(scores, parts, getRangeKey(scores.ranges[index]), `map ${index}`);
+  const task = hasMap && buildTask(scores, parts, getRangeKey(scores.ranges[index]), 'map');
   return [buildCell({ class: 'rows-map' }, task), ...cells];
 }
 
-/** @param {Scores} scores @param {Set<string>} parts @param {NodeRow} node @param {Column} column */
-function buildScore(scores, parts, node, column) {
+/** @param {Scene} scene @param {Scores} scores @param {NodeRow} node @param {Column} column */
+function buildScore({ parts, decision }, scores, node, column) {
   const { raw, score, failure } = readScore(scores, parts, node, column);
-  const shade = score === null ? null : computeShade(score, scores.max_score);
-  const look = shade === null ? '' : ` h${String(shade).padStart(2, '0')} ${shade < LIGHT_FROM ? 'rows-dark' : 'rows-light'}`;
+  const tone = decision.tones[column.name];
+  const isCompared = tone === 'decides' && decision.contenders.includes(node.name);
+  const look = score === null ? {} : { 'data-tone': tone, 'data-compared': isCompared, style: `--shade: ${computeShade(score, scores.max_score)}%;` };
   const words = [column.normalizes && raw !== null && `raw ${raw}`, score !== null && `${column.normalizes ? 'reduced ' : ''}${score}`, failure && `failed: ${failure}`].filter(Boolean);
   const label = `${node.name}, ${column.name}: ${words.join(', ') || 'no score yet'}`;
   return buildCell(
     { class: 'rows-cell', 'data-framed': hasTask(column), 'data-plugin': column.name, 'data-action': words.length > 0 && 'score', 'aria-label': label, title: failure || null },
     column.normalizes && h('span', { class: 'rows-raw' }, raw),
-    h('span', { class: `rows-score${look}`, 'data-failed': Boolean(failure) }, failure ? '✕' : score),
+    h('span', { class: 'rows-score', ...look, 'data-failed': Boolean(failure) }, failure ? '✕' : score),
   );
 }
 
@@ -76,16 +75,15 @@ export function buildTotal({ parts, chosen }, { rows, leaders, tie_break: tieBre
 }
 
 /** @param {Scores} scores @param {Set<string>} parts @param {string} key @param {string} text */
-function buildTask({ tasks }, parts, key, text) {
+function buildTask({ tasks, execution }, parts, key, text) {
   const task = tasks.find((recorded) => getTaskKey(recorded) === key);
   const state = parts.has(key) ? (task ? 'done' : 'planned') : 'waiting';
   const where = task && `${task.worker === 'core' ? 'In process' : `Worker ${task.worker}`}, ${milliseconds(task.ms)}`;
-  return h('span', { class: 'rows-task', 'data-state': state, title: state === 'done' && where }, text);
+  return h('span', { class: 'rows-task', 'data-state': state, title: state !== 'waiting' && (where ?? execution) }, text);
 }
 
 /** The cells below the score columns. @param {Scene} scene @param {Scores} scores */
 export function buildReduceCells({ parts, layout }, scores) {
-  const reducing = layout.plugins.filter((column) => column.normalizes);
   const plain = layout.plugins.filter((column) => !hasTask(column));
   const final = h('span', {}, plain.length > 2 ? 'no reduce: the raw score is final' : 'no reduce');
   return layout.plugins.map((column) => {
@@ -93,7 +91,7 @@ export function buildReduceCells({ parts, layout }, scores) {
     return buildCell(
       { class: 'rows-reduce', 'data-framed': true, ...span(layout, getScoreKey(column)) },
       column.whole_list && buildTask(scores, parts, getListKey(column), scores.has_functions ? 'function' : 'map all'),
-      column.normalizes && buildTask(scores, parts, getReduceKey(column), `reduce ${reducing.indexOf(column)}`),
+      column.normalizes && buildTask(scores, parts, getReduceKey(column), 'reduce'),
     );
   });
 }

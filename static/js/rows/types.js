@@ -17,13 +17,15 @@
  * @typedef {{title: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
  *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, differing_nodes?: number, is_pod_page?: boolean,
  *   changes?: {subject: string, text: string}[]}} RowsView
- * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, chosen: string, guess?: string | null}} Scene
+ * @typedef {{tones: Record<string, string>, contenders: string[], differences: number[] | null}} Decision
+ *   each column's tone ('decides', 'quiet', 'varies' or 'equal'), the nodes that were compared, and the lead of the first in each column
+ * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, decision: Decision, chosen: string, guess?: string | null}} Scene
  *   what is drawn: `parts` are those of the scores that have appeared, `chosen` is the node to outline, and `guess` the user's
  */
 
 /**
  * The result of layout.js.
- * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'} | {kind: 'no-node'}
+ * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'} | {kind: 'difference'} | {kind: 'no-node'}
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
  * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'forecast'} Mode

@@ -1,0 +1,37 @@
+// @ts-check
+// Which score columns decided a cycle, and by how much. Pure.
+// Besides the listed nodes, the scores' rows include any that shows a column to vary: see dashboard/rows/samples.py.
+import { sum } from './columns.js';
+import { listColumns } from './parts.js';
+
+/** @typedef {import('./types.js').Scores} Scores */
+/** @typedef {import('./types.js').Decision} Decision */
+
+/** @param {(number | null)[]} values */
+const varies = (values) => values.some((value) => value !== values[0]);
+
+/** The rows of all nodes that tie for the best total, or else of the best two. @param {number[]} totals */
+function listContenders(totals) {
+  const order = totals.map((_, row) => row).sort((a, b) => totals[b] - totals[a]);
+  const tied = order.filter((row) => totals[row] === totals[order[0]]);
+  return tied.length > 1 ? tied : order.slice(0, 2);
+}
+
+/** @param {Scores} scores @param {boolean} isShown whether the totals may be told @param {string} winner @returns {Decision} */
+export function findDecision(scores, isShown, winner) {
+  const { names, raw, normalized, totals } = scores.rows;
+  const columns = listColumns(scores).map((column) => ({ ...column, values: normalized[column.at] ?? (column.normalizes ? null : raw[column.at]) ?? [] }));
+  const rows = isShown && totals ? listContenders(totals) : [];
+  const contenders = rows.map((row) => names[row]);
+  const margin = totals && rows.length > 1 ? totals[rows[0]] - totals[rows[1]] : 0;
+  const isBestChosen = !winner || totals?.[names.indexOf(winner)] === totals?.[rows[0]]; // a real scheduler's choice may rank anywhere
+  const deciding = columns.filter(({ values, weight }) => isBestChosen && weight && varies(rows.map((row) => values[row])));
+  const tones = Object.fromEntries(columns.map((column) => {
+    if (!varies(column.values)) return [column.name, 'equal'];
+    if (!deciding.length) return [column.name, 'varies'];
+    return [column.name, deciding.includes(column) ? 'decides' : 'quiet'];
+  }));
+  if (!deciding.length) return { tones, contenders: [], differences: null };
+  const differences = columns.map(({ values, weight }) => (values[rows[0]] - values[rows[1]]) * weight);
+  return { tones, contenders, differences: margin && sum(differences) === margin ? differences : null };
+}

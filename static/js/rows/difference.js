@@ -1,0 +1,23 @@
+// @ts-check
+// The line below the scores: by how much the best node leads the next in each column, and in all.
+import { h } from '../dom.js';
+import { count } from '../format.js';
+import { buildCell } from './cells.js';
+import { getScoreKey, hasColumn, span, sum } from './columns.js';
+
+/** @param {number} points */
+const formatSigned = (points) => (points ? `${points > 0 ? '+' : '−'}${count(Math.abs(points))}` : '0');
+
+/** @param {import('./types.js').Scene} scene */
+export function buildDifferenceCells({ view, layout, decision: { contenders, differences } }) {
+  if (!differences) return [];
+  const shorten = (/** @type {string} */ name) => view.nodes.find((node) => node.name === name)?.short ?? name;
+  const [best, next] = contenders.map((name) => h('span', { class: 'mono', title: name }, shorten(name)));
+  const label = buildCell({ role: 'rowheader', ...span(layout, 'name', hasColumn(layout, 'map') ? 'map' : 'filter') }, h('span', { class: 'push clip' }, best, ' − ', next, ', weighted'));
+  const cells = layout.plugins.map((column, at) => {
+    const text = formatSigned(differences[at]);
+    const props = { class: 'rows-lead', 'data-zero': !differences[at], 'data-reduced': column.normalizes, 'aria-label': `${column.name}, difference: ${text}` };
+    return buildCell({ ...props, ...span(layout, getScoreKey(column)) }, text);
+  });
+  return [label, ...cells, buildCell({ class: 'rows-margin' }, `= ${formatSigned(sum(differences))}`)];
+}
