@@ -32,6 +32,8 @@ READ_ROWS = """(host) => {
     weights: Object.fromEntries(read(host, '[data-weight]').map((field) => [field.dataset.weight, +field.value])),
   };
 }"""
+READ_DIFFERENCE = """(host) => [...host.querySelectorAll('.rows-lead, .rows-margin')]
+  .map((cell) => Number(cell.textContent.replace('−', '-').replace(/[=,]/g, '')))"""
 FIND_SCROLLING = """() => [...document.querySelectorAll('html, .rows-scroll, .rows-plugin, #queues, #queues *')]
   .filter((part) => part.matches('html, .rows-plugin') || getComputedStyle(part).overflowY === 'auto')
   .filter((part) => part.scrollHeight > part.clientHeight + 1 || part.scrollWidth > part.clientWidth + 1)
@@ -78,14 +80,19 @@ def test_every_number_equals_its_explanation_and_every_step_fits(visit, writer, 
     cluster = elsewhere(DEMOS[name])
     page = open_board(visit, name)
     rows, checked = page.locator("node-rows"), []
-    last_name = page.locator(".rows-name").last
-    top = last_name.bounding_box()["y"]
+    last_bar = page.locator(".rows-bar").last
+    place = last_bar.bounding_box()
     for step in range(1, 41):
         press_and_wait(page, "s")
         assert page.evaluate(FIND_SCROLLING) == [], step
-        assert (rows.evaluate(FIND_OVERFULL_LINES), last_name.bounding_box()["y"]) == ([], top), step
+        assert (rows.evaluate(FIND_OVERFULL_LINES), last_bar.bounding_box()) == ([], place), step
         if number := rows.get_attribute("data-cycle"):
-            assert rows.evaluate(READ_ROWS) == elsewhere(explain_cycle, cluster, int(number)), number
+            explained = elsewhere(explain_cycle, cluster, int(number))
+            assert rows.evaluate(READ_ROWS) == explained, number
+            totals = sorted(node["total"] for node in explained["nodes"].values() if node["scores"])
+            margin = totals[-1] - totals[-2] if totals else 0
+            line = rows.evaluate(READ_DIFFERENCE)
+            assert (sum(line[:-1]), line[-1:]) == (margin, [margin] if margin else []), number
             checked.append(int(number))
         if len(checked) == cycles:
             break
@@ -99,15 +106,16 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
     page.get_by_role("switch", name="By phase").check()
     rows, last_bar = page.locator("node-rows"), page.locator("[data-node=node-c2] .pod-bar")
     parts = (".rows-verdict", ".rows-score:not(:empty)", ".rows-total > b", CHOSEN, "[data-state=placed]")
+    parts += ("[data-compared]",)
     place, texts = None, {}
     for phase, counts in {
-        "Pop": [0, 0, 0, 0, 0],
-        "Filter": [8, 0, 0, 0, 0],
-        "Map": [8, 40, 0, 0, 0],
-        "Reduce": [8, 64, 0, 0, 0],
-        "Sum": [8, 64, 8, 0, 0],
-        "Select": [8, 64, 8, 1, 0],
-        "Bind": [8, 64, 8, 1, 2],
+        "Pop": [0, 0, 0, 0, 0, 0],
+        "Filter": [8, 0, 0, 0, 0, 0],
+        "Map": [8, 40, 0, 0, 0, 0],
+        "Reduce": [8, 64, 0, 0, 0, 0],
+        "Sum": [8, 64, 8, 0, 0, 12],
+        "Select": [8, 64, 8, 1, 0, 12],
+        "Bind": [8, 64, 8, 1, 2, 12],
     }.items():
         press_and_wait(page, "s")
         expect(rows).to_have_attribute("data-phase", phase)
@@ -118,7 +126,7 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
         press_and_wait(page, *keys)
         expect(rows).to_have_text(texts[phase], use_inner_text=True)
 
-    tasks = [*(f"map {index}" for index in (0, 3, 6, 1, 4, 7, 2, 5)), "reduce 0", "reduce 1", "reduce 2", "function"]
+    tasks = ["map"] * 8 + ["reduce"] * 3 + ["function"]
     expect(page.locator(".rows-task[title^='Worker w']")).to_have_text(tasks)
     draws = ["first with the top total leads", "rand.Intn(2) = 0 takes the lead", "rand.Intn(3) = 2 node-b1 stays"]
     expect(page.locator(".rows-card > :nth-child(2)")).to_have_text(draws)
@@ -171,6 +179,7 @@ def test_the_keyboard_reaches_every_cell_and_the_actions_of_a_node_and_a_pod(vis
     for key in ("Escape", "ArrowRight", "Enter"):
         page.keyboard.press(key)
     expect(menu).to_contain_text("default/")
+    expect(row.locator("[data-pod]:not([data-state])").first).to_have_css("outline-style", "solid")
     page.keyboard.press("Escape")
     pod = page.locator(".rows-bar [data-pod='default/web-0']")
     pod.first.click()

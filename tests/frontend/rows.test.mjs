@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findSharedRejection } from '../../static/js/rows/agreement.js';
 import { LAST, getWidth, span } from '../../static/js/rows/columns.js';
+import { findDecision } from '../../static/js/rows/decision.js';
 import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
 import { computeLayout } from '../../static/js/rows/layout.js';
 import { describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
@@ -32,7 +33,7 @@ test('only tasks that workers ran are called Celery tasks', () => {
   assert.equal(describeTasks(VIEW), '4 tasks ran on 1 Celery worker.');
   assert.equal(describeTasks({ tasks: [buildTask('map', 'node 1', 1, 'core')] }), '1 task ran in process.');
   assert.equal(describeTasks({ tasks: [...VIEW.tasks, buildTask('map', 'node 3', 1, 'core')] }), '5 tasks ran in process and on 1 Celery worker.');
-  assert.equal(describeTasks({ tasks: [] }), 'Dashed: no task is on record.');
+  assert.equal(describeTasks({ tasks: [] }), '');
 });
 
 test('the tie-break says what its cards leave out', () => {
@@ -70,14 +71,33 @@ test('a heading speaks for the cells only if every node has a row and all agree'
   assert.deepEqual(views.map(findSharedRejection), ['cordoned', '', '', '']);
 });
 
-test('the heatmap leaves out rejected nodes and unfinished tasks', () => {
-  const readShades = (parts) => {
-    const { data: [{ y, z }] } = buildRowsFigure({ view: ROWS, layout: computeLayout(ROWS, ROOM), parts: new Set(parts) }, { token: String, heat: [] });
+test('the heatmap leaves out rejected nodes, unfinished tasks and equal columns, and has a ramp for each tone', () => {
+  const readShades = (parts, tones) => {
+    const { data: [{ y, z }] } = buildRowsFigure({ view: ROWS, layout: computeLayout(ROWS, ROOM), parts: new Set(parts), decision: { tones } }, { token: String });
     assert.deepEqual(y, [0, 36, 72, 108]);
     return z.map((row) => row.filter((shade) => shade !== null));
   };
-  assert.deepEqual(readShades(['map node 2']), [[], [], [-1, 2]]);
-  assert.deepEqual(readShades(listParts(VIEW)), [[-1, 20, 10, 4], [], [-1, 0, 2, 4]]);
+  assert.deepEqual(readShades(['map node 2'], { B: 'varies' }), [[], [], [210]]);
+  assert.deepEqual(readShades(listParts(VIEW), { A: 'decides', B: 'quiet', C: 'equal' }), [[300, 50], [], [200, 10]]);
+});
+
+/** Score the nodes a, b and so on in the columns A (weight 2), B and C. */
+function decide(normalized, { isShown = true, winner = '' } = {}) {
+  const totals = normalized[0].map((score, row) => 2 * score + normalized[1][row] + normalized[2][row]);
+  const { tones, contenders, differences } = findDecision({ ...VIEW, rows: { names: [...'abcd'], raw: normalized, normalized, totals } }, isShown, winner);
+  return [Object.values(tones).join(' '), contenders.join(''), differences];
+}
+
+test('the columns in which the best two or all tied nodes differ have decided', () => {
+  assert.deepEqual(decide([[5, 9, 0], [7, 2, 0], [3, 3, 0]]), ['decides decides quiet', 'ba', [8, -5, 0]]);
+  assert.deepEqual(decide([[5, 5, 4, 0], [1, 1, 3, 0], [3, 3, 3, 3]]), ['decides decides equal', 'abc', null]);
+});
+
+test('no column has decided before the totals, among identical nodes, or against a real scheduler', () => {
+  const undecided = ['varies varies equal', '', null];
+  assert.deepEqual(decide([[5, 9], [7, 2], [3, 3]], { isShown: false }), undecided);
+  assert.deepEqual(decide([[5, 9], [7, 2], [3, 3]], { winner: 'a' }), undecided);
+  assert.deepEqual(decide([[5, 5, 0], [7, 7, 0], [3, 3, 3]]), undecided);
 });
 
 test('a replay adds one part at a time, and takes parts away at once', () => {

@@ -50,5 +50,8 @@ def _cut_pieces(info: NodeInfo, bar: PodBar, resources: list[str]) -> Iterable[t
         requests = [
             (shorten_key(name), format_compared(name, get_request(pods[pod["key"]], name))[0]) for name in resources
         ]
-        yield pod["key"], _Piece(round(start * scale, 2), round(amount * scale, 2), pod["colour"], requests, pod["owner"])
+        yield (
+            pod["key"],
+            _Piece(round(start * scale, 2), round(amount * scale, 2), pod["colour"], requests, pod["owner"]),
+        )
         start += amount

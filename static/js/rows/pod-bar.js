@@ -17,7 +17,8 @@ import './siblings.js';
  * @property {boolean} [showsPriority]
  */
 
-const LETTER = 6;
+const LETTER = 5.5;
+const BOLD = 1.2; // how much wider it is
 const LEAST_TRACK = 24; // px
 /** @type {Record<string, string>} */
 const STATES = { terminating: 'Terminating', nominated: 'nominated', candidate: 'could be preempted', victim: 'preempted', deleted: 'deleted' };
@@ -61,7 +62,7 @@ function buildTrack(bar, resource, options) {
     const lacking = allocatable[resource] ? (asked - free) / whole : (asked * options.width) / (scale[resource] || asked) / width;
     if (asked > free && overflow) pieces.push(h('i', { 'data-state': 'lacking', style: `width:${100 * Math.min(lacking, (beside + overflow) / width)}%` }));
     const isUnnamed = isPlaced && !resource && !pieces.at(-1)?.hasChildNodes();
-    if (isUnnamed) pieces.push(h('b', {}, buildLabel(incoming, beside - LETTER, options)));
+    if (isUnnamed) pieces.push(h('b', {}, buildLabel(incoming, (beside - LETTER) / BOLD, options)));
   }
   // A pod that requests neither resource has no size, and is a dot in the free space.
   const dots = resource ? [] : pods.filter(isSizeless).map((pod) => buildPiece(pod, 0, pod.state));
@@ -72,7 +73,7 @@ function buildTrack(bar, resource, options) {
 
 /** The longest of the pod's name, its owner's and its first word that fits. @param {BarPod} pod @param {number} width @param {Options} options */
 function buildLabel({ key, owner, priority, state }, width, { showsPriority }) {
-  const fits = (/** @type {string} */ text) => text.length * LETTER + 6 <= width;
+  const fits = (/** @type {string} */ text) => text.length * LETTER + 2 <= width;
   const name = splitKey(key)[1];
   const label = [name, splitKey(owner)[1], name.split('-')[0]].find(fits);
   if (!label) return null;

@@ -122,6 +122,13 @@ def test_bars_share_a_scale_that_a_huge_node_does_not_set():
         assert [row["bar"]["oversize"] for row in view["nodes"] if "oversize" in row["bar"]] == ["96 cpu"]
 
 
+def test_the_scores_of_a_large_cluster_include_a_node_that_shows_a_column_to_vary():
+    nodes = [a_node(f"node-{number:02}") for number in range(30)]
+    scores = load_rows(step_once(*nodes, a_node("small", cpu="1"), a_pod("new")))["scores"]
+    assert len(scores["rows"]["names"]) < 10
+    assert "small" in scores["rows"]["names"]
+
+
 def test_nodes_without_a_device_do_not_lower_its_scale():
     assert compute_scale([[0, 0, 0, 4, 8], [0, 0], []]) == [8, 0, 0]
 
