@@ -8,5 +8,5 @@ const spanOf = (tasks) => Math.max(0, ...tasks.map((task) => task.start_ms + tas
 export function timed({ tasks: given, phases }) {
   const last = phases.find(({ name }) => name === 'PostFilter')?.ms;
   const tasks = last && given.length ? [...given, { ...KIND, start_ms: spanOf(given), ms: last }] : given;
-  return { tasks: tasks.map((task) => ({ ...task, label: task.node ?? task.label })), span: spanOf(tasks), phases: phases.reduce((sum, { ms }) => sum + (ms ?? 0), 0) };
+  return { tasks: tasks.map((task) => (task.node ? { ...task, label: task.node } : task)), span: spanOf(tasks), phases: phases.reduce((sum, { ms }) => sum + (ms ?? 0), 0) };
 }

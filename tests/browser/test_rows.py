@@ -200,7 +200,7 @@ def test_a_pod_without_requests_is_a_dot_on_its_node(visit, writer):
 
 
 def test_a_large_cluster_opens_its_groups_and_finds_a_node(visit, writer):
-    cluster = elsewhere(lambda: a_cluster(130, 1, 0, "demo", more=[a_node("a-small", cpu="10m", zone="other")]))
+    cluster = elsewhere(lambda: a_cluster(130, 1, 3, "demo", more=[a_node("a-small", cpu="10m", zone="other")]))
     elsewhere(services.take_step, cluster.pk)
     page = open_board(visit, "demo")
     names, groups = page.locator(".rows-name"), page.locator("[data-group]")

@@ -66,7 +66,8 @@ export class RowsPicture {
   draw(view, parts, { buildWeight, isPassing, getAllScores, hidesAnswers, guess = null }) {
     const winner = view.scores?.leaders ? '' : view.attempt?.winner ?? '';
     const decision = view.scores ? findDecision(view.scores, parts.has(TOTALS) && !hidesAnswers, winner) : { tones: {}, contenders: [], differences: null };
-    const layout = computeLayout(view, this.room, { hasAllScores: Boolean(getAllScores), hasDifference: Boolean(decision.differences) });
+    const hasAllScores = Boolean(getAllScores) && Object.values(decision.tones).some((tone) => tone !== 'equal');
+    const layout = computeLayout(view, this.room, { hasAllScores, hasDifference: Boolean(decision.differences) });
     this.mayScroll = !fitsHeight(layout, this.room.height);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
     const scene = { view, layout, parts, decision, guess, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
