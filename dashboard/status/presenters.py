@@ -272,7 +272,9 @@ def _write_ending(
         return
     line.sentence = join_sentences(lead, problem, purpose.text)
     if not troubles:
-        line.note = f"Last step: {line.details['Last step']}" if ends_with_cycle else end.standing
+        is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
+        standing = "" if is_in_heading else end.standing
+        line.note = f"Last step: {line.details['Last step']}" if ends_with_cycle else standing
     elif end.cause and line.why_url == get_object_url(cluster, end.pending[0]):
         line.note = end.cause
     elif end.timer_name:

@@ -33,7 +33,7 @@ class RunEnd(NamedTuple):
     `stranded` pods are bound to a node that is down or missing. `short` workloads lack ready pods, `unready` ones have
     placed pods that are not Ready, `outdated` ones have old pods, and `evicted` ones lose pods over and over.
     `refused` objects were not created. `cause` is why the only Pending pod is. The clock can still skip `timer_us` to
-    the timer `timer_name`.
+    the timer `timer_name`. `standing` tells of the workload that `changed` last.
     """
 
     standing: str
@@ -50,6 +50,7 @@ class RunEnd(NamedTuple):
     drains: str = ""
     cause: str = ""
     is_out_of_time: bool = False
+    changed: ObjectKey | None = None
 
     @property
     def text(self) -> str:
@@ -70,6 +71,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     with reading_lives(cluster, state.seq) as lives:
         seq = min(state.seq, lives.seq)
         outcome, outdated = describe_outcome(lives, seq, summaries), list_unfinished_rollouts(lives, seq)
+        changed = lives.last_changed.get(seq)
     due_us = state.next_timer_us
     end = RunEnd(
         describe_end(state, failures),
@@ -86,6 +88,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         drains=describe_blocked_drains(state),
         cause=_describe_cause(state, pending[0]) if len(pending) == 1 else "",
         is_out_of_time=ending.is_out_of_time,
+        changed=changed.owner if changed else None,
     )
     if end.is_out_of_time:
         return end

@@ -72,13 +72,10 @@ def test_a_link_that_hides_hands_the_focus_on(visit, site, writer):
     expect(page.locator("#action-toggle")).to_be_focused()
 
 
-def test_the_adaptive_strategy_locks_the_subsets_empty_replicas(visit, cluster):
+def test_typing_a_subsets_replicas_clears_the_bounds_and_selects_fixed(visit, cluster):
     page = visit().log_in().open(f"/admin/scheduler/uniteddeployment/add/?cluster={cluster.name}")
-    replicas = row(page, "subsets", 0, "replicas")
-    replicas.fill("1")
     page.get_by_label("Strategy:").select_option("Adaptive")
-    replicas.fill("")
-    page.get_by_label("Strategy:").focus()
-    expect(replicas).to_be_disabled()
-    page.get_by_label("Strategy:").select_option("Fixed")
-    expect(replicas).to_be_editable()
+    row(page, "subsets", 0, "minReplicas").fill("0")
+    row(page, "subsets", 0, "replicas").fill("50%")
+    expect(page.get_by_label("Strategy:")).to_have_value("Fixed")
+    expect(row(page, "subsets", 0, "minReplicas")).to_have_value("")

@@ -52,16 +52,19 @@ class Painter:
         return Lane(key.partition("/")[2], key, note=note, bars=bars)
 
     def draw_groups(self, name: str, groups: Iterable[Group]) -> Lane:
-        """Draw all pods of these groups. Placed pods are old or new if a group has had old ones."""
+        """Draw all pods of these groups. Placed pods are old or new if any group has had old ones."""
         counts: _Counts = {}
+        sampled = []
         for group in groups:
             samples = [*group.census.sample(self._seqs).items()]
             samples += [(key, np.full(len(self._seqs), number)) for key, number in (+group.resting).items()]
             old = {version for (_, version), _ in samples if group.is_old(version, self._end_seq)}
-            has_begun = self._seq >= group.version.find_change_seq(self._end_seq)
+            sampled.append((samples, old, self._seq >= group.version.find_change_seq(self._end_seq)))
+        is_rolling = any(old and has_begun for _, old, has_begun in sampled)
+        for samples, old, has_begun in sampled:
             for (place, version), numbers in samples:
                 shade = place
-                if place == BOUND and old and has_begun:
+                if place == BOUND and (has_begun if old else is_rolling):
                     shade = _OLD if version in old else _NEW
                 elif place == BOUND and old:  # a later rollout is drawn, but the note must not speak of it
                     shade = BOUND if version in old or numbers[-1] else _NEW

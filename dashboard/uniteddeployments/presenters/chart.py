@@ -10,7 +10,7 @@ from typing import Any
 
 from dashboard.common.formatting import format_clock
 from dashboard.uniteddeployments.presenters.history import Moment
-from dashboard.uniteddeployments.presenters.labels import shorten_names, subset_colour
+from dashboard.uniteddeployments.presenters.labels import assign_colours, shorten_names
 from dashboard.uniteddeployments.presenters.status import StatusSummary
 from dashboard.uniteddeployments.presenters.timers import Timer
 from scheduler.engine.clock import SECOND_US
@@ -104,12 +104,12 @@ def _build_lanes(
     until = {one.subset: one.at_us for one in coming if one.sign == "back"}
     ends = [*(one.at_us for one in found[1:]), last]
     spans = [(place(one.at_us), place(end), one.standing) for one, end in zip(found, ends, strict=True)]
-    index = {name: at for at, name in enumerate(names)}
+    index, colours = {name: at for at, name in enumerate(names)}, assign_colours(names)
     return [
         {
             "name": name,
             "short": short[index[name]],
-            "colour": subset_colour(index[name]),
+            "colour": colours[name],
             **_place_label(shape, at),
             **_build_lane(shape.base(at), name, spans, place(until.get(name, last)), max_replicas),
         }

@@ -2,7 +2,7 @@
 
 import msgspec
 
-from dashboard.uniteddeployments.presenters.labels import subset_colour
+from dashboard.uniteddeployments.presenters.labels import assign_colours
 from scheduler.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.objects.base import get_controller, namespace_of
@@ -13,8 +13,9 @@ def find_subset_styles(state: SimulationState) -> dict[str, int]:
     """Return the style of each subset's workload, by `namespace/name`."""
     by_subset = {}
     for stored in state.objects("UnitedDeployment"):
-        for index, subset in enumerate(united.decode(msgspec.to_builtins(stored)).subsets):
-            by_subset[namespace_of(stored), stored.name, subset.name] = subset_colour(index)
+        subsets = united.decode(msgspec.to_builtins(stored)).subsets
+        for name, colour in assign_colours(subset.name for subset in subsets).items():
+            by_subset[namespace_of(stored), stored.name, name] = colour
     if not by_subset:
         return {}
     styles = {}

@@ -1,12 +1,13 @@
 """Lay out the stacked columns above the replica slider: the allocation to subsets for a range of replica counts."""
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping
 from typing import Any
 
 import msgspec
 
-from dashboard.uniteddeployments.presenters.labels import format_counts, subset_colour
+from dashboard.uniteddeployments.presenters.labels import assign_colours, format_counts
+from dashboard.uniteddeployments.presenters.subsets import list_names
 from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import AllocationError
 from scheduler.engine.uniteddeployment.allocators import allocate
@@ -50,12 +51,13 @@ def build_curve(ud: UnitedDeployment, done: ReconcileResult, limit: int | None =
     step, unit = _round_step(limit / COLUMNS), (100 - 2 * LEFT) / limit
     width = min(0.6 * step * unit, LEFT)
     labelled = _round_step(max(step, limit * DIGIT * (len(str(limit)) + 1) / WIDTH))  # closer labels would touch
+    colours = assign_colours(list_names(ud, done))
     columns = [
         {
             "replicas": replicas,
             "x": f"{LEFT + replicas * unit - width / 2:.2f}%",
             "middle": f"{LEFT + replicas * unit:.2f}%",
-            "bars": _stack_bars(list((split or {}).values()), top),
+            "bars": _stack_bars(split or {}, colours, top),
             "told": "conflicting replica counts" if split is None else format_counts(split),
             "short": "" if split is None or len(split) > NUMBERS else " ".join(map(str, split.values())),
             "is_wrong": split is None,
@@ -67,11 +69,11 @@ def build_curve(ud: UnitedDeployment, done: ReconcileResult, limit: int | None =
     return {"height": HEIGHT, "bottom": BOTTOM, "column_width": f"{width:.2f}%", "columns": columns}
 
 
-def _stack_bars(numbers: Sequence[int], top: int) -> list[dict[str, Any]]:
+def _stack_bars(split: Mapping[str, int], colours: Mapping[str, int], top: int) -> list[dict[str, Any]]:
     """Return a column's stacked bars, one per subset, or a single bar if there are more than `APART` subsets."""
-    coloured = [(subset_colour(index), number) for index, number in enumerate(numbers)]
+    coloured = [(colours[name], number) for name, number in split.items()]
     bars, base, unit = [], 0, (BOTTOM - TOP) / top
-    for colour, number in coloured if len(numbers) <= APART else [("all", sum(numbers))]:
+    for colour, number in coloured if len(split) <= APART else [("all", sum(split.values()))]:
         if number > 0:
             base += number
             bars.append({"colour": colour, "y": f"{BOTTOM - base * unit:.1f}", "height": f"{number * unit:.1f}"})

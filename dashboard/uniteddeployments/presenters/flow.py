@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
-from dashboard.uniteddeployments.presenters.labels import shorten_names, subset_colour
+from dashboard.uniteddeployments.presenters.labels import assign_colours, shorten_names
 from scheduler.analysis.rollout import RolloutPreview
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node
@@ -145,11 +145,12 @@ def build_flow(
     for pod in pods:
         lane_pods.setdefault(lane_of[pod.subset], []).append(pod)
     labels = dict(enumerate(shorten_names(names))) | {OTHER_SUBSETS: count(len(names) - len(own), "other")}
+    colours = assign_colours(names)
     lanes = [
         {
             "name": "" if at == OTHER_SUBSETS else names[at],
             "text": labels[at],
-            "colour": "all" if at == OTHER_SUBSETS else subset_colour(at),
+            "colour": "all" if at == OTHER_SUBSETS else colours[names[at]],
             "count": totals[at],
             "nodes": _group_by_node(lane_pods.get(at, [])),
             "has_bars": at != OTHER_SUBSETS and len(_count_by_node(lane_pods.get(at, []))) <= NODES,
@@ -251,9 +252,9 @@ def _list_rows(names: Sequence[str], pods: Sequence[PodPlacement]) -> list[dict[
     groups: dict[tuple[int, str, str], Counter[str]] = {}
     for pod in pods:
         groups.setdefault((pod.subset, pod.zone, pod.node), Counter())[pod.state] += 1
-    flags = {pod.node: pod.node_state for pod in pods}
+    flags, colours = {pod.node: pod.node_state for pod in pods}, assign_colours(names)
     return [
-        {"subset": names[subset], "colour": subset_colour(subset), "zone": zone, "node": node}
+        {"subset": names[subset], "colour": colours[names[subset]], "zone": zone, "node": node}
         | {"count": states.total(), "description": _describe_pods(states), "flag": flags[node]}
         for (subset, zone, node), states in sorted(groups.items())
     ]

@@ -1,8 +1,11 @@
 """Shorten subset names, assign their colours, and group similar subsets for display."""
 
 from collections.abc import Hashable, Iterable, Mapping, Sequence
+from itertools import product
 from typing import Any, TypeVar
+from zlib import crc32
 
+from dashboard.common.colours import COLOURS
 from dashboard.common.formatting import common_prefix_length
 from scheduler.engine.formatting import count, join_words
 
@@ -10,7 +13,8 @@ SINGLE, NAMED = 12, 3
 Thing = TypeVar("Thing")
 
 
-SUBSET_COLOURS = 16
+_HUES = (2, 1, 4, 6, 3, 7, 5)  # 8 is a grey, like the pods of other workloads
+_PALETTE = (*_HUES, *(COLOURS + hue for hue in _HUES))
 
 LETTERS, MAX_LISTED = 17, 12
 
@@ -37,9 +41,20 @@ def format_counts(numbers: Mapping[str, int]) -> str:
     return f"{text} and {count(more, 'more subset')}" if more > 0 else text
 
 
-def subset_colour(index: int) -> int:
-    """Return the colour number (1 to 16) for a subset's index. From 9 on, united.css draws it pale and outlined."""
-    return index % SUBSET_COLOURS + 1
+def assign_colours(names: Iterable[str]) -> dict[str, int]:
+    """Return each subset's colour number, from 1 to 15. From 9 on, united.css draws it pale and outlined.
+
+    A name has the same colour whatever its place, unless another name asks for that one too.
+    """
+    colours: dict[str, int] = {}
+    hashes = {name: crc32(name.encode()) for name in sorted(names)}
+    free = set(_PALETTE)
+    for pale, shift, name in product((0, COLOURS), range(len(_HUES)), hashes):
+        colour = pale + _HUES[(hashes[name] + shift) % len(_HUES)]
+        if name not in colours and colour in free:
+            free.remove(colour)
+            colours[name] = colour
+    return {name: colours.get(name) or _PALETTE[number % len(_PALETTE)] for name, number in hashes.items()}
 
 
 def group_by_key(things: Iterable[tuple[Hashable, Thing]]) -> list[list[Thing]]:

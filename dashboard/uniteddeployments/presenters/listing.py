@@ -6,7 +6,7 @@ import msgspec
 
 from dashboard.common.ages import render_age
 from dashboard.common.formatting import parse_timestamp
-from dashboard.uniteddeployments.presenters.labels import format_counts, subset_colour
+from dashboard.uniteddeployments.presenters.labels import assign_colours, format_counts
 from dashboard.uniteddeployments.presenters.subsets import count_pods
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.controllers.united_deployments import existing_subsets
@@ -77,18 +77,16 @@ def _describe_failure(simulation: Simulation, key: ObjectKey, held: dict[str, Ex
 def _build_legend(subsets: list[tuple[str, int]]) -> list[dict[str, Any]]:
     """Return legend entries for at most `NAMED` subsets in topology order, preferring those with ready pods."""
     chosen = sorted(range(len(subsets)), key=lambda index: (not subsets[index][1], index))[:NAMED]
-    return [
-        {"name": subsets[index][0], "number": subsets[index][1], "colour": subset_colour(index)}
-        for index in sorted(chosen)
-    ]
+    colours, named = assign_colours(dict(subsets)), (subsets[index] for index in sorted(chosen))
+    return [{"name": name, "number": number, "colour": colours[name]} for name, number in named]
 
 
 def _build_segments(subsets: list[tuple[str, int]], desired: int) -> list[dict[str, Any]]:
     whole = max(desired, sum(number for _, number in subsets), 1)
-    parts, x = [], 0.0
-    for index, (name, number) in enumerate(subsets):
+    parts, x, colours = [], 0.0, assign_colours(dict(subsets))
+    for name, number in subsets:
         if number:
             width = round(100 * number / whole, 2)
-            parts.append({"x": round(x, 2), "width": width, "colour": subset_colour(index), "told": f"{name} {number}"})
+            parts.append({"x": round(x, 2), "width": width, "colour": colours[name], "told": f"{name} {number}"})
             x += 100 * number / whole
     return parts

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby
 
-from dashboard.uniteddeployments.presenters.labels import format_names, subset_colour
+from dashboard.uniteddeployments.presenters.labels import assign_colours, format_names
 from dashboard.uniteddeployments.presenters.partitions import find_held_back
 from dashboard.uniteddeployments.presenters.subsets import list_names
 from scheduler.engine.formatting import count
@@ -54,7 +54,7 @@ class _Step:
 
 def build_strip(ud: UnitedDeployment, result: ReconcileResult) -> list[_Step]:
     """Return the steps of a reconcile. Those after a failed one are marked as skipped."""
-    colours = {name: subset_colour(index) for index, name in enumerate(list_names(ud, result))}
+    colours = assign_colours(list_names(ud, result))
     steps = [
         _summarize_read(result),
         _summarize_allocation(result, colours),

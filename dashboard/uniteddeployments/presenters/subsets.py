@@ -5,7 +5,7 @@ from typing import Any
 
 from dashboard.uniteddeployments.forms import DesiredSpec
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
-from dashboard.uniteddeployments.presenters.labels import format_counts, subset_colour
+from dashboard.uniteddeployments.presenters.labels import assign_colours, format_counts
 from dashboard.uniteddeployments.presenters.partitions import count_held_back
 from dashboard.uniteddeployments.presenters.status import shorten_revision
 from scheduler.analysis.rollout import RolloutPreview
@@ -52,19 +52,19 @@ def build_rows(
     steps = planned_steps([name for name in listed if name in opened], ud, done)
     planned_name = done.revisions.updated.name if done.revisions is not None else ""
     is_bounded = ud.adaptive or any(one.min_replicas is not None or one.max_replicas is not None for one in ud.subsets)
-    found = []
-    for index, name in enumerate(listed):
+    found, colours = [], assign_colours(listed)
+    for name in listed:
         held = done.existing.get(name)
         row = {
             "name": name,
-            "colour": subset_colour(index),
+            "colour": colours[name],
             "fields": {one: wish.fields.get(f"{one}.{name}") for one in ("replicas", "min", "max", "partition")},
             **_build_spec_cells(subsets.get(name)),
             "rule": _describe_rule(subsets.get(name), is_bounded=is_bounded),
             "workload": held.workload if held is not None else "",
             **count_pods(held, status.updated_revision or planned_name, departing.get(name, ())),
             **_build_revision_cells(held, planned_name),
-            "condition": known.get(name),
+            "condition": known.get(name) if ud.adaptive else None,  # Fixed ignores it, and never clears it
             "held_back": held_back.get(name, 0),
             "reason": why.get(name, ""),
             "fails": fails.get(name, ""),

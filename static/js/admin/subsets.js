@@ -1,21 +1,21 @@
 // @ts-check
-// Locks the subsets' replicas while the strategy is Adaptive, which forbids them.
+// A subset's replicas exclude min and max in every subset, and the strategy Adaptive. Typing them changes those fields.
 
-/** A filled cell stays open, so that it can be cleared. @param {HTMLFormElement} form */
-function lockReplicas(form) {
-  const isAdaptive = new FormData(form).get('strategy') === 'Adaptive';
-  for (const cell of form.querySelectorAll('input[name=subsets-replicas]')) {
-    if (!(cell instanceof HTMLInputElement)) continue;
-    const isLocked = isAdaptive && !cell.value && cell !== document.activeElement;
-    // A disabled input would not be sent, and the server pairs the columns by position.
-    Object.assign(cell, { readOnly: isLocked, ariaDisabled: String(isLocked), tabIndex: isLocked ? -1 : 0 });
-    cell.title = isLocked ? 'Adaptive takes min and max, not replicas' : '';
-  }
+const BOUNDS = 'input[name=subsets-minReplicas], input[name=subsets-maxReplicas]';
+
+/** @param {HTMLInputElement | HTMLSelectElement} field @param {string} value */
+function setValue(field, value) {
+  if (field.value === value) return;
+  field.value = value;
+  field.dispatchEvent(new Event('input', { bubbles: true }));
 }
 
 /** @param {HTMLFormElement} form */
 export function startSubsets(form) {
-  if (!form.querySelector('.field-subsets')) return;
-  lockReplicas(form);
-  for (const type of ['input', 'focusout']) form.addEventListener(type, () => lockReplicas(form));
+  form.addEventListener('input', ({ target }) => {
+    if (!(target instanceof HTMLInputElement) || target.name !== 'subsets-replicas' || !target.value.trim()) return;
+    for (const bound of form.querySelectorAll(BOUNDS)) if (bound instanceof HTMLInputElement) setValue(bound, '');
+    const strategy = form.elements.namedItem('strategy');
+    if (strategy instanceof HTMLSelectElement && strategy.value === 'Adaptive') setValue(strategy, 'Fixed');
+  });
 }

@@ -58,7 +58,7 @@ def test_the_bar_of_the_list_names_its_parts(browser):
     run(Cluster.objects.get(name="demo").pk, 30)
     answer = browser.get("/c/demo/uniteddeployments/")
     (row,) = answer.context["rows"]
-    assert [(one["name"], one["number"], one["colour"]) for one in row["named"]][:2] == [("a", 2, 1), ("b", 2, 2)]
+    assert [(one["name"], one["number"]) for one in row["named"]][:2] == [("a", 2), ("b", 2)]
     page = answer.content.decode()
     assert [one["colour"] for one in row["parts"]] == list(range(1, 10))  # the ninth is not the first again
     assert page.count("<title>h 2</title>") == 1  # of a part that the legend has no room for

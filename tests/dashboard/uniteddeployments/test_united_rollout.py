@@ -1,9 +1,14 @@
 """A rollout of a UnitedDeployment as its page tells it: held back by partitions, pod by pod, with their nodes."""
 
+from copy import deepcopy
+
 import pytest
 
 from scheduler import services
-from scheduler.models import Cluster, Pod
+from scheduler.engine.commands import UpdateObject
+from scheduler.models import Cluster, Pod, UnitedDeployment
+from scheduler.services.commit import execute
+from scheduler.services.imports import rollout_create
 from scheduler.services.steps import take_step
 from tests.dashboard.uniteddeployments.test_united import ADDRESS, made, rows
 from tests.dashboard.uniteddeployments.test_united_history import told
@@ -180,3 +185,50 @@ def test_the_overview_is_told_which_nodes_have_new_pods_and_which_only_old_ones(
     workload = browser.get(f"/c/{rolled.name}/changing.json").json()["workload"]
     assert (set(workload["new"]), set(workload["old"])) == (new, dict(images).keys() - new)
     assert browser.get(f"/c/{rolled.name}/changing.json?at=1").json() == {"workload": None}
+
+
+STOREFRONT = "/c/rollout/uniteddeployments/shop/storefront/"
+
+
+def change_and_run(cluster, change):
+    manifest = deepcopy(UnitedDeployment.objects.get().manifest)
+    change(manifest["spec"])
+    execute(cluster.pk, UpdateObject("UnitedDeployment", manifest))
+    while take_step(cluster.pk):
+        pass
+
+
+def give_half_to_the_first_subset(spec):
+    spec["topology"]["scheduleStrategy"] = {"type": "Fixed"}
+    for subset in spec["topology"]["subsets"]:
+        subset.pop("minReplicas", None)
+        subset.pop("maxReplicas", None)
+    spec["topology"]["subsets"][0]["replicas"] = "50%"
+
+
+def test_the_preview_names_the_nodes_that_run_chooses_while_old_pods_terminate(admin_client):
+    cluster = rollout_create()
+    change_and_run(cluster, lambda spec: spec.update(replicas=10))
+    change_and_run(cluster, give_half_to_the_first_subset)
+    old = set(Pod.objects.values_list("name", flat=True))
+    wish = {"image": "app:2", "partition.default-pool": "3", "partition.spot-pool": "2"}
+    preview = admin_client.get(STOREFRONT, wish).context["rehearsed"]
+    admin_client.post(STOREFRONT, wish)
+    while take_step(cluster.pk):
+        pass
+    nodes = [pod.manifest["spec"].get("nodeName", "") for pod in Pod.objects.exclude(name__in=old)]
+    assert sorted(pod.node for pod in preview.made) == sorted(nodes)
+
+
+def test_fixed_drops_the_label_unschedulable_and_a_removed_subset_changes_no_colour(admin_client):
+    cluster = rollout_create()
+    change_and_run(cluster, lambda spec: spec["topology"]["subsets"][0].update(maxReplicas=5))
+    before = rows(admin_client.get(STOREFRONT))
+    assert before["default-pool"]["condition"].status == "False"
+    change_and_run(cluster, give_half_to_the_first_subset)
+    assert rows(admin_client.get(STOREFRONT))["default-pool"]["condition"] is None
+    change_and_run(cluster, lambda spec: spec["topology"]["subsets"].pop(0))
+    colours = {name: row["colour"] for name, row in rows(admin_client.get(STOREFRONT)).items()}
+    assert colours == {name: before[name]["colour"] for name in ("spot-pool", "elastic-pool")}
+    line = admin_client.get("/c/rollout/status/wait/", {"page": "lanes", "next": STOREFRONT}).context["line"]
+    assert (line.state, line.note) == ("end", "")
