@@ -17,6 +17,14 @@ _MAX_STEPS = 1_000
 _MAX_NODE_STEPS = 100_000
 
 
+class TooLong(Invalid):
+    """Raised for more steps than a file holds. `limit` is the sentence on that, and a part may end at `last_seq`."""
+
+    def __init__(self, limit: str, first_seq: int, last_seq: int) -> None:
+        super().__init__(f"{limit} Save a part, such as from event {first_seq} to event {last_seq}.")
+        self.limit, self.last_seq = limit, last_seq
+
+
 class Extent(NamedTuple):
     """`cluster` is as it was at the end of the last of the `steps`, which follow the event `first_seq`.
 
@@ -49,10 +57,7 @@ def choose_extent(cluster: Cluster, first: int | None = None, last: int | None =
     if not steps:
         raise Invalid(_describe_absence(cluster, first, last))
     if len(steps) > limit:
-        raise Invalid(
-            f"A file holds at most {count(limit, 'step')} of this cluster. "
-            f"Save a part, such as from event {first_seq} to event {steps[limit - 1].seq}."
-        )
+        raise TooLong(f"A file holds at most {count(limit, 'step')} of this cluster.", first_seq, steps[limit - 1].seq)
     is_whole = first is None and first_seq not in (cluster.start_seqs or ())
     return Extent(ended, first_seq, steps, history.start.seq if is_whole else first_seq)
 

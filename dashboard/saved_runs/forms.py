@@ -12,17 +12,18 @@ from scheduler.models import Cluster
 
 
 class SaveRunForm(forms.Form):
-    """If it is valid, it has an `extent` and `options`."""
+    """If it is valid, it has an `extent` and `options`. `refusal` is why it has no extent."""
 
     title = forms.CharField(label="Title", max_length=120, required=False)
     note = forms.CharField(label="Note", max_length=300, required=False)
-    first = forms.IntegerField(label="From event", required=False)
-    last = forms.IntegerField(label="To event", required=False)
+    first = forms.IntegerField(label="From", required=False)
+    last = forms.IntegerField(label="To", required=False)
     hide_answers = forms.BooleanField(label="Open with answers hidden", required=False)
     with_cluster = forms.BooleanField(label="Include the cluster, for another Podium to import", required=False)
 
     extent: Extent
     options: FileOptions
+    refusal: Invalid | None = None
 
     def __init__(self, cluster: Cluster, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
@@ -35,6 +36,7 @@ class SaveRunForm(forms.Form):
         try:
             self.extent = choose_extent(self._cluster, given["first"], given["last"])
         except Invalid as error:
+            self.refusal = error
             raise forms.ValidationError(str(error)) from None
         title, note = (strip_controls(" ".join(given[name].split())) for name in ("title", "note"))
         self.options = FileOptions(title or self._cluster.name, note, given["hide_answers"], given["with_cluster"])

@@ -9,8 +9,11 @@ from django.http import HttpRequest, HttpResponse, HttpResponseBase, StreamingHt
 from dashboard.common.views import cluster_view, read_at_seq, show
 from dashboard.load import GivingWay
 from dashboard.saved_runs.document import CLUSTER_CONTENTS, CONTENTS, write_pieces
+from dashboard.saved_runs.extent import TooLong
 from dashboard.saved_runs.forms import SaveRunForm
+from dashboard.saved_runs.moments import list_moments
 from scheduler.models import Cluster
+from scheduler.selectors.past import as_of
 
 
 @cluster_view
@@ -39,9 +42,15 @@ def download_run(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
 
 def _render_form(request: HttpRequest, cluster: Cluster, form: SaveRunForm) -> HttpResponse:
     words = {"contents": CONTENTS, "cluster_contents": CLUSTER_CONTENTS}
-    return show(
-        request, "saved_runs/form.html", "export", cluster, form=form, at=read_at_seq(request, cluster), **words
-    )
+    at, errors = read_at_seq(request, cluster), list(form.non_field_errors())
+    first, last = form.cleaned_data.get("first"), form.cleaned_data.get("last")
+    if isinstance(form.refusal, TooLong):
+        last, errors = form.refusal.last_seq, [f"{form.refusal.limit} “To” is now the last that fits."]
+        form.data = {name: form[name].value() for name in form.fields} | {"last": str(last)}
+    elif form.refusal and (first or last):
+        errors = ["No step lies between these moments."]
+    context = {"form": form, "errors": errors, "moments": list_moments(cluster, (at, first, last)), **words}
+    return show(request, "saved_runs/form.html", "export", as_of(cluster, at) if at else cluster, **context)
 
 
 async def _give_way(pieces: Iterator[bytes]) -> AsyncIterator[bytes]:

@@ -36,7 +36,8 @@ async function download() {
   setText(result, `Saved ${name}, ${(file.size / 1e6).toFixed(1)} MB.`);
 }
 
-if (!location.search) form.hide_answers.checked = document.documentElement.hasAttribute('data-hides-answers');
+const isSubmitted = new URLSearchParams(location.search).has('title');
+if (!isSubmitted) form.hide_answers.checked = document.documentElement.hasAttribute('data-hides-answers');
 
 form.addEventListener('submit', async (event) => {
   event.preventDefault();
