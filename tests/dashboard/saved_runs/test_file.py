@@ -178,3 +178,17 @@ def test_undone_steps_are_left_out(played, file):
     assert "2 steps" in save_run(played, file)
     with pytest.raises(CommandError, match="was undone"):
         save_run(played, file, "--force", "--from", undone)
+
+
+def test_the_form_keeps_a_past_moment_and_offers_it_by_its_time(admin_client, played):
+    seq = list_events(played, "CycleFinished")[0]
+    page = admin_client.get(f"/c/{played.name}/save-run/", {"at": seq})
+    assert page.context["moments"] == [(str(seq), page.context["clock"])]
+    assert page.context["clock"] != admin_client.get(f"/c/{played.name}/save-run/").context["clock"]
+
+
+def test_the_form_selects_the_last_step_that_fits(admin_client, played, monkeypatch):
+    monkeypatch.setattr(extent, "_MAX_STEPS", 2)
+    address = f"/c/{played.name}/save-run/"
+    last = re.search(r'<option value="(\d+)" selected>', admin_client.get(address).text)[1]
+    assert admin_client.get(f"{address}file/", {"last": last}).headers["X-Steps"] == "2"
