@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from scheduler.reports.charts.chart import Stroke
-from scheduler.reports.charts.profiles import STROKES
+from scheduler.reports.charts.profiles import list_strokes
 from scheduler.reports.profile_comparison import LABELS, describe_period, list_findings, list_main_metrics
 from scheduler.what_if.over_time.recommendation import RISKS, get_range, is_worse
 from scheduler.what_if.result import Result, Side
@@ -46,7 +46,7 @@ def arrange_profiles(result: Result) -> ProfileRows:
     columns = [name for name in metrics if not any(name in notes for notes in _NOTES.values())]
     most_nodes = max(get_range(side, "nodes_in_use").high for side in sides)
     rows = []
-    for side, stroke in zip(sides, STROKES, strict=False):
+    for side, stroke in zip(sides, list_strokes(sides, result.over_time.recommended), strict=False):
         cells = [_build_cell(side, sides[0], name, metrics) for name in columns]
         is_recommended = side.name == result.over_time.recommended and any(other.finding for other in sides)
         rows.append(_Row(side, stroke, is_recommended, _list_segments(side, most_nodes), cells))

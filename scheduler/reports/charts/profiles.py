@@ -10,11 +10,17 @@ from scheduler.reports.tables import Table
 from scheduler.what_if.result import OverTime, Side
 
 STROKES = (
-    *(Stroke("bar"), Stroke("accent", (12, 2)), Stroke("ink", (6, 4)), Stroke("ink-3", (2, 3))),
-    *(Stroke("accent", (8, 3, 2, 3)), Stroke("ink", (2, 7)), Stroke("ink-3", (9, 8)), Stroke("accent", (2, 2, 2, 7))),
+    *(Stroke("bar"), Stroke("ink-2", (12, 2)), Stroke("ink", (6, 4)), Stroke("ink-3", (2, 3))),
+    *(Stroke("ink-2", (8, 3, 2, 3)), Stroke("ink", (2, 7)), Stroke("ink-3", (9, 8)), Stroke("ink-2", (2, 2, 2, 7))),
 )
 """One for each side. The dashes tell them apart, also where they coincide."""
 _LEFT, _RIGHT, _TOP, _HEIGHT, _TICKS = 11, 94, 16, 170, 4
+
+
+def list_strokes(sides: Sequence[Side], recommended: str) -> list[Stroke]:
+    """Return each side's stroke. Only that of the recommended side has a hue."""
+    pairs = zip(sides, STROKES, strict=False)
+    return [stroke._replace(colour="accent") if side.name == recommended else stroke for side, stroke in pairs]
 
 
 def build_series_chart(title: str, metric: str, sides: Sequence[Side], over_time: OverTime) -> Chart:
@@ -33,8 +39,8 @@ def build_series_chart(title: str, metric: str, sides: Sequence[Side], over_time
     chart = Chart(_TOP + _HEIGHT + LINE + 4, Table(title, head, [], tuple(range(1, len(head)))))
     chart.add_bars([Box(_LEFT, find_y(level) - 0.5, _RIGHT - _LEFT, 1, "line") for level in levels])
     chart.labels += [Label(f"{level:,}", 0, _LEFT - 1.5, find_y(level), "end") for level in levels]
-    chart.add_area([*list_points(band.high), *reversed(list_points(band.low))], STROKES[chosen].colour, is_faint=True)
-    for values, stroke in zip(means, STROKES, strict=False):
+    chart.add_area([*list_points(band.high), *reversed(list_points(band.low))], "accent", is_faint=True)
+    for values, stroke in zip(means, list_strokes(sides, over_time.recommended), strict=False):
         chart.add_line(list_points(values), stroke)
     for share, text in _list_moments(over_time):
         half_width = min(10, 100 - _find_x(share))

@@ -27,7 +27,7 @@ export function findDecision(scores, isShown, winner) {
   const isBestChosen = !winner || totals?.[names.indexOf(winner)] === totals?.[rows[0]]; // a real scheduler's choice may rank anywhere
   const deciding = columns.filter(({ values, weight }) => isBestChosen && weight && varies(rows.map((row) => values[row])));
   const tones = Object.fromEntries(columns.map((column) => {
-    if (!varies(column.values)) return [column.name, 'equal'];
+    if (column.values.length && !varies(column.values)) return [column.name, 'equal'];
     if (!deciding.length) return [column.name, 'varies'];
     return [column.name, deciding.includes(column) ? 'decides' : 'quiet'];
   }));
