@@ -27,7 +27,7 @@ export function buildWinButton(view, parts, node) {
   const hasCard = tie && tie.count <= MOST_CARDS;
   const isTied = rows.totals && rows.totals[rows.names.indexOf(node)] === Math.max(...rows.totals);
   if (hasCard || !isTied || node === winner || !mayOfferChoice(view, parts)) return [];
-  return [h('button', { class: 'button', ...describeButton(view, node) }, 'Let it win')];
+  return [h('button', { class: 'button', 'data-answer': true, ...describeButton(view, node) }, 'Let it win')];
 }
 
 /** Edited weights show totals that the cycle did not have. @param {View} view @param {Set<string>} parts */
