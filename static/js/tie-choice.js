@@ -26,7 +26,7 @@ export function startTieChoices(store, stepper) {
     const button = target instanceof Element && target.closest('[data-lets-win]');
     if (!(button instanceof HTMLElement) || isSaving) return;
     isSaving = true;
-    const command = { command: 'let-win', node: button.dataset.letsWin, cycle: Number(button.dataset.tieCycle), head: Number(dataset.head) };
+    const command = { command: 'let-win', node: button.dataset.letsWin ?? '', cycle: Number(button.dataset.tieCycle), head: Number(dataset.head) };
     const { ok, error = '', head, address, at } = await postCommand(dataset.base, command);
     isSaving = false;
     if (head) dataset.head = head;
