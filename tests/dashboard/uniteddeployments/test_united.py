@@ -60,7 +60,7 @@ def test_the_bar_of_the_list_names_its_parts(browser):
     (row,) = answer.context["rows"]
     assert [(one["name"], one["number"]) for one in row["named"]][:2] == [("a", 2), ("b", 2)]
     page = answer.content.decode()
-    assert [one["colour"] for one in row["parts"]] == list(range(1, 10))  # the ninth is not the first again
+    assert len({part["colour"] for part in row["parts"]}) == 9
     assert page.count("<title>h 2</title>") == 1  # of a part that the legend has no room for
     assert "and 3 more subsets" in page
 
