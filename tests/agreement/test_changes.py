@@ -15,6 +15,7 @@ from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.fixes.trial import simulate_fix
 from scheduler.management.assistant.changes import ChangesArguments, try_changes
 from scheduler.services import edit_runs
+from scheduler.services.forecasts import list_edits_since, play_edits
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING
@@ -61,6 +62,9 @@ class Answers:
             return
         self.forecast = forecast_last(cluster).outcome
         check_forecast_counts(cluster)
+        if self.key[0] == "UnitedDeployment":  # its preview keeps grace periods, as Run does and a settled edit not
+            cluster.refresh_from_db()
+            self.run_end = play_edits(cluster, list_edits_since(cluster, 0, cluster.seq)[-1:]).edited.after
         self.edit = settle(cluster, committed)
         self.after = store.state_at(cluster.pk)
         page = client.get(f"/c/test/what-if/compare/?base_event={self.before.seq}&event={self.after.seq}")
@@ -141,7 +145,7 @@ class Answers:
         if self.key[0] == "UnitedDeployment":
             manifest = merge_patch(self.before.get_manifest(self.key), self.case.manifest)
             preview = simulate_rollout(self.before, self.key, manifest, lambda run, pod: "")
-            nodes = [self.after.pods[key].node_name for key in get_pod_subsets(self.after, self.key)]
+            nodes = [self.run_end.pods[key].node_name for key in get_pod_subsets(self.run_end, self.key)]
             previewed = [pod.node for pod in (*preview.made, *preview.kept.values())]
             assert sorted(filter(None, previewed)) == sorted(filter(None, nodes))
             assert bool(preview.shortfall) == (summarize_workload(self.after, self.key).health is not Health.WHOLE)
