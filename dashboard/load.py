@@ -48,7 +48,8 @@ EXPENSIVE_POST_ROUTES = frozenset(
 )
 """The admin's node actions, the results of branches, and changes to instance types: slow POST requests."""
 _UPLOAD_ROUTES = ("time", "profiles", "scenario", "branch")  # they parse uploaded instance types and scenarios
-_FORECAST_PATHS = ("/status/wait/", *(f"/edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json")))
+_FORECAST_PARTS = ("wait/", "rows.json", "lanes.json", "picture.json")
+_FORECAST_PATHS = ("/status/wait/", *(f"/edits/forecast/{part}" for part in _FORECAST_PARTS))
 _LARGE_FORM_BYTES = 64 << 10
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2

@@ -15,6 +15,7 @@ from dashboard.common.views import cluster_or_404, json_response, past_view, rea
 from dashboard.edits.views import get_next_url
 from dashboard.lanes.presenters.forecast import present_forecast_lanes
 from dashboard.load import GivingWay
+from dashboard.rows.edit_picture import present_forecast_picture
 from dashboard.rows.forecast import present_forecast_rows
 from dashboard.rows.views import read_row_query
 from dashboard.what_if.presenters import PAGE_ROWS, present_answer
@@ -38,6 +39,13 @@ def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     _, pair = _get_drawn_pair(cluster)
     with store.reading(cluster.pk, cluster.seq) as state:
         return json_response(present_forecast_rows(cluster.pk, state, pair, read_row_query(request)))
+
+
+@past_view
+def get_picture(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return the nodes and the harmed workloads after the edit that ends at this event. `?q=` finds nodes."""
+    _, pair = _get_drawn_pair(cluster)
+    return json_response(present_forecast_picture(cluster, pair, read_row_query(request).search))
 
 
 @past_view

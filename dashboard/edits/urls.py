@@ -7,6 +7,7 @@ from dashboard.edits import forecast_views, views
 cluster_patterns = [
     path("edits/", views.show_menu, name="edits"),
     path("edits/forecast/rows.json", forecast_views.get_rows, name="edit-forecast-rows"),
+    path("edits/forecast/picture.json", forecast_views.get_picture, name="edit-forecast-picture"),
     path("edits/forecast/lanes.json", forecast_views.get_lanes, name="edit-forecast-lanes"),
     path("edits/forecast/run/", forecast_views.start_run, name="edit-play"),
     path("edits/compare/", forecast_views.compare_runs, name="edit-compare"),

@@ -62,7 +62,7 @@ class Flag(Struct):
 
 
 class Tick(Struct, omit_defaults=True):
-    """A time below the lanes or, with `is_cut`, the length of a wait that is shortened around `x`."""
+    """A time below the lanes or, with `is_cut` and no label, a break of the axis around `x`."""
 
     x: float
     label: str

@@ -5,12 +5,13 @@ from dataclasses import replace
 from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.board.steps import read_phase
-from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
+from dashboard.common.views import cluster_view, json_response, past_view, read_at_seq, read_number
 from dashboard.cycles.presenters.loading import open_styled_attempt
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.schemas import RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.rows.cycle import build_cycle_rows
+from dashboard.rows.edit_picture import load_edit_picture
 from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
 from dashboard.rows.step import load_question_rows, load_step_rows
 from scheduler import store
@@ -44,6 +45,12 @@ def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     if request.GET.get("of") == "question":
         return json_response(load_question_rows(cluster, seq, query))
     return json_response(load_step_rows(cluster, seq, None, query))
+
+
+@past_view
+def get_edit_picture(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return a large cluster's nodes at `?at=`, and the workloads that its latest edit harms."""
+    return json_response(load_edit_picture(cluster, cluster.seq))
 
 
 def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsView | None:

@@ -1,16 +1,16 @@
 """The lanes of a saved run at each event: whole, and as they were then, for when answers are hidden."""
 
-from collections.abc import Container, Sequence
+from collections.abc import Container
 from typing import Any
 
 import msgspec
 
 from dashboard.board.changing import find_changing_nodes
-from dashboard.lanes.presenters.picture import load_affected_owners, present_lanes
+from dashboard.lanes.presenters.picture import load_effects, present_lanes
 from dashboard.saved_runs.extent import Extent
 from scheduler import store
 from scheduler.analysis.lives.fold import Lives
-from scheduler.engine.objects import ObjectKey
+from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects
 from scheduler.selectors.history import find_run
 
 _MAX_UNFOLDED_PODS = 100
@@ -30,7 +30,7 @@ class SavedLanes:
     def __init__(self, extent: Extent) -> None:
         self._cluster = extent.cluster
         self._run = find_run(self._cluster, self._cluster.seq)._replace(start_seq=extent.lanes_seq)
-        self._affected = load_affected_owners(self._cluster, self._run)
+        self._effects = load_effects(self._cluster, self._run)
         with store.reading(self._cluster.pk, extent.lanes_seq) as state:
             self._whole, self._so_far = Lives(state), Lives(state)
         self._extend(self._whole, self._cluster.seq)
@@ -42,7 +42,7 @@ class SavedLanes:
         self._extend(self._so_far, seq)
         opened = _EveryFold() if self._can_unfold else ()
         return {
-            "lanes": self._present(self._whole, seq, opened, self._affected),
+            "lanes": self._present(self._whole, seq, opened, self._effects),
             "strip": self._present(self._whole, seq, None),
             "hidden lanes": self._present(self._so_far, seq, opened),
             "hidden strip": self._present(self._so_far, seq, None),
@@ -56,9 +56,9 @@ class SavedLanes:
             lives.observe(event)
 
     def _present(
-        self, lives: Lives, seq: int, opened: Container[str] | None, affected: Sequence[ObjectKey] = ()
+        self, lives: Lives, seq: int, opened: Container[str] | None, effects: EditEffects = NO_EFFECTS
     ) -> object:
-        answer = present_lanes(self._cluster, self._run._replace(seq=seq), lives, opened, affected)
+        answer = present_lanes(self._cluster, self._run._replace(seq=seq), lives, opened, effects=effects)
         for lane in answer["picture"].lanes:
             lane.href = ""
             lane.fold = lane.fold if self._can_unfold else ""

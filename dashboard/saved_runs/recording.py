@@ -4,12 +4,14 @@ from collections import deque
 from collections.abc import Iterator
 from typing import Any
 
+import msgspec
 from django.template.loader import render_to_string
 
 from dashboard.board.presenters.state import build_snapshot, cluster_state
 from dashboard.cycles.schemas import CycleView
 from dashboard.queue.presenters.diagram import list_drawn_pods, load_diagram
 from dashboard.queue.views import build_queues, present_move
+from dashboard.rows.edit_picture import load_edit_picture
 from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
 from dashboard.rows.step import load_question_rows
 from dashboard.rows.views import load_cycle_rows
@@ -73,6 +75,7 @@ class Recorder:
 
     def _record_event(self, seq: int, *, is_step: bool, is_large: bool) -> None:
         answers = {"question": load_question_rows(self._cluster, seq) if is_step else None, **self._lanes.draw(seq)}
+        answers["edit picture"] = msgspec.to_builtins(load_edit_picture(self._cluster, seq, has_links=False))
         if is_large:
             answers["changing"] = self._lanes.find_changing_nodes(seq)
         self.index["events"][seq] = self._add_all(answers | self._draw_queues(seq))

@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 from scheduler import store
+from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.formatting import count, list_some, strip_markup
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import is_control_plane
@@ -58,6 +59,9 @@ def present_answer(result: Result, cluster: Cluster | None = None) -> dict[str, 
             maps = [page.map.layout] if page.map else []
             panels = [*page.panels, *filter(None, [page.ready])]
             unlink_absent(panels, page.tables, maps, lambda key: simulation.cluster.get(*key) is None)
+            workloads = summarize_workloads(simulation) if page.harmed else {}
+        for row in (row for column in page.harmed for row in (*column.rows, *column.folded)):
+            row.name.key = row.key if row.key in workloads else None
     return {"result": result, "answer": page}
 
 

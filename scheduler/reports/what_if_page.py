@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from dataclasses import replace as replace_field
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -15,6 +16,7 @@ from scheduler.reports.charts.profiles import build_series_chart
 from scheduler.reports.charts.ready_pods import build_ready_chart
 from scheduler.reports.charts.recovery import build_timeline, list_milestones
 from scheduler.reports.fit_errors import explain_fit_errors
+from scheduler.reports.harmed_workloads import HarmColumn, arrange_groups, group_workloads
 from scheduler.reports.node_map import MapLayout
 from scheduler.reports.profile_comparison import LABELS
 from scheduler.reports.profile_rows import ProfileRows, arrange_profiles
@@ -80,6 +82,7 @@ class ResultPage:
     ready: Panel | None = None
     plots: list[Panel] = field(default_factory=list)
     profiles: ProfileRows | None = None
+    harmed: list[HarmColumn] = field(default_factory=list)
 
     @property
     def folded_label(self) -> str:
@@ -105,6 +108,9 @@ def unlink_absent(
 def arrange_result(result: Result, max_rows: int) -> ResultPage:
     short, shown = build_short_answer(result), result.pictures.domain
     worst = sorted(result.domains, key=lambda domain: (domain.name != shown, VERDICTS.index(domain.verdict)))
+    harmed = arrange_groups(group_workloads(result.workloads), "forecast")
+    if harmed:
+        short = replace_field(short, groups=build_short_answer(_omit_listed(result, harmed)).groups)
     return ResultPage(
         result.verdict,
         short,
@@ -117,7 +123,15 @@ def arrange_result(result: Result, max_rows: int) -> ResultPage:
         _draw_ready_pods(result),
         _plot_profiles(result),
         arrange_profiles(result) if result.over_time else None,
+        harmed,
     )
+
+
+def _omit_listed(result: Result, columns: list[HarmColumn]) -> Result:
+    """Return the result without the workloads of these columns, except those that break a budget for a while."""
+    listed = {row.key for column in columns for row in (*column.rows, *column.folded)}
+    rest = [row for row in result.workloads if row.key not in listed or (row.breaks_budget and not row.is_short)]
+    return replace(result, workloads=rest)
 
 
 def _plot_profiles(result: Result) -> list[Panel]:

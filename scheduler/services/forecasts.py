@@ -17,6 +17,7 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
+from scheduler.reports.harmed_workloads import WorkloadGroup, group_workloads
 from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.history import is_in_lineage
@@ -46,6 +47,7 @@ class Forecast(NamedTuple):
     is_drawable: bool
     affected: Sequence[ObjectKey]
     end_seq: int = 0
+    groups: Sequence[WorkloadGroup] = ()
 
 
 _MAX_SAVED_OWNERS = 60  # more than the lanes draw
@@ -87,6 +89,7 @@ def save_forecast(edit: Edit, forecast: Forecast) -> None:
         with suppress(DatabaseError):  # the user still gets the answer
             stored = msgspec.to_builtins(forecast.outcome) | {"affected": forecast.affected[:_MAX_SAVED_OWNERS]}
             stored |= {"end_us": forecast.end_us, "end_seq": forecast.end_seq, "skipped": len(forecast.skipped)}
+            stored["groups"] = msgspec.to_builtins(forecast.groups)
             Edit.objects.filter(pk=edit.pk, last_seq=edit.last_seq).update(forecast=stored)
 
 
@@ -105,6 +108,7 @@ def summarize_pair(pair: RunPair, last: Edit) -> Forecast:
         has_keyed_draws=bool(run.after.settings.keyed_draws),
         is_drawable=not pair.is_exhausted,
         affected=list_affected_owners(pair),
+        groups=[] if pair.is_exhausted else group_workloads(pair.result.workloads),
         skipped=list_skipped_edits(last, (event for event in run.events if event.seq > last.last_seq)),
     )
 

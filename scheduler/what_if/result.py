@@ -71,6 +71,7 @@ class WorkloadResult(Subject):
     `evicted_pods` counts those that an outage takes from a workload which recovers.
     `health`, `stranded` and `is_desired_known` are as in its `WorkloadSummary` at the end. Results of 0.4.0 and
     before have no `health`. `is_harmed`: it ends short of pods, and lacks more than without the change.
+    `pending` counts its pods without a node at the end.
     """
 
     before: int
@@ -97,12 +98,14 @@ class WorkloadResult(Subject):
     stranded: int = 0
     is_desired_known: bool = True
     is_harmed: bool = False
+    pending: int = 0
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
         controllers = [Subject(*summary.key)] if summary.key != summary.owner else []
         row = cls(*summary.owner, before, after, desired, controllers=controllers)
         row.health, row.stranded, row.is_desired_known = summary.standing
+        row.pending = len(summary.pending)
         return row
 
     @property
@@ -557,6 +560,7 @@ def _merge_rows(rows: list[WorkloadResult]) -> WorkloadResult:
         health=judge_health(after, needed, has_failed=Health.FAILED in healths, is_stuck=healths != {Health.WHOLE}),
         is_harmed=any(row.is_harmed for row in rows),
         stranded=sum(row.stranded for row in rows),
+        pending=sum(row.pending for row in rows),
         is_desired_known=all(row.is_desired_known for row in rows),
         before=sum(row.before for row in rows),
         after=after,

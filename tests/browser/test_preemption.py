@@ -46,12 +46,10 @@ def test_where_it_helps_nowhere_the_reasons_are_shown(visit):
 def test_the_board_shows_whom_the_preemptor_waits_for_until_that_pod_has_stopped(visit):
     preempting(a_pod("kept-1", cpu="4", nodeName="left"), a_pod("run-1", cpu="4", nodeName="right"))
     page = visit().open("/c/demo/")
-    expect(page.locator("leaving-pods")).to_have_text("1 pod is Terminating. default/run-1 on right stops in 30s.")
     expect(page.locator("#queues")).to_contain_text("waits for run-1 to stop")
     expect(page.locator("#status-sentence")).to_contain_text("It preempts default/run-1 on right.")
     expect(page.get_by_text("See suggested fixes")).to_have_count(0)
     elsewhere(lambda: services.clock_advance(Cluster.objects.get().pk))
-    expect(page.locator("leaving-pods")).to_be_hidden()
     expect(page.locator("#queues")).not_to_contain_text("waits for")
     expect(page.locator("[data-node=right] [data-state=deleted]").first).to_have_text("run-1 deleted")
     elsewhere(lambda: services.cycle_step(Cluster.objects.get().pk))

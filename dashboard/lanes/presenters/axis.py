@@ -1,4 +1,4 @@
-"""The time axis of the lanes. It is linear, except that waits which would dwarf the rest are shortened."""
+"""The time axis of the lanes. It is linear, except that it breaks at one or two waits which would dwarf the rest."""
 
 from collections.abc import Iterator, Sequence
 from itertools import count
@@ -12,10 +12,10 @@ from scheduler.analysis.lives.fold import Lives
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age
 
-_MAX_STOPS, _MAX_CUTS, _TICKS = 120, 30, 8
+_MAX_STOPS, _TICKS = 120, 8
 _MILLISECOND_US, _MINUTE_US = 1_000, 60 * SECOND_US
 _LONG_WAIT = 20  # times the usual one
-_CUT_WIDTH, _CUT_SHARE = 4, 0.06  # a shortened wait is as wide as 4 usual ones, or as this share of the short ones
+_CUT_WIDTH, _CUT_SHARE = 4, 0.06  # a shortened wait is as wide as 4 usual ones, or as this share of the others
 _END = 0.95  # the last moment lasts no time, and gets the rest
 _ROUND_SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 1800)
 
@@ -71,13 +71,14 @@ class Axis:
 
     def list_ticks(self) -> list[Tick]:
         """Return the ticks, the most needed first."""
-        ticks = []
-        for index in self._cuts:
-            wait_us = int(self._times[index + 1] - self._times[index])
-            label = format_duration(round(wait_us, -5) if wait_us > SECOND_US else wait_us)
-            ticks.append(Tick(round(float(self._xs[index : index + 2].mean()), 4), label, is_cut=True))
+        cuts = [Tick(round(float(self._xs[index : index + 2].mean()), 4), "", is_cut=True) for index in self._cuts]
         times = list(dict.fromkeys(self._iterate_tick_times()))
-        return ticks + list(map(Tick, self.place_all(times), map(self.format_time, times)))
+        return cuts + list(map(Tick, self.place_all(times), map(self._format_tick, times)))
+
+    def _format_tick(self, at_us: int) -> str:
+        """Return the clock's time without needless digits, such as "5:30" or "0:00.5"."""
+        text = format_clock(at_us, self._start_us).rstrip("0").rstrip(".")
+        return text if at_us - self._start_us > WALL_CLOCK_US else text.removeprefix("00:").removeprefix("0")
 
     def _iterate_tick_times(self) -> Iterator[int]:
         step_us = _choose_step(self._width_us / _TICKS)
@@ -91,14 +92,14 @@ class Axis:
 
 
 def _shorten_waits(waits: NDArray[np.int64]) -> NDArray[np.int64]:
+    """Shorten each long wait that takes over a third of the run, so two at most."""
     ordered = np.sort(waits[waits >= _MILLISECOND_US])
     if not len(ordered):
         return waits
     usual = int(ordered[(len(ordered) - 1) // 4])
-    longest_kept = max(_LONG_WAIT * usual, int(ordered[:-_MAX_CUTS].max(initial=0)))
-    kept = ordered[ordered <= longest_kept]
-    width = max(_CUT_WIDTH * usual, int(_CUT_SHARE * kept.sum()), int(kept[-1]))
-    return np.where(waits > max(longest_kept, 2 * width), width, waits)
+    is_long = (3 * waits > waits.sum()) & (waits > _LONG_WAIT * usual)
+    width = max(_CUT_WIDTH * usual, int(_CUT_SHARE * waits[~is_long].sum()))
+    return np.where(is_long, width, waits)
 
 
 def _choose_step(least_us: float) -> int:

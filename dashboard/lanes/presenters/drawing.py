@@ -71,7 +71,7 @@ class Painter:
                 counts[shade] = counts.get(shade, 0) + numbers
         return _draw_stack(name, counts, self._describe_absence(counts))
 
-    def draw_rest(self, name: str, census: Census, shown: Iterable[Group]) -> Lane:
+    def draw_rest(self, name: str, census: Census, shown: Iterable[Group] = ()) -> Lane:
         """Draw the pods of a run's census that are in none of the groups."""
         counts = {place: numbers for (place, _), numbers in census.sample(self._seqs).items()}
         for group in shown:

@@ -9,14 +9,16 @@ from django.urls import reverse
 
 from dashboard.common.links import get_object_url
 from dashboard.lanes.presenters.drawing import Painter
+from dashboard.lanes.presenters.replacements import follows_nodes, list_group_lanes
 from dashboard.lanes.schemas import Lane
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import Family, Group, Life
 from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.models import Cluster
+from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects
 
-_MAX_LANES, _MAX_OPENED = 5, 50
+MAX_LANES, _MAX_OPENED = 5, 50
 _REST = "rest"
 
 
@@ -31,12 +33,29 @@ class LaneChooser:
         self._cluster, self._lives, self._painter, self._seq, self._opened = cluster, lives, painter, seq, opened
         self._current = lives.last_moved.get(seq)
 
-    def iterate_lanes(self, affected: Sequence[ObjectKey]) -> Iterator[Lane]:
+    def iterate_lanes(self, affected: Sequence[ObjectKey], effects: EditEffects = NO_EFFECTS) -> Iterator[Lane]:
+        is_in_view = self._lives.first_seq < effects.first_seq <= self._lives.seq
+        if effects.groups and is_in_view and len(self._lives.families) > MAX_LANES:
+            return self._iterate_list(effects)
+        return self._iterate_workloads([*affected, *effects.affected])
+
+    def _iterate_list(self, effects: EditEffects) -> Iterator[Lane]:
+        """Yield a lane for each group of the board's list."""
+        for place, group in enumerate(list_group_lanes(self._lives, effects.groups, effects.first_seq)):
+            lane = self._fold(group.draw(self._painter, effects.first_seq), f"group {place}")
+            yield lane
+            if lane.is_open:
+                families = group.families
+                yield from self._iterate_families(families[:_MAX_OPENED], 1)
+                unlisted = (part for family in families[_MAX_OPENED:] for part in family.groups.values())
+                yield from self._link_more(sum(len(part.lives) for part in unlisted), "", 1)
+
+    def _iterate_workloads(self, affected: Sequence[ObjectKey]) -> Iterator[Lane]:
         lives = self._lives
-        ranked = self._rank_families(_MAX_LANES + _MAX_OPENED * (_REST in self._opened), affected)
-        shown = ranked if len(lives.families) <= _MAX_LANES else ranked[: _MAX_LANES - 1]
+        ranked = self._rank_families(MAX_LANES + _MAX_OPENED * (_REST in self._opened), affected)
+        shown = ranked if len(lives.families) <= MAX_LANES else ranked[: MAX_LANES - 1]
         needed = sum(len(_select_groups(family)) for family in shown) + (len(shown) < len(ranked))
-        yield from self._iterate_families(shown, 0, has_room=needed <= _MAX_LANES)
+        yield from self._iterate_families(shown, 0, has_room=needed <= MAX_LANES)
         groups = [group for family in shown for group in family.groups.values()]
         if not (others := lives.life_count - sum(len(group.lives) for group in groups)):
             return
@@ -50,8 +69,11 @@ class LaneChooser:
         """Those that have just moved or changed come first, then those that the latest edit affects."""
         lives = self._lives
         latest = [self._current and lives.families[self._current.owner], lives.last_changed.get(self._seq)]
-        heaviest = nlargest(limit, lives.families.values(), key=attrgetter("weight"))
-        edited = [lives.families[owner] for owner in affected if owner in lives.families]
+        notable = lives.families
+        if len(notable) > MAX_LANES:
+            notable = {owner: family for owner, family in notable.items() if not follows_nodes(family)}
+        heaviest = nlargest(limit, notable.values(), key=attrgetter("weight"))
+        edited = [notable[owner] for owner in affected if owner in notable]
         ranked = (*latest, *edited[:limit], *heaviest)
         return list(dict.fromkeys(family for family in ranked if family and family.owner in lives.families))
 

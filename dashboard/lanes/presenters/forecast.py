@@ -2,12 +2,15 @@
 
 from dashboard.lanes.presenters.axis import Axis
 from dashboard.lanes.presenters.drawing import Painter
+from dashboard.lanes.presenters.folding import MAX_LANES
 from dashboard.lanes.presenters.picture import frame_lanes
+from dashboard.lanes.presenters.replacements import list_group_lanes
 from dashboard.lanes.schemas import Lane, Picture
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import Mark
 from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey, api_kind
+from scheduler.reports.harmed_workloads import group_workloads
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.forecast.node_ends import find_redrawn_owners
 from scheduler.what_if.forecast.pairs import RunPair
@@ -24,6 +27,10 @@ def present_forecast_lanes(pair: RunPair, seq: int, title: str, compare_url: str
     edited, without = (Lives(run.source, run.events) for run in (pair.edited, pair.without))
     axis, redrawn = Axis.span_runs(edited, without), find_redrawn_owners(pair)
     owners, lanes = list_affected_owners(pair), []
+    if len(owners) > MAX_LANES and (groups := group_workloads(pair.result.workloads)):
+        painter, edit_seq = Painter(edited, axis, edited.seq), edited.first_seq + 1
+        lanes = [group.draw(painter, edit_seq) for group in list_group_lanes(edited, groups, edit_seq)]
+        owners = []
     for owner in owners[:_MAX_OWNERS]:
         lane, twin = (_draw_owner(lives, axis, owner) for lives in (edited, without))
         own = [effect for effect in effects if effect.owner == owner]

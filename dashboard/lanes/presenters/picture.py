@@ -17,25 +17,32 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.short_names import shorten_names
 from scheduler.selectors.cycle_numbers import count_started_cycles
+from scheduler.selectors.edit_effects import NO_EFFECTS, EditEffects, find_last_edit, read_effects
 from scheduler.selectors.history import RecordedRun
 from scheduler.services.edit_wording import describe_edit
 from scheduler.services.history import is_in_lineage
-from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
 
 _MAX_MARKS = 40  # of edits, and of other marks
 _KINDS = ("edit", "scenario", "gap", "node")  # by which a moment is named
 
 
 def present_lanes(
-    cluster: Cluster, run: RecordedRun, lives: Lives, opened: Container[str] | None, affected: Sequence[ObjectKey]
+    cluster: Cluster,
+    run: RecordedRun,
+    lives: Lives,
+    opened: Container[str] | None,
+    affected: Sequence[ObjectKey] = (),
+    *,
+    effects: EditEffects = NO_EFFECTS,
 ) -> dict[str, Any]:
     """Return the picture of `present_run`, and what `<run-lanes>` says about it.
 
-    `end_seq` is the last event that is drawn, or None if that is the latest state.
+    `end_seq` is the last event that is drawn, or None if that is the latest state. `has_setback` says that a pod has
+    been in backoff, preempted or evicted by now.
     """
     has_end = lives.seq >= run.ranges[-1].last
     return {
-        "picture": present_run(cluster, run, lives, opened, affected),
+        "picture": present_run(cluster, run, lives, opened, affected, effects=effects),
         "cycle": lives.cycle.get(run.seq),
         "run_cycle": count_started_cycles(cluster.pk, run.seq),
         "clock": format_clock(lives.clock.get(run.seq), lives.start_us),
@@ -43,30 +50,37 @@ def present_lanes(
         "end_seq": None if has_end and not run.is_undone else lives.seq,
         "is_whole": has_end and lives.first_seq <= run.start_seq,
         "is_undone": run.is_undone,
+        "has_setback": lives.setback_seq is not None and lives.setback_seq <= run.seq,
     }
 
 
 def present_run(
-    cluster: Cluster, run: RecordedRun, lives: Lives, opened: Container[str] | None, affected: Sequence[ObjectKey] = ()
+    cluster: Cluster,
+    run: RecordedRun,
+    lives: Lives,
+    opened: Container[str] | None,
+    affected: Sequence[ObjectKey] = (),
+    *,
+    effects: EditEffects = NO_EFFECTS,
 ) -> Picture:
-    """Draw a stored run, preferring the `affected` owners. If `opened` is None, all its pods share one strip."""
+    """Draw a stored run, preferring what its last edit affects. If `opened` is None, all its pods share one strip."""
     axis = Axis.span_runs(lives)
     painter = Painter(lives, axis, run.seq)
     edits = _list_edits(cluster, run, lives)
     if opened is None:
         lanes = [painter.draw_strip(lives.census)]
     else:
-        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(affected))
+        lanes = list(LaneChooser(cluster, lives, painter, run.seq, opened).iterate_lanes(affected, effects))
     return frame_lanes(lanes, lives, axis, run.seq, _mark_edits(cluster, edits, lives))
 
 
+def load_effects(cluster: Cluster, run: RecordedRun) -> EditEffects:
+    """Return what the saved forecast of the run's last edit says. Call this outside `reading_lives`."""
+    return read_effects(cluster, find_last_edit(cluster, run.ranges))
+
+
 def load_affected_owners(cluster: Cluster, run: RecordedRun) -> list[ObjectKey]:
-    """Return the owners that the saved forecast of the run's last edit names. Call this outside `reading_lives`."""
-    rows = Edit.objects.filter(cluster=cluster.pk, first_seq__lte=run.ranges[-1].last).defer("commands").reverse()
-    edit = next((row for row in rows.iterator(20) if is_in_lineage(run.ranges, row.first_seq)), None)
-    if edit is None or edit.forecast is None or screen_outcome(cluster, edit) is WITHHELD_OUTCOME:
-        return []
-    return [(kind, namespace, name) for kind, namespace, name in edit.forecast.get("affected", ())]
+    return list(load_effects(cluster, run).affected)
 
 
 def present_pod_lane(lives: Lives, key: str, seq: int) -> Picture | None:

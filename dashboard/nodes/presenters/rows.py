@@ -13,7 +13,7 @@ from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.volumes.zones import get_zone
-from scheduler.reports.short_names import shorten_names
+from scheduler.reports.short_names import common_prefix, common_suffix, shorten_names
 from scheduler.store.cache import LRUCache
 
 CACHED_CLUSTERS = 8
@@ -46,6 +46,16 @@ class NodeRows:
     takes_pods: NDArray[np.bool_]
     zones: list[tuple[str, NDArray[np.intp]]]
     looks: OwnerStyles
+
+    @property
+    def prefix(self) -> int:
+        """The length of the start that all names share."""
+        return common_prefix(self.names)
+
+    @property
+    def suffix(self) -> int:
+        """The length of the domain that all names share."""
+        return common_suffix(self.names, self.prefix)
 
 
 _cache: LRUCache[int, NodeRows] = LRUCache(CACHED_CLUSTERS)

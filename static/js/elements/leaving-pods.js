@@ -1,36 +1,28 @@
 // @ts-check
-// Says which pods are Terminating or will be evicted for a NoExecute taint, and when on the virtual clock.
+// Says which pods will be evicted for a NoExecute taint, and when on the virtual clock.
 import { h, icon } from '../dom.js';
-import { SECOND, age, count, plural } from '../format.js';
+import { SECOND, age, plural } from '../format.js';
 import { morph } from '../morph.js';
 
-/** @typedef {{pod: string, node: string, due_us: number | null}} LeavingPod */
-/** @typedef {{count: number, pods: LeavingPod[]}} Leaving */
+/** @typedef {{pod: string, node: string, due_us: number}} LeavingPod */
 
 class LeavingPods extends HTMLElement {
-  /** @param {{cluster: {now_us: number, terminating: Leaving, tolerating: Leaving}}} state */
-  update({ cluster: { now_us: now, terminating, tolerating } }) {
-    const parts = [
-      ...describeGroup(terminating, plural(terminating.count, 'pod is Terminating', 'pods are Terminating'), 'stops', now),
-      ...describeGroup(tolerating, `A NoExecute taint will evict ${plural(tolerating.count, 'pod')}`, 'is evicted', now),
-    ];
-    this.toggleAttribute('hidden', !parts.length);
-    if (parts.length) morph(this, h('div', { class: 'banner' }, icon('out'), h('p', {}, parts)));
+  /** @param {{cluster: {now_us: number, tolerating: {count: number, pods: LeavingPod[]}}}} state */
+  update({ cluster: { now_us: now, tolerating } }) {
+    this.toggleAttribute('hidden', !tolerating.count);
+    if (!tolerating.count) return;
+    const more = tolerating.count - tolerating.pods.length;
+    const heading = h('b', {}, `A NoExecute taint will evict ${plural(tolerating.count, 'pod')}`);
+    const pods = more ? [] : tolerating.pods.flatMap((pod) => describePod(pod, now));
+    const first = more ? `, the first in ${formatWait(tolerating.pods[0], now)}.` : '.';
+    morph(this, h('div', { class: 'banner' }, icon('out'), h('p', {}, heading, first, pods)));
   }
 }
 
-/** @param {Leaving} group @param {string} heading @param {string} verb @param {number} nowUs */
-function describeGroup(group, heading, verb, nowUs) {
-  if (!group.count) return [];
-  const more = group.count - group.pods.length;
-  const pods = group.pods.flatMap((pod) => describePod(pod, verb, nowUs));
-  return [h('b', {}, heading), '.', ...pods, more ? ` And ${count(more)} more. ` : ' '];
-}
+/** @param {LeavingPod} leaving @param {number} nowUs */
+const formatWait = ({ due_us: due }, nowUs) => age(Math.ceil((due - nowUs) / SECOND) * SECOND);
 
-/** @param {LeavingPod} leaving @param {string} verb @param {number} nowUs */
-function describePod({ pod, node, due_us: due }, verb, nowUs) {
-  const fate = due === null ? 'stays while that node is unreachable' : `${verb} in ${age(Math.ceil((due - nowUs) / SECOND) * SECOND)}`;
-  return [' ', h('code', {}, pod), ' on ', h('code', {}, node), ` ${fate}.`];
-}
+/** @param {LeavingPod} leaving @param {number} nowUs */
+const describePod = (leaving, nowUs) => [' ', h('code', {}, leaving.pod), ' on ', h('code', {}, leaving.node), ` is evicted in ${formatWait(leaving, nowUs)}.`];
 
 customElements.define('leaving-pods', LeavingPods);

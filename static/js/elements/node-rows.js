@@ -1,6 +1,8 @@
 // @ts-check
 // One row per node, from its pods to its score. This element decides which view is shown, and answers clicks; rows/picture.js draws it.
 import { isSaved } from '../address.js';
+import { followEditPicture } from '../change/loader.js';
+import { EditPictureView, getEditPicture } from '../change/picture.js';
 import { isMirror, send } from '../commands.js';
 import { h, reducedMotion, sentence, setProps } from '../dom.js';
 import { hasForecast } from '../forecast.js';
@@ -17,7 +19,7 @@ import { listLeading, listNodes, overlayPreview, overlayProgress } from '../rows
 import { WINNER, getTaskKey, listParts } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
-import { getFlipKey, getShownCycle } from '../shown-cycle.js';
+import { endsWithPicture, getFlipKey, getShownCycle } from '../shown-cycle.js';
 import { getDisplayedCycle, getPreview } from '../weights.js';
 import { WeightFields, buildFixedWeight, setDraft } from './weight-fields.js';
 
@@ -46,6 +48,7 @@ export class NodeRows extends HTMLElement {
   picture = /** @type {RowsPicture} */ ({});
   dock = /** @type {ScoreDock} */ ({});
   menu = /** @type {RowMenu} */ ({});
+  edit = new EditPictureView();
   notes = h('p', { class: 'rows-notes' });
   search = h('input', { class: 'input rows-find', type: 'search', placeholder: 'Find a node', 'aria-label': 'Find a node', hidden: true });
 
@@ -55,14 +58,16 @@ export class NodeRows extends HTMLElement {
     this.menu = new RowMenu(this, (command) => send(this.store, this.base, command));
     this.picture.tools.append(...this.querySelectorAll('#board-edit'), this.search);
     this.picture.grid.after(...this.querySelectorAll('.rows-empty'));
+    this.picture.root.append(this.edit.root);
     this.picture.body.addEventListener('click', (/** @type {MouseEvent} */ event) => this.handleClick(event));
     this.search.oninput = () => this.find(this.search.value);
-    this.querySelector('.rows-foot')?.prepend(this.notes);
+    this.placeNotes(false);
   }
 
   /** @param {import('../store.js').Store} store @param {{base: string}} page */
   start(store, { base }) {
     Object.assign(this, { store, base, fields: new WeightFields(this, store, base) });
+    followEditPicture(store, base);
   }
 
   /**
@@ -84,7 +89,7 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto} ${Boolean(getAskingRows(state))}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, state.forecastSeq, state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, state.forecastSeq, state.editPicture, state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -122,16 +127,16 @@ export class NodeRows extends HTMLElement {
     const { cycle, step_rows: stepRows, cluster, ui, upto } = this.state;
     const { group, limit, isToday } = this.opened;
     const asking = getAskingRows(this.state);
-    const shown = !stepRows || getShownCycle(this.state) ? 'cycle' : 'nodes';
+    const shown = !(stepRows || endsWithPicture(this.state)) || getShownCycle(this.state) ? 'cycle' : 'nodes';
     const of = asking ? 'question' : shown;
     const own = asking ?? (of === 'cycle' ? cycle.node_rows : stepRows);
+    if (!own) return this.loadEndRows();
     if (isSaved && !isToday) return own;
     const preview = own.is_grouped && this.store && !asking && getPreview(this.state);
-    const asked = Object.entries({ pod: ui.picked, q: (own.is_grouped || hasForecast(this.state)) && ui.find?.trim(), group, version: isToday && 'today' }).filter(([, value]) => value);
+    const asked = Object.entries({ pod: ui.picked, q: own.is_grouped && ui.find?.trim(), group, version: isToday && 'today' }).filter(([, value]) => value);
     if (preview) asked.push(...listLeading(preview, own.nodes.length + (group ? PAGE_ROWS : 0)).map((name) => /** @type {[string, string]} */ (['node', name])));
-    if (of === 'nodes' && !ui.picked && hasForecast(this.state)) {
-      const query = new URLSearchParams([...asked, ['limit', limit], ['at', cluster.seq]]);
-      return this.loader.get(`${this.base}edits/forecast/rows.json?${query}`, `forecast ${cluster.seq}`) ?? own;
+    if (of === 'nodes' && !ui.picked && !own.is_grouped && hasForecast(this.state)) {
+      return this.loader.get(`${this.base}edits/forecast/rows.json?at=${cluster.seq}`, `forecast ${cluster.seq}`) ?? own;
     }
     if (!asked.length || !this.base) {
       this.loader.answer = null;
@@ -141,10 +146,39 @@ export class NodeRows extends HTMLElement {
     return this.loader.get(`${this.base}node-rows.json?${query}`, `${of} ${ui.picked} ${isToday}`) ?? own;
   }
 
+  /** Return the nodes after a run's last cycle, of which the state has only the cycle. @returns {RowsView} */
+  loadEndRows() {
+    const { cycle, cluster, ui, editPicture } = this.state;
+    const query = new URLSearchParams({ at: cluster.seq, pod: ui.picked, q: ui.find.trim(), group: this.opened.group, limit: String(this.opened.limit) });
+    const { version, is_grouped: isGrouped, resources } = cycle.node_rows;
+    const loaded = isSaved ? null : this.loader.get(`${this.base}node-rows.json?${query}`, `end ${cluster.seq} ${ui.picked}`);
+    return loaded ?? (editPicture.nodes ? { title: '', version, resources, is_grouped: isGrouped, is_classic: false, nodes: [], groups: [] } : cycle.node_rows);
+  }
+
+  /** Draw what lies between cycles, and return the view without the rows that this replaces. @param {RowsView} view @returns {RowsView} */
+  drawEditPicture(view) {
+    const picture = view.attempt || view.question ? null : getEditPicture(this.state);
+    const hasNodes = Boolean(picture?.nodes || picture?.is_zoned);
+    this.edit.draw(picture, view, this.state, this.base);
+    if (hasNodes !== this.hasAttribute('data-zones')) this.placeNotes(hasNodes);
+    this.toggleAttribute('data-zones', hasNodes);
+    if (!picture || !hasNodes) return view;
+    const about = picture.moment === 'forecast' ? 'Forecast: when the run ends' : '';
+    return { ...view, title: picture.title ?? '', about, is_grouped: true, nodes: [], groups: [] };
+  }
+
+  /** The zones leave room for the notes in the title's line. @param {boolean} isAbove */
+  placeNotes(isAbove) {
+    const focused = this.notes.querySelector(':focus');
+    if (isAbove) this.picture.tools.append(this.notes);
+    else this.querySelector('.rows-foot')?.prepend(this.notes);
+    if (focused) queueMicrotask(() => this.notes.querySelector('button')?.focus({ preventScroll: true }));
+  }
+
   render() {
     if (!this.state) return;
     const { cycle, cluster, progress, ui, isReplaying } = this.state;
-    let view = this.loadView();
+    let view = this.drawEditPicture(this.loadView());
     const isOwn = Boolean(this.store && cycle) && view.attempt?.number === cycle.number && !this.opened.isToday;
     const preview = isOwn && getPreview(this.state);
     const isScoring = isOwn && progress?.cycle === cycle.number && cycle.outcome === 'open';
@@ -174,11 +208,11 @@ export class NodeRows extends HTMLElement {
     const { isToday } = this.opened;
     if (this.loader.answer?.hasFailed) return ['These rows could not be loaded. ', buildLink('Retry', () => this.retry())];
     if (view.is_pod_page) return [describeSelection(view)];
-    const limits = isSaved && view.is_grouped ? ['This file has only these rows. '] : [];
+    const limits = isSaved && view.is_grouped && (view.attempt || !this.state.editPicture?.is_zoned) ? ['This file has only these rows. '] : [];
     if (!cycle || ui.picked || view.question) return limits;
     const flip = () => this.flip();
     if (!view.attempt) return [...limits, buildLink(`Show cycle ${count(cycle.run_number)}`, flip)];
-    const notes = stepRows ? [`The nodes as cycle ${count(cycle.run_number)} found them. `, buildLink('Show them now', flip), ' '] : [];
+    const notes = stepRows || endsWithPicture(this.state) ? [`The nodes as cycle ${count(cycle.run_number)} found them. `, buildLink('Show them now', flip), ' '] : [];
     if (view.attempt.passed === 0 && !view.preemption?.nominated && this.store && !isSaved && !this.state.hidesAnswers) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
     const { today, version } = cycle.node_rows.scores ?? {};
     if (today && parts.has(WINNER) && !view.scores?.leaders) {

@@ -2,7 +2,7 @@
 import { s } from '../dom.js';
 
 const SHADES = 11;
-const SIGNS = ['f-passed', 'f-unexamined', 'f-rejected', 'f-none', 'f-off', 'f-down', 'f-x', 'f-no', 'f-over', 'f-old', 'f-new', 'f-chosen']; // back to front
+const SIGNS = ['f-passed', 'f-unexamined', 'f-rejected', 'f-none', 'f-added', 'f-arrived', 'f-left', 'f-off', 'f-down', 'f-x', 'f-no', 'f-over', 'f-old', 'f-new', 'f-chosen']; // back to front
 const OUTLINES = 144; // of one path: the browser works out all of a path to draw any of it, and an outline is dear
 
 const square = (x, y, side) => `M${x} ${y}h${side}v${side}h-${side}z`;

@@ -10,6 +10,8 @@ const ROW = 24;
 const ROOM = 5; // rows that are in view
 const MARGIN = 3;
 const LEAST = 2; // px of a bar's width and a band's height
+const LEAST_STATE = 3; // px
+const STRIP_MARGIN = 9;
 const LETTER = 6.5;
 const ACTIVE = { name: 'ActiveQ or in a cycle', fill: '--ok-mark' };
 const PLACED = { name: 'on a node', fill: '--bar-2', line: '--control' };
@@ -19,7 +21,7 @@ const SHADES = {
   bound: PLACED,
   old: PLACED,
   new: { name: 'new version', fill: '--part-3', line: '--own-3' },
-  stranded: { name: 'node is not ready', fill: '--part-6', line: '--own-6' },
+  stranded: { name: 'node is not ready', fill: '--lost' },
   terminating: { name: 'Terminating', fill: '--no-tint', line: '--no-mark' },
   unqueued: { name: 'in no queue', fill: '--surface', line: '--control' },
   gated: { name: 'gated', fill: '--part-4', line: '--own-4' },
@@ -47,8 +49,8 @@ export function measureLanes(lanes) {
 export function selectTicks(ticks, width) {
   /** @type {Picture['ticks']} */
   const kept = [];
-  const measure = (/** @type {Picture['ticks'][0]} */ tick) => (LETTER * (tick.label.length + (tick.is_cut ? 4 : 1))) / 2;
-  for (const tick of ticks) if (kept.every((other) => Math.abs(other.x - tick.x) * width >= measure(tick) + measure(other))) kept.push(tick);
+  const measure = (/** @type {Picture['ticks'][0]} */ tick) => (LETTER * (tick.label.length + 1)) / 2;
+  for (const tick of ticks.filter(({ label }) => label)) if (kept.every((other) => Math.abs(other.x - tick.x) * width >= measure(tick) + measure(other))) kept.push(tick);
   return kept;
 }
 
@@ -60,15 +62,33 @@ export const findNearest = (stops, x) => stops.reduce((best, [at], index) => (Ma
 
 /** @param {Lane} lane @param {number} top @param {number} bottom @param {number} width @returns {Shape[]} */
 function outlineBars({ bars = [] }, top, bottom, width) {
-  return bars.map(({ x0, x1, shade }) => {
+  /** @type {{x0: number, x1: number, shade: string}[]} */
+  const merged = [];
+  for (const bar of bars) {
+    const previous = merged.at(-1);
+    if (previous?.x1 === bar.x0 && (bar.x1 - bar.x0) * width < LEAST_STATE) previous.x1 = bar.x1;
+    else merged.push({ ...bar });
+  }
+  return merged.map(({ x0, x1, shade }) => {
     const left = x0 * width;
     const right = Math.max(x1 * width - 1, left + LEAST);
     return [shade, [[left, top], [right, top], [right, bottom], [left, bottom]]];
   });
 }
 
+/** Return for each column the one that is drawn there. A narrow one repeats the last, until several add up. @param {number[]} edges */
+export function mergeColumns(edges) {
+  let [drawn, start] = [0, edges[1]];
+  return edges.slice(1).map((end, index) => {
+    if (end - start >= LEAST_STATE) [drawn, start] = [index, end];
+    return drawn;
+  });
+}
+
 /** @param {Lane} lane @param {number} top @param {number} bottom @param {number[]} edges @returns {Shape[]} */
-function outlineBands({ bands = [], is_strip: isStrip, scale: peak = 1 }, top, bottom, edges) {
+function outlineBands({ bands: exact = [], is_strip: isStrip, scale: peak = 1 }, top, bottom, edges) {
+  const drawn = mergeColumns(edges);
+  const bands = exact.map(({ shade, counts }) => ({ shade, counts: drawn.map((index) => counts[index]) }));
   const columns = edges.slice(1).map((_, index) => bands.map(({ counts }) => counts[index]));
   const sum = (/** @type {number[]} */ numbers) => numbers.reduce((total, number) => total + number, 0);
   const room = bottom - top;
@@ -101,7 +121,9 @@ export function buildFigure(picture, width, resolve) {
   const edges = [...picture.stops.map(([x]) => x * width), width - 1];
   let height = 0;
   const shapes = measureLanes(picture.lanes).flatMap((laneHeight, index) => {
-    const [lane, top, bottom] = [picture.lanes[index], height + MARGIN, height + laneHeight - MARGIN];
+    const lane = picture.lanes[index];
+    const margin = lane.is_strip ? STRIP_MARGIN : MARGIN;
+    const [top, bottom] = [height + margin, height + laneHeight - margin];
     height += laneHeight;
     return [...outlineBars(lane, top, bottom, width), ...outlineBands(lane, top, bottom, edges)];
   });

@@ -88,7 +88,7 @@ export class PodLanes extends HTMLElement {
     this.toggleAttribute('data-two-lines', new Set(picture.flags.map(({ kind }) => kind === 'edit')).size > 1);
     morph(this.flags, ...drawFlags(picture.flags));
     morph(this.legend, ...drawLegend(picture));
-    morph(this.ticks, ...selectTicks(picture.ticks, width).map(({ x, label, is_cut: isCut }) => h('span', { style: placeAt(x), 'data-cut': isCut }, label)));
+    morph(this.ticks, ...selectTicks(picture.ticks, width).map(({ x, label }) => h('span', { style: placeAt(x) }, label)));
     const cuts = picture.ticks.filter((tick) => tick.is_cut).map(({ x }) => h('i', { class: 'lanes-cut', style: placeAt(x) }));
     morph(this.overlay, h('i', { class: 'lanes-now', style: placeAt(picture.now, 1), 'data-future': picture.has_future }), ...cuts);
     const figure = buildFigure(picture, width, token);

@@ -11,11 +11,11 @@ import { drawLegend } from './pod-lanes.js';
 import { followPointer } from './pointer.js';
 
 /** @typedef {import('./types.js').Picture} Picture */
-/** @typedef {{picture: Picture, run_cycle: number, clock: string, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean}} Run */
+/** @typedef {{picture: Picture, run_cycle: number, clock: string, progress: string, end_seq: number | null, is_whole: boolean, is_undone: boolean, has_setback: boolean}} Run */
 
 const POLL_MS = 50;
 const SENTENCE_MS = 800; // for so long, the step's own picture and its sentence go first
-const [STRIP_PX, FULL_PX] = [36, 156];
+const [STRIP_PX, FULL_PX, OPEN_PX] = [36, 156, 185]; // the last with the heading
 const RUN_MS = 500;
 const REST_FACTOR = 10; // during a run, lanes take at most a tenth of the time
 const RETRY_MS = 5000;
@@ -55,6 +55,7 @@ class RunLanes extends HTMLElement {
   loaded = '';
   isLoading = false;
   hasFailed = false;
+  hasOpened = false; // by themselves, at the first backoff, preemption or eviction
   restMs = RUN_MS;
   choice = recallChoice(CHOICE);
 
@@ -63,11 +64,12 @@ class RunLanes extends HTMLElement {
   }
 
   get isStrip() {
-    return this.choice ? this.choice === 'strip' : smallScreen.matches;
+    return this.choice ? this.choice === 'strip' : smallScreen.matches || !this.hasOpened;
   }
 
-  /** The px by which the lanes will grow once there are several. */
+  /** The px by which the lanes will grow once they are open and there are several. */
   get spareHeight() {
+    if (this.isStrip && !this.choice && !smallScreen.matches) return OPEN_PX - STRIP_PX;
     return this.matches('[data-lanes="0"], [data-lanes="1"]') && !this.isStrip ? Math.max(0, FULL_PX - this.lanes.offsetHeight) : 0;
   }
 
@@ -129,7 +131,7 @@ class RunLanes extends HTMLElement {
     const { past, cluster, hidesAnswers } = this.store.state;
     const query = new URLSearchParams(this.isStrip ? { strip: '1' } : [...this.opened].map((fold) => ['open', fold]));
     if (past) query.set('at', cluster.seq);
-    if (past && hidesAnswers) query.set('hide', '1');
+    if (hidesAnswers) query.set(past ? 'hide' : 'plain', '1');
     return query;
   }
 
@@ -147,6 +149,7 @@ class RunLanes extends HTMLElement {
     this.run = run ?? this.run;
     await this.draw();
     if (run) this.loaded = request;
+    this.hasOpened ||= Boolean(run?.has_setback);
     this.restMs = Math.min(RETRY_MS, Math.max(RUN_MS, REST_FACTOR * (performance.now() - began)));
     this.isLoading = false;
     this.update();

@@ -22,7 +22,7 @@ const { pathname, search, hash } = getAddress();
 if (pathname !== base) replaceAddress(locateMoment(at ? Number(at) : null, '', base + search + hash));
 
 startTransport(server, {
-  ui: picked ? { picked } : {},
+  ui: { picked: picked ?? '', cycleSeq: !isSaved && pathname !== base && server.cluster.seq },
   panels: PANELS,
   whole: true,
   isScripted: true,

@@ -46,7 +46,7 @@ function toggleHighlight(chip) {
   }
   document.querySelector('.cluster-map')?.toggleAttribute('data-highlighting', isOn);
   const status = document.querySelector('[data-highlight-status]');
-  if (status) status.textContent = isOn ? `${chip.firstChild?.textContent?.trim()}: ${matches ? `${plural(matches, 'node')} highlighted` : 'nothing to highlight on this map'}` : '';
+  if (status) status.textContent = isOn ? `${(chip.querySelector('.vh') ?? chip.firstChild)?.textContent?.trim()}: ${matches ? `${plural(matches, 'node')} highlighted` : 'nothing to highlight on this map'}` : '';
 }
 
 const chips = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll('[data-highlights]'));

@@ -42,7 +42,7 @@ export function queueSections(sample) {
       specimens: [{ text: 'with pods', tag: 'queue-diagram' }],
     },
     { title: 'move-table', note: 'moves by event and hint', wide: true, specimens: [{ text: 'with moves', tag: 'move-table' }] },
-    { title: 'leaving-pods', note: 'grace periods and tolerations', specimens: [{ text: 'one of each', tag: 'leaving-pods', state: { cluster: { ...board.cluster, terminating: leaving, tolerating: leaving } } }] },
+    { title: 'leaving-pods', note: 'tolerations that run out', specimens: [{ text: 'one pod', tag: 'leaving-pods', state: { cluster: { ...board.cluster, tolerating: leaving } } }] },
     { title: 'incoming-nodes', note: 'from an autoscaler', specimens: [{ text: 'one node', tag: 'incoming-nodes', state: { cluster: { ...board.cluster, incoming } } }] },
   ];
 }

@@ -42,6 +42,7 @@ export class Archive {
     if (pathname === '/state.json') return this.expand(position.state);
     if (pathname === '/status/') return this.expand(position[query.get('by') === 'phase' ? 'phase status' : 'status']);
     if (pathname === '/run.json') return this.drawLanes(event, query);
+    if (pathname === '/edit-picture.json') return this.expand(event['edit picture']);
     if (pathname === '/changing.json') return this.expand(event.changing);
     if (pathname === '/queue/diagram.json') return this.drawQueues(event, query.get('after'));
     if (pathname === '/moves.json') return this.listMoves(query.get('pod') ?? '', position.seq);
@@ -92,7 +93,7 @@ export class Archive {
 
   /** Lanes are stored open. @param {Answers} event @param {URLSearchParams} query */
   drawLanes(event, query) {
-    const run = this.expand(event[`${query.has('hide') ? 'hidden ' : ''}${query.has('strip') ? 'strip' : 'lanes'}`]);
+    const run = this.expand(event[`${query.has('hide') || query.has('plain') ? 'hidden ' : ''}${query.has('strip') ? 'strip' : 'lanes'}`]);
     /** @type {Lane[]} */ const lanes = [];
     let closedDepth = Infinity;
     for (const lane of run.picture.lanes) {

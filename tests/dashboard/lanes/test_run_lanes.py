@@ -149,7 +149,7 @@ def test_cycles_are_found_by_a_part_of_a_name(admin_client, text, cycles):
 
 def test_only_a_wait_that_would_dwarf_the_rest_is_shortened():
     axis = Axis([0, 10_000, 20_000, 300_020_000, 300_030_000], 0)
-    assert [tick.label for tick in axis.list_ticks() if tick.is_cut] == ["5m"]
+    assert [tick.label for tick in axis.list_ticks() if tick.is_cut] == [""]
     assert axis.place(10_000) > 0.1
     even = Axis(range(0, 30_000_000, 10_000), 0)
     assert not any(tick.is_cut for tick in even.list_ticks())

@@ -1,0 +1,53 @@
+"""Finds the latest edit of a run, and what its saved forecast says about workloads. Nothing is simulated."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import msgspec
+
+from scheduler import store
+from scheduler.engine.objects import ObjectKey
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.reports.harmed_workloads import WorkloadGroup
+from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.forecasts import has_reached_end
+from scheduler.services.history import is_in_lineage
+from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
+
+
+class EditEffects(NamedTuple):
+    """The edit that begins at `first_seq` affects these owners. Its run ends with `end_seq`, at `end_us` if known."""
+
+    first_seq: int = 0
+    affected: Sequence[ObjectKey] = ()
+    groups: Sequence[WorkloadGroup] = ()
+    end_us: int | None = None
+    end_seq: int = 0
+
+    def has_ended(self, now_us: int, seq: int) -> bool:
+        return has_reached_end(self.end_us, self.end_seq, now_us, seq)
+
+
+NO_EFFECTS = EditEffects()
+
+
+def find_last_edit(cluster: Cluster, ranges: Sequence[store.EventRange]) -> Edit | None:
+    """Return the last edit among these events, unless it is part of the cluster's start."""
+    rows = Edit.objects.filter(cluster=cluster.pk, first_seq__lte=ranges[-1].last).defer("commands").reverse()
+    edit = next((row for row in rows.iterator(20) if is_in_lineage(ranges, row.first_seq)), None)
+    return edit if edit and edit.first_seq > get_snapshot_seq(cluster) else None
+
+
+def read_effects(cluster: Cluster, edit: Edit | None) -> EditEffects:
+    """Return what the current request may see of the edit's forecast. Call this outside `reading_lives`."""
+    if edit is None or edit.forecast is None or screen_outcome(cluster, edit) is WITHHELD_OUTCOME:
+        return NO_EFFECTS
+    saved = edit.forecast
+    return EditEffects(
+        edit.first_seq,
+        msgspec.convert(saved.get("affected", []), list[ObjectKey]),
+        msgspec.convert(saved.get("groups", []), list[WorkloadGroup]),
+        saved.get("end_us"),
+        saved.get("end_seq", 0),
+    )

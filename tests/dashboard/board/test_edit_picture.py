@@ -1,0 +1,44 @@
+"""The board between cycles: nodes by zone, and the harmed workloads, before and after Run."""
+
+import pytest
+from django.utils.html import strip_tags
+
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services import what_if_tasks
+from tests.dashboard.edits.forecasting import finish_run, forecast_last, import_production
+
+pytestmark = pytest.mark.django_db
+
+
+def read_text(markup):
+    return " ".join(strip_tags(markup).split())
+
+
+@pytest.mark.slow
+def test_an_outage_has_one_picture_before_and_after_run(admin_client):
+    cluster, base = import_production(), "/c/production/"
+    plain = admin_client.get(f"{base}edit-picture.json").json()
+    assert (plain["title"], "moment" in plain, "harmed" in plain) == ("30 nodes in 3 zones", False, False)
+    question = {"kind": "outage", "selector": "topology.kubernetes.io/zone=us-east-1a"}
+    admin_client.post(f"{base}what-if/start/", question)
+    job = WhatIfJob.objects.get()
+    what_if_tasks.run_waiting_tasks(job.pk)
+    assert "7 workloads would lack a pod" in admin_client.get(f"{base}what-if/{job.pk}/").text
+    admin_client.post(f"{base}what-if/{job.pk}/try/")
+    cluster.refresh_from_db()
+    edit_seq = cluster.seq
+    forecast_last(cluster)
+    forecast = admin_client.get(f"{base}edits/forecast/picture.json").json()
+    assert forecast["nodes"]["columns"][0][0]["states"] == {"lost": 10}
+    assert "2 would go down, and come back" in read_text(forecast["harmed"])
+
+    finish_run(cluster)
+    end = admin_client.get(f"{base}edit-picture.json").json()
+    assert (end["moment"], end["nodes"]) == ("ended", forecast["nodes"])
+    for text in ("7 workloads lack a pod", "monitoring/main Prometheus 1 of 2", "4 have a Pending pod"):
+        assert text in read_text(end["harmed"])
+    past = admin_client.get(f"{base}edit-picture.json?at={edit_seq}").json()
+    assert (past["title"], past["moment"]) == ("30 nodes in 3 zones", "running")
+    lanes = admin_client.get(f"{base}run.json").json()["picture"]["lanes"]
+    assert (lanes[0]["name"], lanes[0]["note"]) == ("7 short of pods", "7 on an unready node")
+    assert "short of pods" not in admin_client.get(f"{base}run.json?plain=1").text
