@@ -67,7 +67,7 @@ def test_the_table_of_timings_has_every_task_and_says_whose_time_it_is(visit, cl
     table = page.locator("task-gantt table")
     assert tasks
     expect(table.locator("tbody tr")).to_have_count(len(tasks))
-    assert table.locator("tbody th").all_inner_texts() == [task["label"] for task in tasks]
+    assert table.locator("tbody th").all_inner_texts() == [task.get("node", task["label"]) for task in tasks]
     expect(table.locator("caption")).to_have_text("Measured in Podium, not kube-scheduler.")
     expect(page.locator(".gantt-note")).to_contain_text("not kube-scheduler")
 

@@ -20,7 +20,7 @@ TOLD = """(parts) => parts.map((part) => [part.textContent, ...[...part.querySel
 
 @pytest.fixture
 def cluster(site: Any) -> Any:
-    made = elsewhere(lambda: a_cluster(nodes=80, pods=PODS, bound=0, name="demo"))
+    made = elsewhere(lambda: a_cluster(nodes=80, pods=PODS, bound=3, name="demo"))
     elsewhere(services.cycle_step, made.pk)
     return made
 
