@@ -32,7 +32,7 @@ class EditEffects(NamedTuple):
 NO_EFFECTS = EditEffects()
 
 
-def find_last_edit(cluster: Cluster, ranges: Sequence[store.EventRange]) -> Edit | None:
+def find_last_edit(cluster: Cluster, ranges: list[store.EventRange]) -> Edit | None:
     """Return the last edit among these events, unless it is part of the cluster's start."""
     rows = Edit.objects.filter(cluster=cluster.pk, first_seq__lte=ranges[-1].last).defer("commands").reverse()
     edit = next((row for row in rows.iterator(20) if is_in_lineage(ranges, row.first_seq)), None)

@@ -22,6 +22,10 @@ def open_lanes(visit, path):
     page = visitor.open(path)
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.wait_for_selector("run-lanes[aria-busy=false]")
+    if page.locator("run-lanes[data-strip]").count():
+        page.locator(".run-toggle").click()
+        page.locator(".run-toggle").blur()
+        page.wait_for_selector("run-lanes[aria-busy=false]:not([data-strip])")
     return page
 
 
