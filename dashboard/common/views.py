@@ -24,6 +24,7 @@ from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.formatting import format_clock
 from dashboard.common.navigation import STEPPING_PAGES
 from scheduler import store
+from scheduler.admin.navigation import remember_cluster
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import sync_clock
@@ -111,7 +112,11 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "forecast_bar": SimpleLazyObject(lambda: cluster and build_forecast_bar(cluster, cast(EditLog, log))),
         "origin": find_origin(cluster, request) if cluster else None,
     }
-    return render(request, template, {**context, **more})
+    response = render(request, template, {**context, **more})
+    is_visit = request.headers.get("Sec-Fetch-Mode", "navigate") == "navigate"  # not a page's own refresh
+    if cluster is not None and page and is_visit and request.user.is_staff:
+        remember_cluster(request, response, cluster)
+    return response
 
 
 def scheduler_names(cluster: Cluster) -> list[str]:

@@ -40,8 +40,10 @@ def count_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 @past_view
 def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     audit, context, notices = get_audit_with_warnings(cluster), get_context(cluster.pk), load_input_notices(cluster)
-    with store.reading(cluster.pk, cluster.seq) as simulation:
-        tiles = mark_findings(simulation, audit.findings)
+    node_map = None
+    if audit.problem_count != 1:  # the map tells problems apart
+        with store.reading(cluster.pk, cluster.seq) as simulation:
+            node_map = arrange_maps(mark_findings(simulation, audit.findings))[0]
     log = load_edits(cluster.pk, cluster.seq)
     text, counter = request.GET.get("q", "").strip().lower(), request.GET.get("show", "")
     page = paginate_rows(request, [pair for pair in enumerate(audit.findings, 1) if _matches(pair[1], text, counter)])
@@ -54,7 +56,7 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         edit_log=log,
         warned=audit.edit_warnings,
         counters=list_counters(audit),
-        map=arrange_maps(tiles)[0],
+        map=node_map,
         omissions=[notice for notice in notices if notice.is_omission],
         notices=[notice for notice in notices if not notice.is_omission],
         rows=[present_finding(finding, context, number) for number, finding in page],

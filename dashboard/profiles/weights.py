@@ -12,6 +12,8 @@ from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event
+from scheduler.engine.explain.plugin_names import abbreviate_plugin
+from scheduler.engine.formatting import capitalize
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.plugins import get_enabled_plugins
@@ -21,6 +23,8 @@ from scheduler.services.profiles import update_configuration
 from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
 from scheduler.services.tries import TriedChange
+
+_MAX_NAMED_WEIGHTS = 2
 
 
 def get_weights(profile: Profile) -> dict[str, int]:
@@ -55,13 +59,14 @@ def build_weights_change(cluster_id: int, scheduler_name: str, weights: Mapping[
     """Return the latest profiles with these weights as a change for Try. `pod` is the one whose scores were shown."""
     with store.reading(cluster_id) as latest:
         configuration = build_weighted_configuration(scheduler_name, weights, latest)
+        title = _name_change(latest, scheduler_name, weights)
         found = latest.pod(pod)
         targets = (Target(find_top_owner(latest, get_key("Pod", found)), pod),) if found else ()
 
     def change_profiles(state: Simulation, load_facts: LoadFacts) -> list[Event]:
         return [] if configuration == state.configuration else state.handle(ChangeProfile(configuration))
 
-    return TriedChange(change_profiles, Purpose("Change weights", targets), has_profiles=True)
+    return TriedChange(change_profiles, Purpose(title, targets), has_profiles=True)
 
 
 def build_weighted_configuration(
@@ -91,3 +96,16 @@ def build_weighted_configuration(
     if not any(line.changed for line in form.scores):
         return simulation.configuration
     return apply_forms(simulation.configuration, [form], profiles)
+
+
+def _name_change(state: Simulation, scheduler_name: str, weights: Mapping[str, int]) -> str:
+    """Return a title such as "Node affinity ×1 → ×2". More than two weights are only counted."""
+    old = next((get_weights(profile) for profile in state.profiles if profile.scheduler_name == scheduler_name), {})
+    changes = [
+        f"{abbreviate_plugin(name)} ×{old[name]:,} → ×{weight:,}"
+        for name, weight in weights.items()
+        if old.get(name, weight) != weight
+    ]
+    if len(changes) > _MAX_NAMED_WEIGHTS:
+        return f"Change {len(changes)} weights"
+    return capitalize(", ".join(changes)) or "Change weights"

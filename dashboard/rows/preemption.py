@@ -122,5 +122,5 @@ def _explain_no_victims(attempt: Attempt, record: Preemption, node: str) -> str:
     if status is None:
         return "Not tried: enough candidates were found" if node in record.potential else "No eviction can help"
     if decode_reason(status.message).code is ReasonCode.NO_VICTIMS:
-        return f"No pod has a priority below {attempt.cycle.pod.priority:,}"
+        return "No pod has a lower priority"
     return f"Even without pods of lower priority: {summarize_status(status)}"

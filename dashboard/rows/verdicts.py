@@ -15,6 +15,7 @@ from scheduler.engine.framework import Int64Array, Status
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.runtime.filtering import list_nominated_infos
 from scheduler.engine.values.requests import PODS, is_extended_resource
+from scheduler.engine.values.taints import HARD_EFFECTS, first_untolerated
 from scheduler.selectors.attempts import Attempt
 
 _MAX_REASONS = 5
@@ -75,7 +76,22 @@ def summarize_status(status: Status) -> str:
     return "; ".join(shortage + _list_other_reasons(status)) or "rejected"
 
 
+def _name_taint(cycle: Cycle, row: int, status: Status) -> str:
+    """Name the node's untolerated taint if the status leaves it out, as newer versions do. Otherwise return ""."""
+    if not _omits_taint(status):
+        return ""
+    taint = first_untolerated(cycle.snapshot.infos[row].node.taints, cycle.pod.pod.spec.tolerations or (), HARD_EFFECTS)
+    return _summarize_taint(taint.key, taint.value or "") if taint else ""
+
+
+def _omits_taint(status: Status) -> bool:
+    reasons = (decode_reason(reason, status.plugin) for reason in status.reasons)
+    return any(reason.code is ReasonCode.UNTOLERATED_TAINT and "key" not in reason.params for reason in reasons)
+
+
 def _describe_rejection(cycle: Cycle, row: int, status: Status) -> str:
+    if taint := _name_taint(cycle, row, status):
+        return taint
     lacking = [name for name in _list_lacking(status) if name != PODS]
     if not lacking:
         details = "; ".join(describe_shortfalls(cycle, row, status.plugin))
@@ -100,7 +116,11 @@ def group_rejected(attempt: Attempt) -> list[Group]:
     """Group the rejected nodes by what their first failing filter said, the largest group first."""
     by_reason: dict[str, tuple[Status, list[int]]] = {}
     for status, rows in attempt.trace.diagnosis.all_groups():
-        by_reason.setdefault(summarize_status(status), (status, []))[1].extend(rows.tolist())
+        if not _omits_taint(status):
+            by_reason.setdefault(summarize_status(status), (status, []))[1].extend(rows.tolist())
+            continue
+        for row in rows.tolist():
+            by_reason.setdefault(_describe_rejection(attempt.cycle, row, status), (status, []))[1].append(row)
     reasons = sorted(by_reason.values(), key=lambda reason: -len(reason[1]))
     listed = len(reasons) if len(reasons) <= _MAX_REASONS else _MAX_REASONS - 1
     groups = [_build_group(attempt, status, rows) for status, rows in reasons[:listed]]
@@ -109,7 +129,8 @@ def group_rejected(attempt: Attempt) -> list[Group]:
 
 
 def _build_group(attempt: Attempt, status: Status, rows: list[int]) -> Group:
-    cycle, text, lacking = attempt.cycle, summarize_status(status), _list_lacking(status)
+    cycle, lacking = attempt.cycle, _list_lacking(status)
+    text = _name_taint(cycle, rows[0], status) or summarize_status(status)
     if len(lacking) != 1 or lacking == [PODS]:
         return Group(text, "rejected", rows, text, name_filter(attempt, status.plugin))
     shortage = _measure_shortage(cycle, lacking[0])

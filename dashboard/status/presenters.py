@@ -32,7 +32,7 @@ from scheduler.store.visibility import reveal_values
 class _Trouble(NamedTuple):
     """`verbs` are for one object and for several. It is `shown_on` Problems, also on its object's page, or neither.
 
-    A `sentence` starts with the number of objects, and replaces the one that `verbs` give.
+    A `sentence` has the number of objects, and replaces the one that `verbs` give.
     """
 
     keys: tuple[ObjectKey, ...]
@@ -72,12 +72,24 @@ def present_status(
     elif line.state == "stopped":
         line.sentence = cluster.wanted_reason
     elif line.state in ("reversal", "past") and log.reversal:
-        line.sentence = log.reversal.text
+        _add_reversal(line, log.reversal.text, bar)
     if steps and steps.cycle:
         add_tie_choice(line, cluster)
     if page.kind == "admin":
         _add_pending_count(line, cluster)
     return line
+
+
+def _add_reversal(line: StatusLine, text: str, bar: ForecastBar | None) -> None:
+    """Say what was taken back. Above a picture, the sentence stays about that, and this is the note."""
+    if line.page.kind != "lanes":
+        line.sentence = text
+        return
+    if bar and line.state == "reversal" and not line.log.is_stepped:
+        line.sentence = bar.heading
+        line.edit_title = f"{_name_last_edit(line.log, len(bar.edits))}."
+    line.note = line.details["Undo"] = text
+    line.is_note_plain = True
 
 
 def present_forecast(cluster: Cluster, page: StatusPage, log: EditLog, bar: ForecastBar) -> StatusLine:
@@ -141,6 +153,8 @@ def _add_steps(line: StatusLine, cluster: Cluster, past: Position | None, steps:
     last = _describe_last_step(cluster, position, steps)
     is_start = not last or (line.is_at_start and steps.cycle is None)
     line.sentence = _describe_start(cluster, position) if is_start else last
+    if past and line.log.last and not line.log.is_stepped and steps.cycle is None:  # the edit is the step shown
+        line.sentence = join_sentences(f"{_name_last_edit(line.log, 1)}.", _describe_start(cluster, position))
     line.details["Last step"] = last
     if steps.cycle and (number := count_in_run(cluster.pk, position.seq, steps.cycle)) != steps.cycle:
         line.details["Cycle"] = f"Cycle {number:,} of this run is cycle {steps.cycle} in commands and addresses."
@@ -209,7 +223,7 @@ def _explain_past_verdict(line: StatusLine, label: str) -> None:
 
 def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: ForecastBar) -> None:
     forecast, (label, action) = bar.forecast, _name_edits(edit, len(bar.edits))
-    title = f"{label}, {action}" if action else label
+    title = _name_last_edit(line.log, len(bar.edits))
     compare_url = reverse("edit-compare", args=(cluster.name,))
     is_compared = urlsplit(line.page.address).path == compare_url
     if not is_compared:
@@ -219,8 +233,6 @@ def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: For
         reason = forecast.outcome.reason if forecast and not bar.has_ended else ""
         line.sentence = f"{title}." if is_compared else bar.heading
         line.note = f"{title}: {reason}." if reason else f"{title}."
-    elif line.state == "reversal":
-        line.note = f"{title}: {bar.heading}"
     line.details[label] = join_sentences(f"{action}." if action else "", bar.heading, bar.details)
     _explain_past_verdict(line, label)
     line.requeued = bar.requeued
@@ -242,7 +254,18 @@ def _name_edits(last: ListedEdit, edits: int) -> tuple[str, str]:
     """Return the numbers of the latest edits and, if there is one, what it does."""
     if edits > 1:
         return f"Edits {last.number - edits + 1} to {last.number}", ""
-    return f"Edit {last.number}", f"{last.action} `{last.subject}`" if last.subject else last.action
+    return f"Edit {last.number}", _describe_action(last)
+
+
+def _describe_action(edit: ListedEdit) -> str:
+    """Put the subject after the verb, as in "Scale `shop/web` from 6 to 8"."""
+    if edit.action.startswith("Scale from ") and edit.subject:
+        return edit.action.replace("Scale", f"Scale `{edit.subject}`", 1)
+    return f"{edit.action} `{edit.subject}`" if edit.subject else edit.action
+
+
+def _name_last_edit(log: EditLog, edits: int) -> str:
+    return ", ".join(filter(None, _name_edits(log.edits[-1], edits)))
 
 
 def _add_end(line: StatusLine, cluster: Cluster, end: RunEnd) -> None:
@@ -261,20 +284,31 @@ def _write_ending(
     lead = "The run has ended." if line.log.is_stepped else "There is nothing to step."
     purpose = _report_purpose(line, cluster, bar.edits[-1]) if bar else PurposeReport()
     shortfall = _describe_shortfall(cluster, bar, end) if len(end.short) > 1 else ""
-    if purpose.short:
+    has_harm = bool(purpose.short)
+    if has_harm:
         told = purpose.troubled.union(end.short)
         purpose = PurposeReport(join_sentences(shortfall, purpose.text), told)
+    if line.page.kind == "admin":  # its line counts the Pending pods already
+        end = end._replace(pending=())
     troubles = _list_troubles(end, shortfall)
     problem = _describe_problem(line, cluster, troubles, end.drains, purpose.troubled)
+    is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
+    standing = "" if is_in_heading else end.standing
+    if line.page.kind == "lanes" and ends_with_cycle and not (troubles or problem):
+        line.sentence = join_sentences(lead, line.details["Last step"])
+        line.note = purpose.text or standing
+        return
+    if line.page.kind == "lanes" and has_harm:
+        line.sentence, line.note = purpose.text, join_sentences(lead, problem)
+        line.is_note_a_problem = bool(problem)
+        return
     if purpose.text and problem and line.page.kind == "lanes":
         line.sentence, line.note = join_sentences(lead, purpose.text), problem
         line.is_note_a_problem = True
         return
     line.sentence = join_sentences(lead, problem, purpose.text)
     if not troubles:
-        is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
-        standing = "" if is_in_heading else end.standing
-        line.note = f"Last step: {line.details['Last step']}" if ends_with_cycle else standing
+        line.note = standing
     elif end.cause and line.why_url == get_object_url(cluster, end.pending[0]):
         line.note = end.cause
     elif end.timer_name:
@@ -285,7 +319,8 @@ def _describe_shortfall(cluster: Cluster, bar: ForecastBar | None, end: RunEnd) 
     """Count the workloads that are short of pods, and those of them that the latest edit has made so."""
     outcome = screen_outcome(cluster, bar.edits[-1]) if bar and bar.edits[-1].forecast else None
     harmed = set(outcome.harmed).intersection(end.short) if outcome else ()
-    return f"{describe_short(len(end.short), len(harmed), 'are')}."
+    zone = end.lost_zone if len(harmed) == len(end.short) else ""
+    return f"{capitalize(describe_short(len(end.short), len(harmed), 'are', zone))}."
 
 
 def _report_purpose(line: StatusLine, cluster: Cluster, edit: Edit) -> PurposeReport:

@@ -27,7 +27,7 @@ class StatusLine:
     While answers are hidden, `edit_title` stands for a forecast, and only the `PLAIN_DETAILS` are shown.
     """
 
-    PLAIN_DETAILS: ClassVar = ("Last step", "Cycle", "Now", "Run")
+    PLAIN_DETAILS: ClassVar = ("Last step", "Cycle", "Now", "Run", "Undo")
 
     page: StatusPage
     log: EditLog
@@ -44,6 +44,7 @@ class StatusLine:
     skip: str = ""
     drawn_seq: int = 0
     is_note_a_problem: bool = False
+    is_note_plain: bool = False  # whether it gives no answer away
     is_complete: bool = True
     is_done: bool = False
     is_at_start: bool = False

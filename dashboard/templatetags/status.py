@@ -19,6 +19,7 @@ from scheduler.services.write_failures import correct_run_state
 
 register = template.Library()
 _CLAUSE = re.compile(r"(?:[:;]? )?(?:`[^`]*`|(?![:;] |(?<=\.) ).)+")
+_NUMBER_OR_MARKUP = re.compile(r"<(code|a)\b.*?</\1>|<[^>]*>|&#?\w+;|(?P<number>[+−×]?\d[\w.,]*\w|[+−×]?\d)")
 
 
 @register.inclusion_tag("status/_frame.html", takes_context=True)
@@ -47,12 +48,22 @@ def admin_status_line(context: template.RequestContext) -> dict[str, Any]:
 @register.filter
 def clauses(text: str, links: dict[str, str] | None = None) -> SafeString:
     """Render each clause with the punctuation before it. `links` has the addresses of some of the words."""
-    return format_html_join("", "<span>{}</span>", ((_add_link(part, links or {}),) for part in _CLAUSE.findall(text)))
+    parts = (_mark_numbers(_add_link(part, links or {})) for part in _CLAUSE.findall(text))
+    return format_html_join("", "<span>{}</span>", ((part,) for part in parts))
+
+
+def _mark_numbers(markup: SafeString) -> SafeString:
+    """Put each number outside a name or a link in a box, which an ellipsis hides whole."""
+
+    def wrap(match: re.Match[str]) -> str:
+        return f'<data value="{match[0]}">{match[0]}</data>' if match["number"] else match[0]
+
+    return SafeString(_NUMBER_OR_MARKUP.sub(wrap, markup))
 
 
 def _add_link(clause: str, links: dict[str, str]) -> SafeString:
     for words, url in links.items():
-        if clause.lstrip().startswith(f"{words} "):
+        if clause.lstrip().startswith(f"{words} ") or f", {words} " in clause:
             before, _, after = clause.partition(words)
             return format_html('{}<a href="{}">{}</a>{}', before, url, ticked(words), ticked(after))
     return ticked(clause)

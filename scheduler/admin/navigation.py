@@ -53,9 +53,9 @@ def set_edited_cluster(request: HttpRequest, cluster_id: int) -> None:
     request.__dict__["podium_edited_cluster"] = cluster_id
 
 
-def remember_cluster(request: HttpRequest, response: HttpResponseBase) -> None:
-    """Keep the cluster that was edited or shown, for the status line of the pages that name none."""
-    shown = request.__dict__.get("podium_cluster")
+def remember_cluster(request: HttpRequest, response: HttpResponseBase, visited: Cluster | None = None) -> None:
+    """Keep the cluster that was edited, shown or `visited` on the dashboard, for the admin's pages that name none."""
+    shown = visited or request.__dict__.get("podium_cluster")
     cluster_id = request.__dict__.get("podium_edited_cluster") or (shown and shown.pk)
     if cluster_id and request.COOKIES.get(_COOKIE) != str(cluster_id):
         path, is_secure = reverse("admin:index"), settings.SESSION_COOKIE_SECURE

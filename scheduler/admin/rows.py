@@ -13,7 +13,7 @@ from django.http import QueryDict
 from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
-from scheduler.admin.amounts import NOT_ONE, format_parsed_quantity
+from scheduler.admin.amounts import NEGATIVE, NOT_ONE, format_parsed_quantity
 
 Row = dict[str, str]
 WAS = "was"  # hidden input in each row: its index in the original list
@@ -99,6 +99,9 @@ class RowsWidget(forms.Widget):
 
     def _drawn(self, name: str, place: int, row: Row) -> dict[str, Any]:
         cells = [self._cell(name, place, column, row) for column in self.columns]
+        blamed = [cell for cell in cells if cell["is_malformed"] or cell["parsed"] == NEGATIVE] or cells
+        for cell in blamed:
+            cell["is_invalid"] = bool(self.faults.get(place))
         return {"cells": cells, "was": row.get(WAS, ""), "was_name": f"{name}-{WAS}", "faults": self.faults.get(place)}
 
     def _cell(self, name: str, place: int, column: Column, row: Row) -> dict[str, Any]:
@@ -113,9 +116,14 @@ class RowsWidget(forms.Widget):
             "text": text,
             "label": label,
             "choices": choices if column.choices else (),
-            "parsed": parsed,
+            "parsed": parsed if parsed in (NOT_ONE, NEGATIVE) or _is_millibytes(text, parsed) else "",
             "is_malformed": parsed == NOT_ONE,
         }
+
+
+def _is_millibytes(text: str, parsed: str) -> bool:
+    """Return whether a size such as `256m` is valid, but almost certainly meant as `256Mi`."""
+    return text.endswith("m") and parsed.endswith(" bytes")
 
 
 class RowsField(forms.Field):

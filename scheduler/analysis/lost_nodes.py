@@ -6,14 +6,25 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import ContainerState, is_node_bound
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import AWAITS_LOST_POD, awaits_stopped_pods
+from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.operator_pods import is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import is_cut_off
+from scheduler.engine.volumes.zones import get_zone
 
 
 def list_lost_nodes(state: SimulationState) -> set[str]:
     return set(state.cluster.group_keys("Node", is_down).get(True, ()))
+
+
+def name_lost_zone(state: SimulationState) -> str:
+    """Return the zone whose nodes, and no others, are all lost. Return "" if there is no such zone."""
+    lost = {get_zone(node) for node in state.cluster.select("Node", is_down)}
+    if len(lost) != 1:
+        return ""
+    zone = lost.pop()
+    return zone if all(is_down(node) for node in list_nodes(state) if get_zone(node) == zone) else ""
 
 
 def is_stranded(state: SimulationState, pod: Pod) -> bool:

@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 from datetime import datetime
 
+from msgspec.structs import replace
+
 from scheduler import store
 from scheduler.analysis.caveats import Level, list_texts
 from scheduler.engine.formatting import capitalize
@@ -52,6 +54,9 @@ def _load_forecasts(cluster: Cluster, seq: int, since: int) -> list[tuple[Edit, 
     for row in rows.filter(forecast__isnull=False, outcome__isnull=True):
         if row.first_seq in carried or (row.first_seq >= since and is_in_lineage(lineage, row.first_seq)):
             outcome = screen_outcome(cluster, row)
+            has_ended = row.recorded_seq < row.forecast.get("end_seq", 0) <= seq
+            if has_ended and outcome.played_heading:
+                outcome = replace(outcome, heading=outcome.played_heading, details=outcome.played_details)
             latest[outcome.workload or row.first_seq] = row, outcome
     return [
         (row, f"Forecast of “{' '.join(filter(None, describe_edit(cluster, row)[:2]))}”", outcome)

@@ -9,7 +9,7 @@ from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.blockers import describe_absent_nodes
 from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_outcome, list_unfinished_rollouts
-from scheduler.analysis.lost_nodes import list_lost_nodes
+from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
 from scheduler.analysis.preview import preview_filters
 from scheduler.analysis.settling import End, Failures
 from scheduler.analysis.workloads import find_top_owner, list_pending_pods, list_short_workloads, summarize_workloads
@@ -51,6 +51,7 @@ class RunEnd(NamedTuple):
     cause: str = ""
     is_out_of_time: bool = False
     changed: ObjectKey | None = None
+    lost_zone: str = ""
 
     @property
     def text(self) -> str:
@@ -89,6 +90,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         cause=_describe_cause(state, pending[0]) if len(pending) == 1 else "",
         is_out_of_time=ending.is_out_of_time,
         changed=changed.owner if changed else None,
+        lost_zone=name_lost_zone(state),
     )
     if end.is_out_of_time:
         return end

@@ -1,5 +1,6 @@
 """Says what the last step did and what the next one will do, at any position in a cluster's history."""
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -302,4 +303,7 @@ def _describe_wait(state: Simulation, events: Sequence[Event], find_stretch: Fin
 
 
 def format_wait(wait_us: int) -> str:
-    return f"{round(wait_us / SECOND_US, 1):g}s" if wait_us < 60 * SECOND_US else age(wait_us)
+    """Round a wait up, as the queue's cards do: to a tenth of a second below ten seconds, and else to a second."""
+    if wait_us < 10 * SECOND_US:
+        return f"{math.ceil(wait_us * 10 / SECOND_US) / 10:g}s"
+    return age(math.ceil(wait_us / SECOND_US) * SECOND_US)

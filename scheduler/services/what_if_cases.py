@@ -15,7 +15,9 @@ from scheduler.engine.framework.fixes.change import CONFIGURATION
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.operator_pods import find_pod_operator
+from scheduler.engine.volumes.zones import get_zone
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.fixes import build_fix_change, list_edited_keys
 from scheduler.services.purposes import Assumed, Purpose, Target
@@ -116,7 +118,7 @@ def _name_case(state: Simulation, question: Question, result: Result, steps: Seq
         case "apply":
             return "Apply the release"
         case "outage":
-            return f"Lose {name_nodes('patch')}"
+            return f"Lose {_name_zone(state, steps) or name_nodes('patch')}"
         case "drain" if not question.surge:
             return f"Drain {name_nodes('patch')}"
         case "drain":
@@ -134,6 +136,14 @@ def _name_case(state: Simulation, question: Question, result: Result, steps: Seq
         return f"Use {side.title}, and play the scenario"
     restarts = any(can_restart(state, step.key) for step in steps if step.key[0])
     return f"Use {side.title}, and restart workloads" if restarts else f"Use {side.title}"
+
+
+def _name_zone(state: Simulation, steps: Sequence[Step]) -> str:
+    """Return the zone whose several nodes the steps change, if they are all of its nodes. Otherwise return ""."""
+    names = {step.key[2] for step in steps if step.key[0] == "Node"}
+    zones = {get_zone(node) for node in list_nodes(state) if node.name in names}
+    members = {node.name for node in list_nodes(state) if get_zone(node) in zones}
+    return zones.pop() if len(zones) == 1 and len(names) > 1 and members <= names else ""
 
 
 def _list_harmed(shown: Result | Domain) -> tuple[ObjectKey, ...]:

@@ -82,6 +82,9 @@ function showBadge(badge) {
   }
 }
 
+/** Return whether fetching the page again brings all of it up to date. */
+export const canRefresh = () => content !== null && !('posted' in dataset) && !content.hasAttribute('data-scripted');
+
 export async function refreshPage() {
   const page = await fetchPage();
   if (page) showPage(page);
@@ -89,7 +92,7 @@ export async function refreshPage() {
 
 /** @param {import('./store.js').Store} store @param {boolean} isScripted whether the page draws itself from the store */
 export function startPageRefresh(store, isScripted) {
-  if (isScripted || !content || 'posted' in dataset || content.hasAttribute('data-scripted')) {
+  if (isScripted || !content || !canRefresh()) {
     follow(store, () => showBadge(null));
     return;
   }

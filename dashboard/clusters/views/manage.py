@@ -24,11 +24,11 @@ from scheduler.manifests.kinds import DUMP
 from scheduler.models import Cluster, Job, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.inventory import get_pools, get_workloads
-from scheduler.selectors.moves import tally_of
 from scheduler.selectors.past import rows_of
 from scheduler.selectors.problems import peek_problem_count
 from scheduler.services.access import may_delete, may_restrict, may_write
 from scheduler.services.clusters import cluster_delete, cluster_describe
+from scheduler.services.imports import TOUR_NAME
 from scheduler.services.restrictions import DemoVisitor, get_visible_clusters, get_visible_jobs, list_restrictions
 from scheduler.services.write_failures import correct_run_state
 
@@ -41,19 +41,19 @@ FEW = 12  # up to this many clusters are shown as cards, and more as a table
 @require_safe
 def home(request: HttpRequest) -> HttpResponse:
     counts = {model: _count_by_cluster(model) for model in (Node, Pod, QueueEntry)}
-    rows = [
+    rows: list[dict[str, Any]] = [
         {
             "cluster": cluster,
             "clock": format_clock(present_us(cluster, cluster.now_us), cluster.start_us),
             "nodes": counts[Node].get(cluster.pk, 0),
             "pods": counts[Pod].get(cluster.pk, 0),
             "waiting": counts[QueueEntry].get(cluster.pk, 0),
-            "cycles": tally_of(cluster).cycles,
             "problems": peek_problem_count(cluster),
             "is_small": counts[Pod].get(cluster.pk, 0) <= _MAX_PODS_TO_DIAGNOSE,
         }
         for cluster in map(correct_run_state, get_visible_clusters(request.user))
     ]
+    rows.sort(key=lambda row: row["cluster"].name != TOUR_NAME)  # newcomers start there
     may_edit = may_write(request.user) or may_delete(request.user)
     few = len(rows) <= FEW
     own_jobs = get_visible_jobs(request.user).filter(user__id=request.user.pk or 0)

@@ -55,7 +55,7 @@ def _name_cause(workload: WorkloadSummary, findings: Sequence[Finding]) -> str:
 
 
 def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Sequence[CoveringBudget]) -> Iterator[str]:
-    """Yield what all of its pods request and select, and the budgets that the bar cannot show."""
+    """Yield what all of its pods request and select, and the budgets that cannot count its pods."""
     sample = build_sample_pod(state, workload.key)
     pods = workload.pods or list(filter(None, [sample]))
     requests = {_list_requests(pod) for pod in pods}
@@ -77,8 +77,6 @@ def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Seque
     for budget in budgets:
         if budget.required is None:
             yield f"budget `{budget.key[2]}` cannot count its pods"
-        elif not budget.is_exact:
-            yield f"budget `{budget.key[2]}` requires {budget.required:,} of a different set of pods"
 
 
 def _list_requests(pod: Pod) -> tuple[tuple[str, int], ...]:

@@ -6,6 +6,7 @@ from enum import Enum
 
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.analysis.health import describe_short
+from scheduler.analysis.lost_nodes import name_lost_zone
 from scheduler.analysis.workloads import list_short_workloads, summarize_workloads
 from scheduler.engine.formatting import count, format_name, list_objects, list_some
 from scheduler.engine.objects import ObjectKey
@@ -61,7 +62,8 @@ def list_failure_clauses(pair: RunPair, tense: Tense) -> list[str]:
     groups, clauses = group_failing_rows(pair), []
     if counted := select_counted(pair):
         short = len({*list_short_workloads(summarize_workloads(pair.edited.after).values()), *counted})
-        clauses.append(describe_short(short, len(counted), tense.inflect("be", short)))
+        zone = name_lost_zone(pair.edited.after) if pair.assessment.lost and short == len(counted) else ""
+        clauses.append(describe_short(short, len(counted), tense.inflect("be", short), zone))
         groups = [[row for row in rows if row.key not in counted] for rows in groups]
     clauses += [_describe_group(pair, rows, tense) for rows in groups if rows]
     return [*clauses, _describe_blockers(pair, tense)] if pair.result.blockers else clauses
@@ -79,7 +81,9 @@ def _describe_group(pair: RunPair, rows: list[WorkloadResult], tense: Tense) -> 
         return f"{names} {tense.inflect('be', len(rows))} short of pods{place}"
     if not first.is_short:
         return f"{name} {'did' if tense is Tense.PAST else 'would'} not finish this change{place}"
-    is_unhelped = {first.key} == pair.assessment.edited_owners and 0 < first.before == first.after
+    was = pair.baseline.replicas.get(first.controller)
+    was_short = was is not None and was.health.is_short and was.desired == first.desired
+    is_unhelped = {first.key} == pair.assessment.edited_owners and was_short and 0 < first.before == first.after
     return f"{describe_ready_replicas(first, tense, 'still' if is_unhelped else '')}{place}"
 
 

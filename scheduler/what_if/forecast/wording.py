@@ -22,7 +22,12 @@ from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.what_if.edit_outcome import EditOutcome, find_own_row, judge_outcome, list_caveat_texts
 from scheduler.what_if.forecast.clauses import list_clauses, quote_node
 from scheduler.what_if.forecast.differences import Effect, Fate
-from scheduler.what_if.forecast.failures import describe_causes, describe_ready_replicas, list_failure_clauses
+from scheduler.what_if.forecast.failures import (
+    describe_causes,
+    describe_ready_replicas,
+    list_failure_clauses,
+    select_counted,
+)
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.reasons import explain_doubt, explain_failure, make_clause
 from scheduler.what_if.forecast.runs import ForecastRun
@@ -113,7 +118,8 @@ class _Wording:
 
     def write_reason(self) -> str:
         if self._fails:
-            return explain_failure(self._pair)
+            launches = describe_launches(self._result.launches, tense=self._tense)
+            return explain_failure(self._pair) or (launches if select_counted(self._pair) else "")
         if self._result.verdict == "unknown":
             subjects = {effect.owner for effect in self._effects if effect in self._told or effect.fate in _HARMS}
             return "" if self._is_only_doubt else explain_doubt(self._pair, subjects)

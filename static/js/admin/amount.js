@@ -4,7 +4,7 @@ const BINARY = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 const DECIMAL = { n: -9, u: -6, m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 };
 const BYTES = ['memory', 'ephemeral-storage', 'storage'];
 const MOST = 2n ** 63n - 1n; // the API server counts no further
-const NEGATIVE = 'less than 0';
+export const NEGATIVE = 'less than 0';
 export const NOT_ONE = 'not a quantity';
 
 export function parsedAmount(resource, text) {

@@ -1,5 +1,5 @@
 // Forms of the admin site: rows that come and go, amounts read aloud, rows and YAML kept in step by the server.
-import { NOT_ONE, parsedAmount } from './amount.js';
+import { NEGATIVE, NOT_ONE, parsedAmount } from './amount.js';
 import { startHints } from './hints.js';
 import { startLines } from './lines.js';
 import { startOver } from './over.js';
@@ -19,7 +19,8 @@ const tellAmount = (row) => {
     const text = input.value.trim();
     const told = text ? parsedAmount(amountOf(input), text) : '';
     const output = input.parentElement.querySelector('[data-parsed]');
-    output.textContent = told && told !== text ? `= ${told}` : '';
+    const isMistaken = told === NOT_ONE || told === NEGATIVE || (text.endsWith('m') && told.endsWith(' bytes'));
+    output.textContent = isMistaken ? `= ${told}` : '';
     output.toggleAttribute('data-fault', told === NOT_ONE);
   }
 };

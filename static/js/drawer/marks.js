@@ -57,8 +57,8 @@ function findChanges({ page, node, facts }) {
     .map((link) => link.closest(`${TILE}, tr`) ?? link);
 }
 
-/** @param {Edit} edit */
-function watchPage(edit) {
+/** Highlight what an edit has changed, as the page draws it. @param {Edit} edit */
+export function watchPage(edit) {
   let isRevealed = edit.page === location.pathname;
   const mark = () => {
     const opener = document.querySelector(edit.opener);

@@ -3,9 +3,11 @@
 import { focusForm, start as startForm } from '../admin/main.js';
 import { Conflict, DatabaseFailure, LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
 import { announce, h } from '../dom.js';
+import { canRefresh, refreshPage } from '../page-refresh.js';
 import { showPosition } from '../past.js';
 import { ROOT } from '../site.js';
-import { outlineNodes, readFacts, rememberEdit } from './marks.js';
+import { running } from '../transport.js';
+import { outlineNodes, readFacts, rememberEdit, watchPage } from './marks.js';
 import { schedulePreview } from './preview.js';
 
 const [drawer, title, notice, content] = ['edit-drawer', 'edit-drawer-title', 'edit-drawer-notice', 'content-main']
@@ -132,12 +134,29 @@ async function save(form) {
   return null;
 }
 
+/** Return whether the page shows the latest step, and can follow an edit without a reload. */
+function isLive() {
+  const { at, page } = document.documentElement.dataset;
+  return !at && (page === 'board' || canRefresh());
+}
+
+/** @param {{page: string, node: string}} saved @param {string[]} facts what the page said before */
+async function showSaved(saved, facts) {
+  const selector = describeOpener();
+  closeDrawer();
+  announce('Saved.');
+  const { live } = await running;
+  await Promise.all([live.fetch(), canRefresh() && refreshPage()]);
+  watchPage({ ...saved, facts, path: location.pathname, opener: selector });
+}
+
 drawer.addEventListener('submit', async (event) => {
   event.preventDefault();
   const [form, facts] = [findForm(), readFacts()];
   const saved = form && !isSaving && await save(form);
   if (!saved) return;
   if (!saved.last) return notice.replaceChildren('Nothing was changed.');
+  if (isLive()) return showSaved(saved, facts);
   content.replaceChildren();
   document.documentElement.dataset.editing = 'saved';
   title.textContent = 'Saved. Loading the result…';

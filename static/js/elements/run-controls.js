@@ -28,7 +28,7 @@ function showSwitch(input, isOn) {
 }
 
 class RunControls extends HTMLElement {
-  buttons = ['', '', ' button-primary', ''].map((look) => h('button', { class: `button${look}`, type: 'button' }));
+  buttons = ['', '', HAS_LANES ? ' button-primary' : '', ''].map((look) => h('button', { class: `button${look}`, type: 'button' }));
   byPhase = h('input', { type: 'checkbox', role: 'switch' });
   phaseLabel = h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'By phase');
   hidesAnswers = h('input', { type: 'checkbox', role: 'switch' });

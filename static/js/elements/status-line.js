@@ -16,6 +16,13 @@ import { waitOf, waitWords } from '../waiting.js';
 const PICTURE_MS = 80; // the picture goes first: the browser and the server may share their cores
 const PAGE_WAITS = 'This page is updated when the run stops.';
 const CLAUSE = /(?:[:;]? )?(?:`[^`]*`|(?![:;] |(?<=\.) ).)+/g; // as in templatetags/status.py
+const NUMBER = /([+−×]?\d[\w.,]*\w|[+−×]?\d)/; // likewise
+
+/** Put each number in a box, which an ellipsis hides whole. @param {string | Node} part */
+function markNumbers(part) {
+  if (typeof part !== 'string') return [part];
+  return part.split(NUMBER).map((text, index) => (index % 2 ? h('data', { value: text }, text) : text));
+}
 
 /** @param {any} state */
 function buildQuery(state) {
@@ -110,7 +117,8 @@ class StatusLine extends StatusView {
     const { dataset } = this.line;
     const [verdict, hasEnded] = [judgeGuess(state, getShownCycle(state)), dataset.state === 'end'];
     if (verdict && hasEnded) return [getHeadline(state), `${verdict} The run has ended.`];
-    return describeQuestion(state) ?? [headline ?? dataset.editTitle ?? null, verdict || (hasEnded ? null : '')];
+    const keepsNote = !this.querySelector('#status-note[data-answer]');
+    return describeQuestion(state) ?? [headline ?? dataset.editTitle ?? null, verdict || (keepsNote ? null : '')];
   }
 
   /** The markers stay, because the edits menu is not updated during a run. */
@@ -144,7 +152,7 @@ class StatusLine extends StatusView {
       return;
     }
     this.replaced.set(part, { text, original });
-    morph(part, ...(text.match(CLAUSE) ?? []).map((clause) => h('span', {}, sentence(clause))));
+    morph(part, ...(text.match(CLAUSE) ?? []).map((clause) => h('span', {}, sentence(clause).flatMap(markNumbers))));
   }
 
   async follow() {

@@ -8,4 +8,5 @@ for (const cell of document.querySelectorAll('[data-problems]')) {
   const { problems } = await response.json();
   cell.textContent = count(problems);
   cell.classList.toggle('no', problems > 0);
+  cell.parentElement?.removeAttribute('hidden');
 }
