@@ -65,6 +65,7 @@ class ClusterState(TypedDict):
     steps_per_second: int | None  # if set, the run ignores the speed and its rate is 0
     rate: float  # virtual seconds a real second now: the speed, or more while a run below 1 waits
     kube_version: str
+    is_early_pop_off: NotRequired[bool]  # although the version has it
     version_note: str
     profiles: list[str]
     weights: NotRequired[dict[str, dict[str, int]]]  # of the enabled score plugins, by profile

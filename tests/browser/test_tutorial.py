@@ -116,7 +116,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
     page.emulate_media(color_scheme="light")
 
     click_and_load(page.get_by_role("link", name=next(phrases)))
-    expect(page.locator(".problem")).to_contain_text(next(phrases))
+    expect(page.locator(".problem").first).to_contain_text(next(phrases))
     expect(page.locator(".remedy").first).to_contain_text(next(phrases))
     button = page.get_by_role("button", name=next(phrases), exact=True).first
     expect(button).to_be_in_viewport()

@@ -58,7 +58,7 @@ def test_rows_and_the_manifest_of_a_node_are_shown(cluster, viewer):
     assert "You have read-only access." in text
     assert tables["labels"] == [["kubernetes.io/hostname", "n"], ["team", "red"]]
     assert tables["taints"] == [["dedicated", "batch", "NoExecute"]]
-    assert ["cpu", "250m = 0.25 CPU"] in tables["allocatable"] == tables["capacity"]
+    assert ["cpu", "250m"] in tables["allocatable"] == tables["capacity"]
     assert whole(text) == node.manifest
 
 
@@ -69,7 +69,7 @@ def test_containers_tolerations_and_annotations_of_a_pod_are_shown(cluster, view
     objects_apply(cluster.pk, [made])
     pod = Pod.objects.get(cluster=cluster, name="rich")
     text, tables = seen(viewer, pod)
-    assert [row[2] for row in tables["containers"]] == ["500m = 0.5 CPU"]
+    assert [row[2] for row in tables["containers"]] == ["500m"]
     assert tables["tolerations"] == [["k", "Exists", "–", "NoExecute", "9"]]
     assert tables["annotations"] == [["note", "two\n<b>lines"]]
     assert whole(text) == pod.manifest

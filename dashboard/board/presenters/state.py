@@ -149,6 +149,7 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "steps_per_second": cluster.current_steps_per_second,
         "rate": _compute_clock_rate(cluster, seen, until) if cluster.current_steps_per_second is None else 0,
         "kube_version": seen.settings.behavior.version,
+        "is_early_pop_off": seen.settings.behavior.pop_from_backoff and not seen.settings.pop_from_backoff,
         "version_note": seen.settings.describe_version(),
         "profiles": seen.profiles,
         "weights": seen.weights or {},

@@ -179,6 +179,7 @@ export class NodeRows extends HTMLElement {
     if (!this.state) return;
     const { cycle, cluster, progress, ui, isReplaying } = this.state;
     let view = this.drawEditPicture(this.loadView());
+    if (cluster.is_early_pop_off && !this.opened.isToday) view = { ...view, version: `${view.version}, Early Pop off` };
     const isOwn = Boolean(this.store && cycle) && view.attempt?.number === cycle.number && !this.opened.isToday;
     const preview = isOwn && getPreview(this.state);
     const isScoring = isOwn && progress?.cycle === cycle.number && cycle.outcome === 'open';

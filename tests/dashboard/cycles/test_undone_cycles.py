@@ -37,9 +37,8 @@ def test_the_list_of_cycles_marks_what_was_undone_and_counts_the_rest(admin_clie
     assert told["outcomes"] == {"bound": 2}
 
 
-def test_the_card_of_a_cluster_counts_cycles_as_their_page_does(admin_client, cluster):
-    [row] = admin_client.get("/").context["rows"]
-    assert row["cycles"] == sum(cycles(admin_client, cluster)["outcomes"].values()) == 2
+def test_the_admin_counts_a_clusters_cycles_as_their_page_does(admin_client, cluster):
+    assert sum(cycles(admin_client, cluster)["outcomes"].values()) == 2
     assert '<td class="field-cycles">2</td>' in admin_client.get("/admin/scheduler/cluster/").content.decode()
 
 

@@ -148,7 +148,8 @@ def test_the_line_follows_a_run_from_its_start_to_its_end(cluster, admin_client)
     finish_run(cluster)
     for kind in PAGES:
         line = load_line(admin_client, kind)
-        assert read_sentence(line).endswith("The run has ended.")
+        assert "The run has ended." in read_sentence(line)
+        assert (" goes to node-" in read_sentence(line)) == (kind == "lanes")
         assert " data-done" in line
 
 
@@ -228,7 +229,8 @@ def test_a_start_that_was_moved_in_the_past_is_undone_there(cluster, admin_clien
     services.nodes_cordon(cluster.pk, ["node-0"])
     admin_client.post("/c/test/edits/start/", {"at": start})
     line = load_line(admin_client, at=start)
-    assert read_sentence(line) == "The start has moved."
+    assert " goes to node-" in read_sentence(line)
+    assert read_text(line, r'id="status-note">(.*?)</p>') == "The start has moved."
     assert read_text(line, r'class="status-actions">(.*?)</div>') == "Undo Go to latest"
     admin_client.post("/c/test/edits/restore/", dict(re.findall(r'name="(to|edit)" value="(\w*)"', line)))
     assert Cluster.objects.get().start_seqs == []
