@@ -125,6 +125,8 @@ def test_markup_stays_text_and_every_control_works(open_file):
     page.get_by_role("button", name="Details", exact=True).click()
     expect(page.locator("score-table")).to_contain_text("large")
     page.keyboard.press("Escape")
+    page.get_by_role("button", name="The run", expanded=False).click()
+    expect(page.locator("[data-fold=rest]")).to_be_visible()
     lanes = page.locator(".lanes-row").count()
     page.locator("[data-fold=rest]").click()
     expect(page.locator(".lanes-row")).to_have_count(lanes + 2)
