@@ -80,7 +80,7 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
         for label, text in inputs.items():
             page.get_by_label(label).fill(text)
         ask_once(page, heading)
-    expect(page.get_by_role("group", name="down for up to")).to_be_visible()
+    expect(page.get_by_role("group", name="Harmed workloads")).to_contain_text("would go down, and come back")
     page.get_by_text("Details", exact=True).click()
     expect(page.get_by_role("region", name="Recovery").locator("[data-drawn]")).to_be_visible(timeout=15_000)
     assert violations(page) == []
