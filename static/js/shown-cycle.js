@@ -25,7 +25,7 @@ export function getShownCycle(state) {
 
 /** Whether an edit's run has ended with harm, or in a large cluster. `ui.cycleSeq` is an event whose cycle the user has stepped to or opened. @param {any} state */
 export function endsWithPicture({ editPicture: picture, step_rows: stepRows, cluster, ui, hidesAnswers }) {
-  if (picture?.seq !== cluster.seq || picture.moment !== 'ended' || ui.cycleSeq === cluster.seq || hidesAnswers) return false;
+  if (!picture || picture.seq !== cluster.seq || picture.moment !== 'ended' || ui.cycleSeq === cluster.seq || hidesAnswers) return false;
   return Boolean(picture.nodes || (picture.harmed && (stepRows || !isSaved))); // a saved run has only the cycle's rows
 }
 

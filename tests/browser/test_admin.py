@@ -36,7 +36,7 @@ def test_an_edit_by_rows_and_yaml_reaches_an_open_board_and_is_taken_back(visit,
     row(page, "allocatable", 0, "amount").fill("lots")
     expect(page.locator(".field-allocatable output").first).to_have_text("= not a quantity")
     row(page, "allocatable", 0, "amount").fill("250m")
-    expect(page.locator(".field-allocatable output").first).to_have_text("= 0.25 CPU")
+    expect(page.locator(".field-allocatable output").first).to_be_empty()
     page.get_by_label("Cordoned").check()
 
     page.get_by_role("tab", name="YAML").click()

@@ -34,6 +34,11 @@ def find_save(page: Page) -> Locator:
     return page.get_by_role("button", name="Save", exact=True)
 
 
+def save_in_drawer(page: Page) -> None:
+    find_save(page).click()
+    expect(page.locator("#edit-drawer")).to_be_hidden()
+
+
 def choose_on_board(page: Page, action: str) -> None:
     page.locator("#board-edit > summary").click()
     page.locator("#board-edit").get_by_text(action).click()
@@ -48,11 +53,11 @@ def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_nine_clicks_and_step_
     choose_on_board(page, "Add a pod")
     find_field(page, "count").click()
     find_field(page, "count").fill("5")
-    click_and_load(find_save(page))
+    save_in_drawer(page)
     choose_on_board(page, "Add a UnitedDeployment")
     expect(page.get_by_text("Matches 1 node", exact=True)).to_have_count(3)
     expect(page.locator("#queues").get_by_text("pod-5")).to_be_in_viewport()
-    click_and_load(find_save(page))
+    save_in_drawer(page)
     assert elsewhere(lambda: list(Pod.objects.values_list("node_name", flat=True))) == [""] * 5
 
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="UnitedDeployments"))
@@ -80,7 +85,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     expect(find_field(page, "name")).to_be_focused()
     find_field(page, "name").fill("zz-new")
     find_field(page, "zone").fill("zz-last")
-    click_and_load(find_save(page))
+    save_in_drawer(page)
     expect(page.locator("[data-node=zz-new][data-edited]")).to_be_in_viewport()
     expect(page.locator("status-line")).to_contain_text("Add zz-new")
     expect(page.locator("#board-edit > summary")).to_be_focused()
@@ -98,7 +103,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     page.keyboard.press("Enter")
     expect(page.get_by_text("by zone, max skew 1")).to_be_visible()
     looks.keep(page, "drawer beside the board")
-    click_and_load(find_save(page))
+    save_in_drawer(page)
     rule = {"topologyKey": ZONE, "maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"}
     spec = elsewhere(lambda: Pod.objects.get(name="probe").manifest["spec"])
     assert spec["topologySpreadConstraints"] == [rule | {"labelSelector": {"matchLabels": {"app": "probe"}}}]
@@ -110,7 +115,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     find_field(page, "subsets-nodes").fill(f"{ZONE}=zz-last")
     expect(page.locator(".field-subsets .label-match").last).to_contain_text("Matches 1 node")
     assert looks.violations_in_both(page) == []
-    click_and_load(find_save(page))
+    save_in_drawer(page)
     expect(page.locator("tr[data-edited]")).to_contain_text("zonal")
     subsets = elsewhere(lambda: UnitedDeployment.objects.get(name="zonal").manifest["spec"]["topology"]["subsets"])
     assert subsets[-1]["nodeSelectorTerm"]["matchExpressions"][0]["values"] == ["zz-last"]
@@ -156,7 +161,7 @@ def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(v
     find_save(page).click()
     expect(drawer).to_contain_text("Your login has expired")
     visitor.log_in()
-    click_and_load(find_save(page))
+    save_in_drawer(page)
 
     assert elsewhere(lambda: Node.objects.get(name="node-1").taints) == "dedicated:NoSchedule"
     expect(page.locator("[data-edited]", has_text="dedicated").first).to_be_visible()

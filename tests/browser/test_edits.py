@@ -33,7 +33,8 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     expect(page.locator(FORECAST)).to_have_text("No pod would be affected.")
     visitor.open("/c/prod/problems/")
     expect(heading).to_contain_text("No problems")
-    expect(page.locator(".problem", has_text="cordoned by edit 1").locator(".cause-source")).to_have_text("simulated")
+    expect(page.locator(".problem", has_text="cordoned by edit 1")).to_be_visible()
+    expect(page.locator("#problems-verdict")).to_contain_text("Simulated, with your 1 edit.")
 
     visitor.open("/c/prod/workloads/Deployment/shop/shipping/")
     page.get_by_role("spinbutton", name="Replicas").fill("12")

@@ -67,9 +67,9 @@ def test_every_page_has_the_same_frame_and_it_fits(visit, writer):
 
 
 def test_cards_count_problems_and_the_map_is_one_tab_stop(visit):
-    elsewhere(lambda: a_cluster(pods=0, name="demo", more=[a_pod("huge", cpu="64")]))
+    elsewhere(lambda: a_cluster(pods=0, name="demo", more=[a_pod("huge", cpu="64"), a_pod("vast", memory="9Ti")]))
     visitor = visit()
-    expect(visitor.open("/").locator(".stat", has_text="problems")).to_have_text(re.compile(r"problems\s*1$"))
+    expect(visitor.open("/").locator(".stat", has_text="problems")).to_have_text(re.compile(r"problems\s*2$"))
     page = visitor.open("/c/demo/problems/")
     cluster_map = page.locator(".cluster-map")
     cluster_map.focus()

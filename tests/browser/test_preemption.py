@@ -40,7 +40,7 @@ def test_candidates_victims_and_the_deciding_rule_are_shown(visit):
 def test_where_it_helps_nowhere_the_reasons_are_shown(visit):
     preempting(a_pod("a", cpu="4", priority=100, nodeName="left"), a_pod("b", cpu="4", priority=100, nodeName="right"))
     page = visit().open("/c/demo/cycles/1/")
-    expect(page.locator("node-rows").get_by_text("No pod has a priority below 100")).to_have_count(1)
+    expect(page.locator("node-rows").get_by_text("No pod has a lower priority")).to_have_count(1)
 
 
 def test_the_board_shows_whom_the_preemptor_waits_for_until_that_pod_has_stopped(visit):

@@ -18,8 +18,8 @@ def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(vi
     expect(page.locator("h1")).to_contain_text("The worst: Deployment batch/filler", timeout=30_000)
     worst = page.locator(".problem").first
     expect(page.locator('.map-tile[data-state="problem"]', has_text="small-40")).to_be_in_viewport()
-    expect(worst.locator(".cause-box").last).to_contain_text("It needs 11 cpu")
-    expect(worst.locator(".cause-box").last).to_be_in_viewport()
+    expect(worst.locator(".problem-cause")).to_contain_text("It needs 11 cpu")
+    expect(worst.locator(".problem-cause")).to_be_in_viewport()
     expect(worst.locator(".problem-fix")).to_contain_text("works in simulation", timeout=30_000)
     worst.get_by_role("button", name="Try").first.click()
     expect(page.locator("#status-sentence")).to_contain_text("3 pods of batch/filler", timeout=30_000)
@@ -33,7 +33,7 @@ def test_a_fix_on_the_demo_is_tried_undone_tried_again_and_run(visit, writer):
     assert page.url.endswith("/c/demo/")
     line = page.locator("status-line")
     expect(line).to_contain_text("data/disk-benchmark would go to nvme-c-01", timeout=30_000)
-    expect(page.locator(".rows-line", has_text="nvme-c-01")).to_contain_text("+disk-benchmark")
+    expect(page.locator(".zone [data-node=nvme-c-01] [data-part=arrived]").first).to_be_visible()
     click_and_load(line.get_by_role("button", name="Undo"))
     state = elsewhere(store.state_at, demo.pk)
     assert (state.cluster.get("Node", "", "nvme-c-01").spec.unschedulable, elsewhere(Cluster.objects.count)) == (

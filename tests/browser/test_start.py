@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 from tests.browser import looks
 from tests.browser.conftest import click_and_load
 from tests.browser.pages import press_and_wait, run_to_end
-from tests.browser.test_drawer import choose_on_board, find_field, find_save
+from tests.browser.test_drawer import choose_on_board, find_field, find_save, save_in_drawer
 
 
 def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(visit, writer, runner):
@@ -18,17 +18,17 @@ def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(vi
     page.locator(".rows-menu").get_by_role("link", name="Edit").click()
     find_field(page, "taints-key").fill("dedicated")
     find_field(page, "taints-effect").select_option("NoSchedule")
-    click_and_load(find_save(page))
+    save_in_drawer(page)
     choose_on_board(page, "Add a pod")
     find_field(page, "count").fill("3")
-    click_and_load(find_save(page))
+    save_in_drawer(page)
     expect(status).to_contain_text("would")
 
     run_to_end(page)
     expect(status).to_contain_text("The run has ended.")
     expect(page.locator("node-rows")).to_contain_text("Cycle 3")
     page.get_by_role("button", name="Restart").click()
-    expect(status).to_have_text("3 pods are in the queue.")
+    expect(status).to_have_text("Edit 2, Add 3 Pods. 3 pods are in the queue.")
     expect(queues).to_contain_text("pod-3")
     expect(node).to_contain_text("dedicated")
 

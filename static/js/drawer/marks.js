@@ -7,14 +7,15 @@
 const STORAGE_KEY = 'podium-edited';
 const WATCH_MS = 5000; // scripts draw some parts after the page has loaded
 const FACTS = 'h1, dd, td, ul > li, .chip, .verdict-facts > span';
-const TILE = '[data-node]:not(tr)';
+const NODE_SHAPE = ':is(:not(tr), .zone tr)';
+const TILE = `[data-node]${NODE_SHAPE}`;
 // A style sheet also reaches tiles that are drawn later.
 const outlines = new CSSStyleSheet();
 document.adoptedStyleSheets.push(outlines);
 
 /** @param {string[]} names */
 export function outlineNodes(names) {
-  const selectors = names.map((name) => `[data-node="${CSS.escape(name)}"]:not(tr, :focus-visible)`);
+  const selectors = names.map((name) => `[data-node="${CSS.escape(name)}"]${NODE_SHAPE}:not(:focus-visible)`);
   outlines.replaceSync(selectors.map((selector) => `${selector} { outline: 1.5px solid var(--accent); outline-offset: -1px; }`).join(''));
 }
 
