@@ -78,9 +78,10 @@ def summarize_status(status: Status) -> str:
 
 def _name_taint(cycle: Cycle, row: int, status: Status) -> str:
     """Name the node's untolerated taint if the status leaves it out, as newer versions do. Otherwise return ""."""
-    if not _omits_taint(status):
+    node = cycle.snapshot.infos[row].node
+    if node is None or not _omits_taint(status):
         return ""
-    taint = first_untolerated(cycle.snapshot.infos[row].node.taints, cycle.pod.pod.spec.tolerations or (), HARD_EFFECTS)
+    taint = first_untolerated(node.taints, cycle.pod.pod.spec.tolerations or (), HARD_EFFECTS)
     return _summarize_taint(taint.key, taint.value or "") if taint else ""
 
 

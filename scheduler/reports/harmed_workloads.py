@@ -210,7 +210,7 @@ def _build_row(group: WorkloadGroup, member: _GroupedWorkload, moment: Moment, s
         return row._replace(figure=f"down {age(member.down_seconds * SECOND_US)}" if member.down_seconds else "")
     when = " now" if moment == "running" else ""
     if not member.is_desired_known:
-        return row._replace(figure=f"{member.ready:,} ready{when}", is_short=moment != "running")
+        return row._replace(figure=f"{member.ready}/?{when}", is_short=moment != "running")
     squares = [place < member.ready for place in range(member.desired)] if member.desired <= _MAX_SQUARES else []
-    figure = f"{member.ready:,} of {member.desired:,}{when}"
+    figure = f"{member.ready}/{member.desired}{when}"
     return row._replace(squares=squares, figure=figure, is_short=member.ready < member.desired)

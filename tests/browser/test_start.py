@@ -11,7 +11,7 @@ from tests.browser.test_drawer import choose_on_board, find_field, find_save, sa
 def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(visit, writer, runner):
     page = visit(reduced_motion="reduce").log_in().open("/")
     menu, status, queues = page.locator("#edit-menu"), page.locator("#status-sentence"), page.locator("#queues")
-    node = page.locator("[data-node=node-1] > .rows-node")
+    node, note = page.locator("[data-node=node-1] > .rows-node"), page.locator("#status-note")
     click_and_load(page.get_by_role("link", name="New cluster"))
     click_and_load(find_save(page))
     node.click()
@@ -42,7 +42,7 @@ def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(vi
     menu.get_by_text("2 edits").click()
     click_and_load(menu.get_by_role("button", name="Reset"))
     page.reload()
-    expect(status).to_have_text("Reset took back the steps.")
+    expect(note).to_have_text("Reset took back the steps.")
     expect(queues).to_contain_text("pod-3")
     click_and_load(page.locator("status-line").get_by_role("button", name="Undo"))
     expect(status).to_contain_text("The run has ended.")
@@ -53,4 +53,4 @@ def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(vi
     expect(page.locator("node-rows")).to_contain_text("Cycle 1 ")
     menu.get_by_text("2 edits").click()
     click_and_load(menu.get_by_role("button", name="Make this the start"))
-    expect(status).to_have_text("The start has moved.")
+    expect(note).to_have_text("The start has moved.")

@@ -20,6 +20,7 @@ from scheduler import store
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey
+from scheduler.manifests.demo.tour import TOUR_NAME
 from scheduler.manifests.kinds import DUMP
 from scheduler.models import Cluster, Job, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
@@ -28,7 +29,6 @@ from scheduler.selectors.past import rows_of
 from scheduler.selectors.problems import peek_problem_count
 from scheduler.services.access import may_delete, may_restrict, may_write
 from scheduler.services.clusters import cluster_delete, cluster_describe
-from scheduler.services.imports import TOUR_NAME
 from scheduler.services.restrictions import DemoVisitor, get_visible_clusters, get_visible_jobs, list_restrictions
 from scheduler.services.write_failures import correct_run_state
 

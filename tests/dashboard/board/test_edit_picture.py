@@ -35,7 +35,7 @@ def test_an_outage_has_one_picture_before_and_after_run(admin_client):
     finish_run(cluster)
     end = admin_client.get(f"{base}edit-picture.json").json()
     assert (end["moment"], end["nodes"]) == ("ended", forecast["nodes"])
-    for text in ("7 workloads lack a pod", "monitoring/main Prometheus 1 of 2", "4 have a Pending pod"):
+    for text in ("7 workloads lack a pod", "monitoring/main Prometheus 1/2", "4 have a Pending pod"):
         assert text in read_text(end["harmed"])
     past = admin_client.get(f"{base}edit-picture.json?at={edit_seq}").json()
     assert (past["title"], past["moment"]) == ("30 nodes in 3 zones", "running")
