@@ -28,6 +28,7 @@ def made_up(chance, *, each_tie=False, extra=0):
         profile=profile,
         extra_scores=(),
         has_keyed_draws=False,
+        tie_choice=None,
     )
     cycle.scores = summed(cycle, rows, weights)
     return cycle

@@ -29,12 +29,13 @@ def list_count_disputes(browser, name, problems):
     audit, workloads = problems.context["audit"], browser.get(f"/c/{name}/workloads/").context
     rows = {workload.key: (workload.ready, workload.desired) for workload in workloads["paging"].paginator.object_list}
     symptoms = [symptom for found in audit.findings if found.status.is_problem for symptom in found.symptoms]
-    short = [rows[key] for key in {symptom.subject for symptom in symptoms} & rows.keys()]
+    subjects = {symptom.subject for symptom in symptoms}
+    health = [workload.health for workload in workloads["paging"].paginator.object_list if workload.key in subjects]
     counters = {counter.name: counter.number for counter in problems.context["counters"]}
     pairs = {
         "workloads": (audit.checked["workload"], workloads["total"]),
-        "down": (counters["down"], sum(ready == 0 < desired for ready, desired in short)),
-        "degraded": (counters["degraded"], sum(0 < ready < desired for ready, desired in short)),
+        "down": (counters["down"], sum(state.is_down for state in health)),
+        "degraded": (counters["degraded"], health.count("degraded")),
         "problems": (audit.problem_count, browser.get(f"/c/{name}/problems/count.json").json()["problems"]),
     }
     for symptom in (symptom for symptom in symptoms if symptom.desired and is_workload(symptom.subject)):
