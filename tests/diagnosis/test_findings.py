@@ -521,7 +521,7 @@ CASES = {
     "stopped rollout": ([N1, UPDATED, stale(assigned("web-0", SET))], "unexplained", "rollout", "StatefulSet/web"),
     "failed Job": (
         [N1, assigned("a"), workload("Job", status={"conditions": [condition("Failed", "True")]})],
-        "stuck",
+        "down",
         "job-failed",
         "Job/web",
     ),
@@ -534,7 +534,7 @@ CASES = {
     # Custom resources and deletions
     "queued Job": (
         [N1, assigned("a"), JOB, custom("Workload", condition("QuotaReserved", "False", "Pending", age=5), owner=JOB)],
-        "down",
+        "stuck",
         "custom-resource",
         "Workload/web",
     ),
