@@ -88,7 +88,7 @@ class WorkloadSummary:
     is_node_bound: bool = False
     lacking: frozenset[str] = frozenset()
     owner: ObjectKey = _NO_KEY
-    stranded: Sequence[Pod] = ()
+    stranded: Sequence[Pod] = field(default_factory=list)
     unready: int = 0
     on_lost_nodes: int = 0
     suspended: int = 0

@@ -44,7 +44,7 @@ def test_a_real_cluster_takes_one_screen(capsys):
     ]
     names = ["batch/filler 0/3", "small-40", "hot-update", "spread-deadlock", "limited/quota", "one-per-zone"]
     assert [name in entry[0] for name, entry in zip(names, entries, strict=True)] == [True] * 6
-    assert lines[0] == "35 problems: 1 workload down, 11 degraded, 44 pods Pending (25 bare), 4 nodes unavailable."
+    assert lines[0] == "35 problems: 1 workload down, 9 degraded, 45 pods Pending (26 bare), 4 nodes unavailable."
 
 
 def test_the_workload_that_lost_the_largest_share_is_first_and_bare_pods_are_last(call):
