@@ -53,7 +53,8 @@ def test_replacing_pods_that_are_not_ready_is_no_gain():
 def test_the_folded_line_names_each_fate_once():
     result = ask([*zoned_nodes(), *running(deployment("web", 3, "3"), "a1", "b1", "c1")], "outage", nodes=("a1",))
     result.workloads = [
-        msgspec.structs.replace(find(result, "web"), name=name, reason=name, explanation=name) for name in "abcde"
+        msgspec.structs.replace(find(result, "web"), name=name, reason=name, explanation=name, is_harmed=False)
+        for name in "abcde"
     ]
     assert arrange_result(result, 10).folded_label == "Also: 2 degraded"
 
