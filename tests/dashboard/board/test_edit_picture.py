@@ -15,6 +15,7 @@ def read_text(markup):
 
 
 @pytest.mark.slow
+@pytest.mark.sqlite_only  # on PostgreSQL, a long task's reporting thread cannot see the test's transaction
 def test_an_outage_has_one_picture_before_and_after_run(admin_client):
     cluster, base = import_production(), "/c/production/"
     plain = admin_client.get(f"{base}edit-picture.json").json()
