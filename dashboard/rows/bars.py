@@ -49,10 +49,15 @@ def build_pod_bar(
     bar: PodBar = {"allocatable": allocatable, "usage": ", ".join(usage), "pods": pods}
     if scale:
         bar["scale"] = scale
-        sizes = zip(resources, allocatable, scale, strict=True)
-        if larger := [describe_amount(resource, amount) for resource, amount, full in sizes if amount > full]:
-            bar["oversize"] = larger[0]
+        if oversize := describe_oversize(resources, allocatable, scale):
+            bar["oversize"] = oversize
     return bar
+
+
+def describe_oversize(resources: Resources, allocatable: Sequence[int], scale: Sequence[int]) -> str:
+    """Return a node's first amount that exceeds the scale, such as "96 cpu", or ""."""
+    sizes = zip(resources, allocatable, scale, strict=True)
+    return next((describe_amount(resource, amount) for resource, amount, full in sizes if amount > full), "")
 
 
 def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 0) -> BarPod:

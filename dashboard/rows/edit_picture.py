@@ -7,7 +7,7 @@ from heapq import nlargest
 from django.template.loader import render_to_string
 from msgspec import Struct
 
-from dashboard.rows.nodes import MAX_UNGROUPED
+from dashboard.rows.nodes import MAX_UNGROUPED, describe_nodes
 from dashboard.rows.zones import LineBuilder, NodeChange, NodeColumns, compare_nodes, measure_change
 from scheduler import store
 from scheduler.analysis.settling import Ending
@@ -110,7 +110,7 @@ def _add_nodes(picture: _EditPicture, changes: Sequence[NodeChange], present: in
     picture.is_zoned = len(changes) <= _MAX_ZONED and not search
     if picture.is_zoned:
         zones = {get_zone(change.node) for change in changes}
-        picture.title = count(present, "node") + (f" in {len(zones)} zones" if len(zones) > 1 and all(zones) else "")
+        picture.title = describe_nodes(present, zones)
         picture.nodes = builder.arrange_zones(changes)
         return
     sizes = {change.name: measure_change(change) for change in changes}

@@ -64,12 +64,17 @@ def select_first(order: Sequence[int], size: int = LEADING_ROWS) -> Selection:
     return Selection(f"{size} of {count(len(order), 'node')}", order[:size], [group])
 
 
+def describe_nodes(number: int, zones: set[str]) -> str:
+    """Return a title such as "8 nodes in 3 zones". It counts the zones only if every node has one."""
+    where = f" in {len(zones)} zones" if len(zones) > 1 and all(zones) else ""
+    return count(number, "node") + where
+
+
 def select_rows(nodes: Sequence[NodeInfo], query: RowQuery, select_leading: Callable[[], Selection]) -> Selection:
     """Choose every node of a small cluster, and else those that `query` or `select_leading` asks for."""
     if len(nodes) <= MAX_UNGROUPED:
         zones = {get_zone(info.node) if info.node else "" for info in nodes}
-        where = f" in {len(zones)} zones" if len(zones) > 1 and all(zones) else ""
-        return Selection(count(len(nodes), "node") + where, sort_by_zone(nodes))
+        return Selection(describe_nodes(len(nodes), zones), sort_by_zone(nodes))
     if not query.search:
         return select_leading()
     rows = [row for row, info in enumerate(nodes) if query.search.casefold() in info.name.casefold()]

@@ -9,9 +9,8 @@ from typing import Literal, NamedTuple
 from msgspec import Struct
 
 from dashboard.common.colours import get_owner_key
-from dashboard.rows.bars import describe_amount, get_request, pair_resources
+from dashboard.rows.bars import describe_oversize, get_request, pair_resources
 from dashboard.rows.scale import measure_scale
-from scheduler.analysis.lives.ownership import read_version
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.objects import Node
@@ -19,6 +18,7 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.values.requests import node_allocatable
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.reports.short_names import shorten_names
+from scheduler.what_if.forecast.node_ends import identify_variant
 
 _State = Literal["", "lost", "not ready", "cordoned", "added", "removed"]
 _COLUMNS, _LETTERS = 3, 14
@@ -71,8 +71,7 @@ def _subtract_pods(pods: list[PodInfo], others: list[PodInfo]) -> list[PodInfo]:
 
 
 def _identify_pod(info: PodInfo) -> Hashable:
-    images = tuple(container.image for container in info.pod.spec.containers or ())
-    return get_owner_key(info.pod), tuple(info.requested), images, read_version(info.pod).rpartition("-")[2]
+    return get_owner_key(info.pod), identify_variant(info)
 
 
 def compare_nodes(old: Mapping[str, NodeInfo], new: Mapping[str, NodeInfo]) -> list[NodeChange]:
@@ -142,8 +141,6 @@ class LineBuilder:
         left, arrived = map(_sum_requests, change.list_moved_pods())
         requested = _sum_requests(list(change.new.pods) if change.new else [])
         kept = [whole - part for whole, part in zip(requested, arrived, strict=True)]
-        sizes = zip(_RESOURCES, allocatable, self._scale, strict=True)
-        larger = (describe_amount(resource, amount) for resource, amount, full in sizes if amount > full)
         return _Line(
             change.name,
             self._short_names[change.name],
@@ -154,7 +151,7 @@ class LineBuilder:
             left,
             _compute_percent(change.old),
             _compute_percent(change.new),
-            next(larger, ""),
+            describe_oversize(_RESOURCES, allocatable, self._scale),
         )
 
 

@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from scheduler.analysis.health import format_replicas
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, capitalize, count, format_name
@@ -209,8 +210,8 @@ def _build_row(group: WorkloadGroup, member: _GroupedWorkload, moment: Moment, s
     if not group.is_harmed:
         return row._replace(figure=f"down {age(member.down_seconds * SECOND_US)}" if member.down_seconds else "")
     when = " now" if moment == "running" else ""
+    figure = format_replicas(member.ready, member.desired, member.is_desired_known) + when
     if not member.is_desired_known:
-        return row._replace(figure=f"{member.ready}/?{when}", is_short=moment != "running")
+        return row._replace(figure=figure, is_short=moment != "running")
     squares = [place < member.ready for place in range(member.desired)] if member.desired <= _MAX_SQUARES else []
-    figure = f"{member.ready}/{member.desired}{when}"
     return row._replace(squares=squares, figure=figure, is_short=member.ready < member.desired)

@@ -208,7 +208,6 @@ class Lives:
         self._nodes[node.name] = node
         if is_new:
             self.node_names.append(node.name)
-        if is_new:
             self._mark("node", f"{node.name} added")
         if is_down(node) == (node.name in self._down):
             return

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from scheduler.analysis.lives.ownership import read_version
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.cluster.node_info import NodeInfo
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.events import CycleFinished
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
@@ -52,10 +53,14 @@ def compare_node_ends(pair: RunPair) -> dict[str, NodeEnd]:
 
 def _identify_pods(state: Simulation, node: NodeInfo | None) -> Iterator[tuple[ObjectKey, Hashable]]:
     for info in node.pods if node else ():
-        pod = info.pod
-        images = tuple(container.image for container in pod.spec.containers or ())
-        revision = read_version(pod).rpartition("-")[2]  # without the name of a generated workload
-        yield find_top_owner(state, get_key("Pod", pod)), (tuple(info.requested), images, revision, pod.is_terminating)
+        yield find_top_owner(state, get_key("Pod", info.pod)), (identify_variant(info), info.pod.is_terminating)
+
+
+def identify_variant(info: PodInfo) -> Hashable:
+    """Return what tells one owner's pods apart, other than their names: their size and version."""
+    images = tuple(container.image for container in info.pod.spec.containers or ())
+    revision = read_version(info.pod).rpartition("-")[2]  # without the name of a generated workload
+    return tuple(info.requested), images, revision
 
 
 def find_redrawn_owners(pair: RunPair) -> set[ObjectKey]:
