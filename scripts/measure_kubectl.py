@@ -25,7 +25,7 @@ _SETTLE_SECONDS = 0.5  # the watches answer after the step has
 _PODS = "api/v1/namespaces/bench/pods"
 
 
-def _connect(server: Server, name: str) -> tuple[requests.Session, str]:
+def connect_client(server: Server, name: str) -> tuple[requests.Session, str]:
     command = [sys.executable, "manage.py", "kubeconfig", name]
     config = json.loads(subprocess.run(command, cwd=ROOT, env=server.env, capture_output=True, check=True).stdout)
     paused, authority, http = config["clusters"][1]["cluster"], server.home / "authority.pem", requests.Session()
@@ -48,7 +48,7 @@ def _measure(server: Server, action: Callable[[], object]) -> float:
 def _measure_cluster(server: Server, nodes: int) -> Iterator[tuple[str, float]]:
     name = f"nodes-{nodes}"
     server.run_command("import_cluster", name, file=list(make_cluster(nodes)))
-    (http, root), step = _connect(server, name), partial(Board(server, name).send, "next")
+    (http, root), step = connect_client(server, name), partial(Board(server, name).send, "next")
     pod = {"metadata": {"generateName": "new-"}, "spec": {"containers": [{"name": "app", "image": "app"}]}}
 
     def create_pod() -> None:

@@ -1,15 +1,21 @@
-"""Puts objects into the form that a request asks for: as they are, as a list, or as the table that kubectl prints."""
+"""Puts objects into the form that a request asks for: whole, as their metadata, or as the table that kubectl prints."""
 
+import re
 from dataclasses import dataclass
+from operator import itemgetter
 from typing import Any
 
+from django.http import HttpRequest
+
 from dashboard.kube.columns import AGE, NONE, format_age, format_job_duration, list_columns
+from dashboard.kube.errors import StatusError
 from dashboard.kube.masking import mask_object
-from dashboard.kube.resources import Resource
+from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import dig
 from scheduler.engine.objects.base import Manifest
 
-_META = "meta.k8s.io/v1"
+_META, _PARTIAL = "meta.k8s.io/v1", "PartialObjectMetadata"
+_QUALITY = re.compile(r"[01]?\.[0-9]+|[01]")
 
 
 @dataclass(frozen=True)
@@ -20,6 +26,7 @@ class Form:
     is_masked: bool
     is_table: bool = False
     include: str = "Metadata"
+    is_partial: bool = False
 
     def mask(self, manifest: Manifest) -> Manifest:
         return mask_object(manifest) if self.is_masked else manifest
@@ -27,10 +34,25 @@ class Form:
     def format_object(self, manifest: Manifest, now_us: int) -> Manifest:
         if self.is_table:
             return self.format_list([manifest], {"resourceVersion": manifest["metadata"]["resourceVersion"]}, now_us)
-        return self.mask(manifest)
+        return _reduce_to_metadata(self.mask(manifest)) if self.is_partial else self.mask(manifest)
+
+    def format_written(self, answer: Manifest) -> Manifest:
+        """`answer` is a Status, or an object that is masked already."""
+        return _reduce_to_metadata(answer) if self.is_partial and answer["kind"] != "Status" else answer
+
+    def format_bookmark(self, metadata: Manifest) -> Manifest:
+        """Return an object that has nothing but this metadata."""
+        bookmark = {"kind": self.resource.api_kind, "apiVersion": self.resource.api_version, "metadata": metadata}
+        if not self.is_table:
+            return self.format_object(bookmark, 0)
+        rows = [{"cells": [""] * len(list_columns(self.resource.kind)), "object": _reduce_to_metadata(bookmark)}]
+        return self.format_list([], {"resourceVersion": metadata["resourceVersion"]}, 0) | {"rows": rows}
 
     def format_list(self, manifests: list[Manifest], metadata: Manifest, now_us: int) -> Manifest:
         resource, items = self.resource, list(map(self.mask, manifests))
+        if self.is_partial:
+            names = {"kind": f"{_PARTIAL}List", "apiVersion": _META}
+            return names | {"metadata": metadata, "items": list(map(_reduce_to_metadata, items))}
         if not self.is_table:
             names = {"kind": f"{resource.api_kind}List", "apiVersion": resource.api_version}
             return names | {"metadata": metadata, "items": items}
@@ -61,8 +83,44 @@ class Form:
 
     def _select_part(self, manifest: Manifest) -> Manifest | None:
         if self.include == "Metadata":
-            return {"kind": "PartialObjectMetadata", "apiVersion": _META, "metadata": manifest["metadata"]}
+            return _reduce_to_metadata(manifest)
         return manifest if self.include == "Object" else None
+
+
+def negotiate_form(request: HttpRequest, address: Address, *, is_masked: bool, is_watch: bool) -> Form:
+    """Return the form that the Accept header prefers among those that this request can have. Raises 406 and 400."""
+    is_read = request.method == "GET"
+    partial = f"{_PARTIAL}List" if is_read and not (address.name or is_watch) else _PARTIAL
+    offered = [] if address.part == "scale" else [partial, "Table"] if is_read else [partial]
+    kind = next(
+        (kind for kind in _list_accepted(request.headers.get("accept") or "*/*") if kind in ("", *offered)), None
+    )
+    if kind is None:
+        media_types = ["application/json", *(f"application/json;as={kind};g=meta.k8s.io;v=v1" for kind in offered)]
+        message = f"only the following media types are accepted: {', '.join(media_types)}"
+        raise StatusError(406, message, "NotAcceptable")
+    include = request.GET.get("includeObject") or "Metadata"
+    if kind == "Table" and include not in ("Metadata", "None", "Object"):
+        raise StatusError(400, "includeObject must be Metadata, None or Object")
+    return Form(address.resource, is_masked, kind == "Table", include, kind == partial)
+
+
+def _list_accepted(header: str) -> list[str]:
+    """Return the kinds that are accepted as JSON, best first. "" stands for the object's own."""
+    accepted = []
+    for clause in header.replace(" ", "").split(","):
+        media_type, *pairs = clause.split(";")
+        parameters = dict(pair.partition("=")[::2] for pair in pairs)
+        kind, group, version = (parameters.get(name, "") for name in ("as", "g", "v"))
+        quality = float(parameters["q"]) if _QUALITY.fullmatch(parameters.get("q", "")) else 1
+        is_served = f"{group}/{version}" == (_META if kind else "/")
+        if media_type.lower() in ("application/json", "application/*", "*/*") and quality and is_served:
+            accepted.append((-quality, media_type.count("*"), kind))
+    return [kind for *_, kind in sorted(accepted, key=itemgetter(0, 1))]
+
+
+def _reduce_to_metadata(manifest: Manifest) -> Manifest:
+    return {"kind": _PARTIAL, "apiVersion": _META, "metadata": manifest["metadata"]}
 
 
 def build_scale(workload: Manifest) -> Manifest:

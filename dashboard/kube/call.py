@@ -1,12 +1,11 @@
 """One authenticated request: who asks, about which cluster, and whether its clock moves."""
 
-import re
 from dataclasses import dataclass, field, replace
 
 from django.contrib.auth.models import User
 from django.http import HttpRequest
 
-from dashboard.kube.answers import Form
+from dashboard.kube.answers import Form, negotiate_form
 from dashboard.kube.errors import StatusError
 from dashboard.kube.resources import Address
 from dashboard.kube.selection import Selection, parse_selection
@@ -17,7 +16,6 @@ from scheduler.services.restrictions import may_view_cluster
 from scheduler.services.tokens import authenticate_cluster_token
 
 _ACTIONS = {"create": "add", "update": "change", "patch": "change", "delete": "delete", "deletecollection": "delete"}
-_TABLE = re.compile(r"as=Table;v=v1;|v=v1;as=Table|as=Table;g=meta.k8s.io;v=v1\b")
 
 
 @dataclass
@@ -43,9 +41,8 @@ class Call:
         return replace(selection, is_completed=self.request.headers.get("user-agent") != "podium")
 
     def choose_form(self, address: Address) -> Form:
-        is_table = _TABLE.search(self.request.headers.get("accept", "")) is not None
-        include = self.request.GET.get("includeObject", "Metadata")
-        return Form(address.resource, not may_view_sensitive(self.user), is_table, include)
+        is_masked = not may_view_sensitive(self.user)
+        return negotiate_form(self.request, address, is_masked=is_masked, is_watch=self.read_flag("watch"))
 
     def require_verb(self, verb: str, address: Address) -> None:
         if is_allowed(self.user, verb, address.resource.kind):

@@ -7,37 +7,63 @@ import msgspec
 from dashboard.kube.answers import build_scale
 from dashboard.kube.call import Call
 from dashboard.kube.errors import StatusError
-from dashboard.kube.reading import Place, check_version, list_objects
+from dashboard.kube.list_options import EXACT, check_list_options, check_reached, read_wanted_version
+from dashboard.kube.reading import Place, check_version, list_objects, refuse_expired
 from dashboard.kube.selection import Selection
+from dashboard.kube.versions import Version
+from scheduler import store
 from scheduler.engine.objects.base import Manifest
 
 
 def answer_object(call: Call, selection: Selection) -> Manifest:
-    address, listing = selection.address, list_objects(call.cluster_id, selection)
+    address, form = selection.address, call.choose_form(selection.address)
+    check_reached(call, read_wanted_version(call))
+    listing = list_objects(call.cluster_id, selection)
     if not listing.objects:
         raise address.refuse(404, " not found")
     if address.part == "scale":
         return build_scale(listing.objects[0])
-    return call.choose_form(address).format_object(listing.objects[0], listing.now_us)
+    return form.format_object(listing.objects[0], listing.now_us)
 
 
 def answer_list(call: Call, selection: Selection) -> Manifest:
-    """Later pages show the present, but keep the first one's version, so that a watch from there misses nothing."""
-    first_seq, after = _read_token(call.request.GET["continue"]) if call.request.GET.get("continue") else (0, None)
-    listing = list_objects(call.cluster_id, selection, call.read_number("limit"), after)
-    if first_seq:
-        check_version(call.cluster_id, first_seq, listing.seq)
-    metadata = {"resourceVersion": str(first_seq or listing.seq)}
+    """All the pages of a list are of one version."""
+    check_list_options(call, is_watch=False)
+    form, limit = call.choose_form(selection.address), call.read_number("limit")
+    version, after = _choose_snapshot(call)
+    if version is None:
+        listing = list_objects(call.cluster_id, selection, limit)
+        version = Version(listing.seq)
+    elif version.is_whole:
+        check_version(call.cluster_id, version.seq, store.identity_of(call.cluster_id)[1])
+        with refuse_expired(call.cluster_id, version.seq):
+            listing = list_objects(call.cluster_id, selection, limit, after, seq=version.seq)
+    else:
+        raise StatusError(410, f"resource version {version} is amid the changes of one event, so it has no list")
+    metadata = {"resourceVersion": str(version)}
     if listing.last:
-        metadata["continue"] = urlsafe_b64encode(msgspec.json.encode((first_seq or listing.seq, listing.last))).decode()
-    return call.choose_form(selection.address).format_list(listing.objects, metadata, listing.now_us)
+        metadata["continue"] = urlsafe_b64encode(msgspec.json.encode((str(version), listing.last))).decode()
+    return form.format_list(listing.objects, metadata, listing.now_us)
 
 
-def _read_token(text: str) -> tuple[int, Place]:
+def _choose_snapshot(call: Call) -> tuple[Version | None, Place | None]:
+    """Return the version to list, or None for the latest, and the place after which the page begins."""
+    query, wanted = call.request.GET, read_wanted_version(call)
+    if query.get("continue"):
+        if wanted is not None:
+            raise StatusError(400, "specifying resource version is not allowed when using continue")
+        return _read_token(query["continue"])
+    check_reached(call, wanted)
+    match = query.get("resourceVersionMatch")
+    is_exact = match == EXACT if match else call.read_number("limit") > 0  # Kubernetes' rule for older clients
+    return wanted if is_exact else None, None
+
+
+def _read_token(token: str) -> tuple[Version, Place]:
     try:
-        seq, place = msgspec.json.decode(urlsafe_b64decode(text), type=tuple[int, Place])
+        text, place = msgspec.json.decode(urlsafe_b64decode(token), type=tuple[str | int, Place])
     except ValueError:
         raise StatusError(400, "continue key is not valid") from None
-    if not 0 < seq < 2**31 or "\0" in "".join(place):
+    if (version := Version.parse(str(text))) is None or "\0" in "".join(place):
         raise StatusError(400, "continue key is not valid")
-    return seq, place
+    return version, place

@@ -4,7 +4,7 @@ from collections.abc import Collection
 from contextlib import ExitStack
 from functools import cached_property
 
-from django.db.models import QuerySet
+from django.db.models import Q, QuerySet
 
 from scheduler import store
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas
@@ -32,9 +32,14 @@ class Moment(ExitStack):
             return self._given_state or self.enter_context(store.reading(self.cluster_id, self.seq))
 
     @cached_property
+    def lineage(self) -> Q:
+        """The condition that an event is of the current run."""
+        return build_lineage_filter(self.cluster_id, self.seq)
+
+    @cached_property
     def log(self) -> QuerySet[Event]:
         """The events of the current run."""
-        return Event.objects.filter(build_lineage_filter(self.cluster_id, self.seq), cluster_id=self.cluster_id)
+        return Event.objects.filter(self.lineage, cluster_id=self.cluster_id)
 
     @cached_property
     def is_mirror(self) -> bool:
@@ -53,10 +58,14 @@ class Moment(ExitStack):
         return int(Event.objects.values_list("at_us", flat=True).get(cluster_id=self.cluster_id, seq=self.seq))
 
     @cached_property
+    def resets(self) -> dict[int, int]:
+        """Each Undo so far with the event that it restored, newest first."""
+        return store.read_resets(self.cluster_id, self.seq)
+
+    @property
     def reset_seq(self) -> int:
-        """The latest Undo, which gives every object a new version, so that none ever falls. It is 1 without one."""
-        reset = store.last_reset(self.cluster_id, 0, self.seq)
-        return reset[0] if reset else 1
+        """The latest Undo. It is 1 without one."""
+        return next(iter(self.resets), 1)
 
     def find_creations(self, keys: Collection[ObjectKey]) -> dict[ObjectKey, tuple[int, int]]:
         """Return the event that last created each object, and its time. An earlier object may have had its name."""

@@ -1,22 +1,25 @@
 """Reads the selected objects of a cluster, all as of one event."""
 
 from collections.abc import Collection, Iterator
+from contextlib import contextmanager
 from copy import deepcopy
 from typing import Any, NamedTuple
 
-from django.db.models import Q, QuerySet
+from django.db.models import Q, QuerySet, Value
 
 from dashboard.kube.completion import complete_objects
 from dashboard.kube.completion.pods import list_pod_labels
 from dashboard.kube.errors import StatusError
 from dashboard.kube.events import list_simulated_events, shift_times
 from dashboard.kube.moment import Moment
+from dashboard.kube.past import Entry, load_entries, select_past_places
 from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import Selection, dig
+from dashboard.kube.versions import Version, find_versions
 from scheduler import store
 from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL, SYSTEM_PRIORITIES, assign_identity
 from scheduler.engine.clock import SECOND_US, to_rfc3339
-from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Cluster, KubeObject, Node
 from scheduler.services.api_requests import SYSTEM_NAMESPACES
@@ -24,6 +27,7 @@ from scheduler.services.projection.tables import table_of
 
 Place = tuple[str, str]
 """An object's namespace and name, by which lists are ordered."""
+_ENTRY = "manifest", "changed_seq"
 _API_SERVICE = {"clusterIP": "10.96.0.1", "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
 _IMPLIED: dict[str, list[Manifest]] = {
     "Namespace": [{"metadata": {"name": name, "labels": {NAMESPACE_NAME_LABEL: name}}} for name in SYSTEM_NAMESPACES],
@@ -61,42 +65,84 @@ def _list_implied(cluster_id: int, resource: Resource) -> Iterator[Manifest]:
 
 
 def list_objects(
-    cluster_id: int, selection: Selection, limit: int = 0, after: Place | None = None, names: Collection[str] = ()
+    cluster_id: int,
+    selection: Selection,
+    limit: int = 0,
+    after: Place | None = None,
+    names: Collection[str] = (),
+    seq: int = 0,
 ) -> Listing:
-    """Return the objects with their sensitive values, if `names` is given only those that have one of them.
+    """Return the objects at event `seq` or else the latest, with their sensitive values.
 
-    The selectors apply after the `limit`, so a page can be short or empty although more follow.
+    With `names`, return only those that have one of them. The selectors apply after the `limit`, so a page can be
+    short or empty although more follow.
     """
-    kind, seq = selection.kind, store.identity_of(cluster_id)[1]
-    rows = _select_rows(cluster_id, selection, names)
-    is_merged = selection.is_completed and kind in (*_IMPLIED, "Event")  # paged once the others have been added
-    if after and not is_merged:
-        rows = rows.filter(_build_after_filter(rows, after))
-    if limit and not is_merged:
-        rows = rows[: limit + 1]
-    # One statement reads the rows and the cluster's event, so no write can come between them.
-    read = list(rows.values_list("manifest", "changed_seq", "cluster__seq"))
-    with Moment(cluster_id, read[0][2] if read else seq) as moment:
-        entries = [(manifest, changed_seq) for manifest, changed_seq, _ in read]
+    is_merged = selection.is_completed and selection.kind in (*_IMPLIED, "Event")
+    page = (0, None) if is_merged else (limit, after)  # paged once the others have been added
+    read_seq, rows = _read_present(cluster_id, _select_page(_select_rows(cluster_id, selection), *page), _ENTRY, seq)
+    with Moment(cluster_id, seq or read_seq) as moment:
+        entries: list[Entry] = rows
+        if moment.seq != read_seq:
+            places = list(_select_page(select_past_places(selection, moment), *page).values_list("namespace", "name"))
+            loaded = load_entries(moment, selection.kind, places)
+            entries = [loaded[selection.kind, *place] for place in places]
         if is_merged:
             entries = _merge_entries(entries, list(_list_unstored(selection, moment)), after)
         last = get_place(entries[limit - 1][0]) if limit and len(entries) > limit else None
-        entries = [entry for entry in entries[: limit or None] if _may_match(selection, entry[0])]
-        objects = list(filter(selection.matches, _present_entries(selection, entries, moment)))
-        return Listing(objects, moment.seq, moment.now_us, last)
+        entries = [entry for entry in entries[: limit or None] if _may_match(selection, entry[0], names)]
+        return Listing(present_entries(selection, entries, moment), moment.seq, moment.now_us, last)
 
 
-def _present_entries(selection: Selection, entries: list[tuple[Manifest, int]], moment: Moment) -> list[Manifest]:
-    if not selection.is_completed:
-        versions = ({"metadata": {"resourceVersion": str(max(seq, moment.reset_seq))}} for _, seq in entries)
-        return [merge_patch(manifest, version) for (manifest, _), version in zip(entries, versions, strict=True)]
-    objects = complete_objects(selection.address.resource, entries, moment)
-    for event in objects if selection.kind == "Event" else ():
+def list_places(cluster_id: int, selection: Selection, seq: int) -> set[Place]:
+    """Return where the stored and implied objects at an event are that may be selected."""
+    rows = _select_rows(cluster_id, selection)
+    read_seq, places = _read_present(cluster_id, rows, (Value("") if rows.model is Node else "namespace", "name"), seq)
+    if read_seq != seq:
+        places = list(select_past_places(selection, Moment(cluster_id, seq)).values_list("namespace", "name"))
+    return {*places, *map(get_place, _list_implied(cluster_id, selection.address.resource))}
+
+
+def load_candidates(selection: Selection, moment: Moment, places: Collection[Place]) -> list[Entry]:
+    """Return the stored or implied objects at these places that may be selected."""
+    implied = _list_implied(moment.cluster_id, selection.address.resource) if selection.is_completed else ()
+    unstored = [(manifest, 1) for manifest in implied if get_place(manifest) in places]
+    entries = _merge_entries(list(load_entries(moment, selection.kind, places).values()), unstored, None)
+    return [entry for entry in entries if _may_match(selection, entry[0])]
+
+
+def present_entries(selection: Selection, entries: list[Entry], moment: Moment) -> list[Manifest]:
+    """Return those that are selected, as the client sees them."""
+    kind = selection.kind
+    if selection.is_completed:
+        objects = complete_objects(selection.address.resource, entries, moment)
+    else:
+        versions = find_versions(moment, {key_of(kind, manifest): seq for manifest, seq in entries})
+        objects = [
+            merge_patch(manifest, {"metadata": {"resourceVersion": str(versions[key_of(kind, manifest)])}})
+            for manifest, _ in entries
+        ]
+    for event in objects if kind == "Event" and selection.is_completed else ():
         shift_times(event, moment.now_us)
-    return objects
+    return list(filter(selection.matches, objects))
 
 
-def _select_rows(cluster_id: int, selection: Selection, names: Collection[str]) -> QuerySet[Any]:
+def _read_present(cluster_id: int, rows: QuerySet[Any], columns: tuple[Any, ...], seq: int) -> tuple[int, list[Any]]:
+    """Return the latest event and the rows as of it. If that is not the event `seq`, the rows may be left out."""
+    latest = store.identity_of(cluster_id)[1]
+    if seq not in (0, latest):
+        return latest, []
+    # One statement reads the rows and the cluster's event, so no write can come between them.
+    if read := list(rows.values_list(*columns, "cluster__seq")):
+        return read[0][-1], [row[:-1] for row in read]
+    return store.identity_of(cluster_id)[1] if seq else latest, []
+
+
+def _select_page(rows: QuerySet[Any], limit: int, after: Place | None) -> QuerySet[Any]:
+    rows = rows.filter(_build_after_filter(rows, after)) if after else rows
+    return rows[: limit + 1] if limit else rows
+
+
+def _select_rows(cluster_id: int, selection: Selection) -> QuerySet[Any]:
     table = table_of(selection.kind)
     rows: QuerySet[Any] = table._base_manager.filter(cluster_id=cluster_id)
     columns = {
@@ -104,7 +150,6 @@ def _select_rows(cluster_id: int, selection: Selection, names: Collection[str]) 
         "namespace": None if table is Node else selection.require("metadata.namespace"),
         "name": selection.require("metadata.name"),
         "node_name": selection.require("spec.nodeName") if selection.kind == "Pod" else None,
-        "name__in": names or None,
     }
     rows = rows.filter(**{column: value for column, value in columns.items() if value is not None})
     rows = rows.order_by("name") if table is Node else rows.order_by("namespace", "name")
@@ -117,7 +162,7 @@ def _build_after_filter(rows: QuerySet[Any], after: Place) -> Q:
     return Q(namespace__gte=after[0]) & (Q(namespace__gt=after[0]) | Q(name__gt=after[1]))
 
 
-def _list_unstored(selection: Selection, moment: Moment) -> Iterator[tuple[Manifest, int]]:
+def _list_unstored(selection: Selection, moment: Moment) -> Iterator[Entry]:
     if selection.kind == "Event":
         for event in list_simulated_events(selection, moment):
             yield event, int(event["metadata"]["resourceVersion"])
@@ -125,19 +170,33 @@ def _list_unstored(selection: Selection, moment: Moment) -> Iterator[tuple[Manif
         yield manifest, 1
 
 
-def _merge_entries(
-    stored: list[tuple[Manifest, int]], unstored: list[tuple[Manifest, int]], after: Place | None
-) -> list[tuple[Manifest, int]]:
+def _merge_entries(stored: list[Entry], unstored: list[Entry], after: Place | None) -> list[Entry]:
     by_place = {get_place(entry[0]): entry for entry in (*unstored, *stored)}
     return [by_place[place] for place in sorted(by_place) if after is None or place > after]
 
 
-def _may_match(selection: Selection, manifest: Manifest) -> bool:
-    """Spare completing the pods that the labels rule out, since a cluster has many."""
-    return selection.kind != "Pod" or selection.selector.matches(list_pod_labels(manifest))
+def _may_match(selection: Selection, manifest: Manifest, names: Collection[str] = ()) -> bool:
+    """Spare completing the objects that are ruled out already, since a cluster has many pods."""
+    key = key_of(selection.kind, manifest)
+    if not selection.has_key(key) or (names and key[2] not in names):
+        return False
+    if selection.kind != "Pod":
+        return True
+    is_on_node = selection.require("spec.nodeName") in (None, dig(manifest, "spec.nodeName", ""))
+    return is_on_node and selection.selector.matches(list_pod_labels(manifest))
 
 
 def check_version(cluster_id: int, version: int, latest: int) -> None:
-    """Raise 410 unless the cluster has gone straight on from a client's version. The client then lists again."""
-    if not store.pruned_seq(cluster_id) <= version <= latest or store.last_reset(cluster_id, version, latest):
-        raise StatusError(410, f"too old resource version: {version} ({latest})")
+    """Raise 410 unless the log has the state at the event `version`. The client then lists again."""
+    if not max(1, store.pruned_seq(cluster_id)) <= version <= latest:
+        raise StatusError(410, f"too old resource version: {Version(version)} ({Version(latest)})")
+
+
+@contextmanager
+def refuse_expired(cluster_id: int, seq: int) -> Iterator[None]:
+    """Raise 410 if a mirror has dropped the history after an event while the block was reading it."""
+    try:
+        yield
+    finally:
+        if seq < (oldest := store.pruned_seq(cluster_id)):
+            raise StatusError(410, f"too old resource version: {Version(seq)} ({Version(oldest)})")

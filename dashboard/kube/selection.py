@@ -9,10 +9,14 @@ from dashboard.kube.errors import StatusError
 from dashboard.kube.resources import Address
 from scheduler.engine import labels
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 
 _MAX_SELECTOR_LENGTH = 10_000
-_TERM = re.compile(r"([^=!]+)(!=|==|=)(.*)")
+_CLAUSE = re.compile(r"(?:\\.?|[^\\,])+", re.DOTALL)
+_TERM = re.compile(r"([^=!]+)(!=|==|=)((?:\\[\\,=]|[^\\=])*)")
+_ESCAPE = re.compile(r"\\(.)")
+_NAMES = ("metadata.namespace", "metadata.name")
 _REFERENCE = ("kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath")
 _POD_SPEC = ("nodeName", "restartPolicy", "schedulerName", "serviceAccountName", "hostNetwork")
 _FIELDS = {
@@ -53,6 +57,16 @@ class Selection:
     def kind(self) -> str:
         return self.address.resource.kind
 
+    @property
+    def is_decided_early(self) -> bool:
+        """Whether it asks only for names and a pod's labels, which are judged before an object is completed."""
+        has_early_labels = self.selector.is_empty or (self.kind == "Pod" and self.is_completed)
+        return has_early_labels and all(term.field in _NAMES for term in self.terms)
+
+    def has_key(self, key: ObjectKey) -> bool:
+        named = {"metadata": {"namespace": key[1], "name": key[2]}}
+        return key[0] == self.kind and all(term.matches(named) for term in self.terms if term.field in _NAMES)
+
     def require(self, field: str) -> str | None:
         """Return the value that the field must have, if there is one."""
         return next((term.value for term in self.terms if term.field == field and term.is_equal), None)
@@ -74,15 +88,14 @@ def parse_selection(address: Address, query: Mapping[str, str]) -> Selection:
         selector = labels.parse(label_text)
     except Invalid as error:
         raise StatusError(400, f"unable to parse requirement: {error}") from None
-    named = {"metadata.namespace": address.namespace, "metadata.name": address.name}
-    terms = [_Term(field, True, value) for field, value in named.items() if value]
-    for text in filter(None, field_text.split(",")):
+    terms = [_Term(field, True, value) for field, value in zip(_NAMES, address.key[1:], strict=True) if value]
+    for text in _CLAUSE.findall(field_text):
         match = _TERM.fullmatch(text)
         if match is None:
             raise StatusError(400, f"invalid selector: '{field_text}'; can't understand '{text}'")
-        if match[1] not in (*named, *_FIELDS.get(address.resource.kind, ())):
+        if match[1] not in (*_NAMES, *_FIELDS.get(address.resource.kind, ())):
             raise StatusError(400, f"field label not supported: {match[1]}")
-        terms.append(_Term(match[1], match[2] != "!=", match[3]))
+        terms.append(_Term(match[1], match[2] != "!=", _ESCAPE.sub(r"\1", match[3])))
     return Selection(address, selector, tuple(terms))
 
 

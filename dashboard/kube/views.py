@@ -75,10 +75,11 @@ def _route(call: Call, cluster_name: str, path: str) -> HttpResponseBase:
         raise StatusError(400, f"Podium runs no containers, so it has no {address.resource.plural}/{address.part}.")
     if address.part not in ("", *address.resource.parts):
         raise refuse_path()
+    form = call.choose_form(address)
     if request.method != "GET" or address.part in ("binding", "eviction"):
-        return _respond(_write(call, address), 201 if request.method == "POST" else 200)
+        return _respond(form.format_written(_write(call, address)), 201 if request.method == "POST" else 200)
     selection = call.select(address)
-    if not address.resource.is_stored and call.choose_form(address).is_table:
+    if not address.resource.is_stored and form.is_table:
         call.warnings.append(writing.describe_unstored(address.resource))
     if call.read_flag("watch"):
         return start_watch(call, selection, cluster_name)

@@ -16,6 +16,7 @@ from dashboard.kube.moment import Moment
 from dashboard.kube.reading import find_implied
 from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import dig
+from dashboard.kube.versions import is_current_version
 from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.commands import OWN_GRACE_PERIOD
 from scheduler.engine.errors import Invalid, Refused
@@ -24,7 +25,6 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.rebase import rebase_change
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.admit import InvalidObject
 from scheduler.manifests.fields import MAX_NAME_LENGTH
 from scheduler.manifests.sensitive import count_masks, restore_values
@@ -92,7 +92,7 @@ def update(call: Call, address: Address, verb: str, edit: Callable[[Manifest], A
             if address.part == "scale"
             else _check_body(call, address, edit(seen), seen)
         )
-        _check_preconditions(address, current, wanted["metadata"])
+        _check_preconditions(address, current, wanted["metadata"], state.seq)
         wanted = _keep_other_parts(address.part, current, _unmask(wanted, current, seen))
         known = set(map(str, find_strict_errors(kind, current)))  # an import may have stored what a server would not
         if errors := [error for error in find_strict_errors(kind, wanted) if str(error) not in known]:
@@ -216,10 +216,11 @@ def _edit_scale(call: Call, address: Address, seen: Manifest, edit: Callable[[Ma
     return merge_patch(seen, {"metadata": preconditions, "spec": {"replicas": dig(scale, "spec.replicas", 0)}})
 
 
-def _check_preconditions(address: Address, current: Manifest, wanted: Manifest) -> None:
+def _check_preconditions(address: Address, current: Manifest, wanted: Manifest, seq: int) -> None:
     metadata = current["metadata"]
-    version = parse_whole_number(str(wanted.get("resourceVersion") or metadata["resourceVersion"])) or 0
-    if version < int(metadata["resourceVersion"]) or wanted.get("uid") not in (None, "", metadata.get("uid")):
+    version = metadata["resourceVersion"]
+    is_current = is_current_version(str(wanted.get("resourceVersion") or version), version, seq)
+    if not is_current or wanted.get("uid") not in (None, "", metadata.get("uid")):
         raise address.refuse(409, _MODIFIED, lead=_CONFLICT)
 
 

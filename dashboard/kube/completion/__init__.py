@@ -7,6 +7,7 @@ from dashboard.kube.completion.generations import add_generations
 from dashboard.kube.moment import Moment
 from dashboard.kube.resources import Resource
 from dashboard.kube.shaping import shape_manifest
+from dashboard.kube.versions import find_versions
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.objects import get_kind, key_of
 from scheduler.engine.objects.base import Manifest
@@ -28,18 +29,22 @@ _COMPLETERS: dict[str, Callable[[Manifest, Moment], None]] = {
     "Service": others.complete_service,
     "StatefulSet": workloads.complete_stateful_set,
 }
-DERIVED_KINDS = ("CronJob", "Event", "PodDisruptionBudget", "ResourceQuota")
-"""Their objects can change without an event of their own."""
+DERIVED_KINDS = (
+    "CronJob", "DaemonSet", "Deployment", "Event", "PodDisruptionBudget", "ReplicaSet", "ReplicationController",
+    "ResourceQuota", "StatefulSet",
+)  # fmt: skip
+"""Their completers read other objects, so they can change without an event of their own."""
 
 
 def complete_objects(resource: Resource, rows: Sequence[tuple[Manifest, int]], moment: Moment) -> list[Manifest]:
     """`rows` has each manifest with the event that last changed it. The results have their sensitive values."""
     completed = []
-    for manifest, changed_seq in rows:
+    versions = find_versions(moment, {key_of(resource.kind, manifest): seq for manifest, seq in rows})
+    for manifest, _ in rows:
         shaped = shape_manifest(
             manifest | {"apiVersion": _choose_version(resource, manifest), "kind": resource.api_kind}
         )
-        shaped["metadata"]["resourceVersion"] = str(max(changed_seq, moment.reset_seq))
+        shaped["metadata"]["resourceVersion"] = str(versions[key_of(resource.kind, manifest)])
         if resource.kind in _COMPLETERS:
             _COMPLETERS[resource.kind](shaped, moment)
         completed.append(shaped)

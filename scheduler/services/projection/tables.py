@@ -70,7 +70,7 @@ class Rows:
                 ids.delete_rows(_owned(table, self.cluster_id))
         for kind, keys in groupby(sorted(self.deleted), key=lambda key: key[0]):
             for namespace, names in by_namespace([key[1:] for key in keys]):
-                ids.delete_rows(_select(self.cluster_id, kind, namespace).filter(name__in=names))
+                ids.delete_rows(select_rows(self.cluster_id, kind, namespace).filter(name__in=names))
 
     def _write_pods(self) -> None:
         table = Pod._meta.db_table
@@ -150,16 +150,16 @@ def load_manifests(cluster_id: int, keys: Iterable[ObjectKey]) -> dict[ObjectKey
     found = {}
     for kind, of_kind in groupby(sorted(keys), key=lambda key: key[0]):
         for namespace, names in by_namespace(key[1:] for key in of_kind):
-            rows = _select(cluster_id, kind, namespace).filter(name__in=names).values_list("name", "manifest")
+            rows = select_rows(cluster_id, kind, namespace).filter(name__in=names).values_list("name", "manifest")
             found.update({(kind, namespace, name): manifest for name, manifest in rows})
     return found
 
 
 def select_row(cluster_id: int, key: ObjectKey) -> models.QuerySet[Any]:
-    return _select(cluster_id, *key[:2]).filter(name=key[2])
+    return select_rows(cluster_id, *key[:2]).filter(name=key[2])
 
 
-def _select(cluster_id: int, kind: str, namespace: str) -> models.QuerySet[Any]:
+def select_rows(cluster_id: int, kind: str, namespace: str) -> models.QuerySet[Any]:
     table = table_of(kind)
     where = {} if table is Node else {"namespace": namespace}
     return _owned(table, cluster_id).filter(**where, **({"kind": kind} if table is KubeObject else {})).order_by()

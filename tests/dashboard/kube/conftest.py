@@ -1,5 +1,6 @@
 import pytest
 
+from dashboard.kube import watching
 from tests.dashboard.kube.client import KubeClient
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster
@@ -13,3 +14,10 @@ def cluster(db):
 @pytest.fixture
 def kube(cluster):
     return KubeClient(create_user("ada", "admin"), cluster)
+
+
+@pytest.fixture
+def prompt_watches(monkeypatch):
+    """A watch reads whenever its client does, without waiting for news."""
+    monkeypatch.setattr(watching, "_POLL_SECONDS", 0)
+    monkeypatch.setattr(watching, "_REST_SECONDS", 0)

@@ -9,7 +9,6 @@ from kubernetes.client import ApiClient, models
 from dashboard.kube.resources import list_resources
 from scheduler.engine.clock import parse_time
 from scheduler.services import imports
-from scheduler.services.clusters import cluster_reset
 from scheduler.services.steps import take_step
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod
 from tests.dashboard.roles import create_user
@@ -61,7 +60,7 @@ def test_a_generation_is_observed_only_once_its_controller_has_run(kube):
     assert read_generations() == (2, 2)
 
 
-def test_pages_have_each_object_once_and_expire_with_an_undo(kube):
+def test_pages_have_each_object_once(kube):
     for number in range(5):
         kube.create(PODS, build_pod(f"p{number}", labels={"odd": str(number % 2)}))
     names, token = [], ""
@@ -70,9 +69,6 @@ def test_pages_have_each_object_once_and_expire_with_an_undo(kube):
         names += [item["metadata"]["name"] for item in page["items"]]
         token = page["metadata"].get("continue")
     assert names == ["p0", "p2", "p4"]
-    page = kube.get(f"{PODS}?limit=2")
-    cluster_reset(kube.cluster.pk, kube.cluster.seq)
-    assert kube.send("GET", f"{PODS}?limit=2&continue={page['metadata']['continue']}").status_code == 410
 
 
 @pytest.mark.parametrize(

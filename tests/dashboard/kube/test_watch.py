@@ -1,45 +1,39 @@
-"""A watch sends the differences between successive states."""
-
-import json
+"""A watch sends each change of the log, with a version of its own, and can resume from any of them."""
 
 import pytest
-from asgiref.sync import async_to_sync, sync_to_async
 
-from dashboard.kube import watching
+from dashboard.kube import following, watching
 from scheduler import services
 from scheduler.models import Cluster
 from scheduler.models.access import ApiToken
 from scheduler.services.clusters import cluster_reset
 from scheduler.services.reruns import edit_at
+from scheduler.services.steps import take_step
 from scheduler.services.tokens import revoke_tokens
-from tests.dashboard.kube.client import PODS, TABLE, KubeClient, build_pod
+from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, TABLE, KubeClient, build_deployment, build_pod
+from tests.dashboard.kube.watches import Watch, get_version, run_watching, summarize, switch_controllers, watch
 from tests.dashboard.roles import create_user
 
-pytestmark = pytest.mark.django_db(transaction=True)
-
-
-def watch(kube, query, *changes, **headers):
-    """Return the events at the start, and after each of the changes."""
-    response = kube.send("GET", f"{PODS}?watch=true&{query}", **headers)
-
-    async def read():
-        chunks = response.streaming_content
-        batches = [await anext(chunks)]
-        for change in changes:
-            await sync_to_async(change)()
-            batches.append(await anext(chunks))
-        await response._iterator.aclose()
-        return batches
-
-    return [[json.loads(line) for line in batch.splitlines()] for batch in async_to_sync(read)()]
-
-
-def summarize(batches):
-    return [[(event["type"], event["object"]["metadata"].get("name")) for event in batch] for batch in batches]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.usefixtures("prompt_watches")]
+QUOTAS = "api/v1/namespaces/default/resourcequotas"
+INITIAL = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
 
 
 def read_seq(kube):
     return Cluster.objects.get(pk=kube.cluster.pk).seq
+
+
+def mark(kube, path=PODS):
+    return f"resourceVersion={get_version(kube.get(path))}"
+
+
+def resume(kube, path, event):
+    return watch(kube, path, f"resourceVersion={get_version(event['object'])}")[0]
+
+
+def create_quota(kube, name):
+    spec = {"hard": {"pods": "5"}}
+    return kube.create(QUOTAS, {"metadata": {"name": name}, "spec": spec})
 
 
 def test_a_watch_follows_an_undo_and_an_edit_in_the_past(kube):
@@ -52,46 +46,168 @@ def test_a_watch_follows_an_undo_and_an_edit_in_the_past(kube):
 
     batches = watch(
         kube,
+        PODS,
         "",
         lambda: services.object_create(cluster_id, build_pod("b")),
         lambda: cluster_reset(cluster_id, first),
         kube.run,
         add_in_the_past,
     )
-    assert summarize(batches) == [
+    assert list(map(summarize, batches)) == [
         [("ADDED", "a")],
         [("ADDED", "b")],
         [("DELETED", "b")],
         [("MODIFIED", "a")],
         [("MODIFIED", "a"), ("ADDED", "c")],
     ]
-    versions = [int(event["object"]["metadata"]["resourceVersion"]) for batch in batches for event in batch]
-    assert versions == sorted(versions)
+
+
+def test_an_object_that_is_made_again_is_deleted_and_added(kube):
+    kube.create(CONFIG_MAPS, {"metadata": {"name": "a"}})
+    first, since = read_seq(kube), mark(kube, CONFIG_MAPS)
+    kube.send("DELETE", f"{CONFIG_MAPS}/a")
+    services.object_create(
+        kube.cluster.pk, {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "uid": "u"}}
+    )
+    cluster_reset(kube.cluster.pk, first)
+    (events,) = watch(kube, CONFIG_MAPS, since)
+    assert summarize(events) == [("DELETED", "a"), ("ADDED", "a")] * 2
+    assert [event["object"]["metadata"]["uid"] == "u" for event in events] == [False, True, True, False]
+
+
+def test_a_pod_is_sent_in_each_of_its_states_although_all_are_over(kube):
+    since = mark(kube)
+    kube.create(DEPLOYMENTS, build_deployment("web", 1))
+    kube.run()
+    kube.send("DELETE", f"{DEPLOYMENTS}/web")
+    kube.run()
+    (rows,) = watch(kube, PODS, since, **TABLE)
+    states = [(event["type"], event["object"]["rows"][0]["cells"][2]) for event in rows]
+    assert states[:3] == [("ADDED", "Pending"), ("MODIFIED", "ContainerCreating"), ("MODIFIED", "Running")]
+    assert states[-1][0] == "DELETED"
+
+
+def test_a_watch_resumes_after_any_event_even_amid_an_undo(kube, monkeypatch):
+    monkeypatch.setattr(following, "_PAGE_OBJECTS", 2)
+    since, start = mark(kube), read_seq(kube)
+    kube.create(DEPLOYMENTS, build_deployment("web", 3))
+    kube.run()
+    end = read_seq(kube)
+    for seq in (start, end):
+        cluster_reset(kube.cluster.pk, seq)
+    (events,) = watch(kube, PODS, since)
+    assert [event["type"] for event in events[-6:]] == ["DELETED"] * 3 + ["ADDED"] * 3
+    for number, event in enumerate(events, 1):
+        assert resume(kube, PODS, event) == events[number:]
+
+
+@pytest.mark.parametrize("path", [CONFIG_MAPS, "api/v1/namespaces"])
+def test_a_first_list_can_be_resumed(kube, path):
+    for name in "ba":
+        kube.create(path, {"metadata": {"name": name}})
+    (events,) = watch(kube, path)
+    assert sorted(map(get_version, kube.get(path)["items"])) == sorted(get_version(event["object"]) for event in events)
+    for number, event in enumerate(events, 1):
+        assert resume(kube, path, event) == events[number:]
+
+
+def test_an_attempt_or_an_undo_that_changes_nothing_of_a_pod_keeps_its_version(kube):
+    kube.create(PODS, build_pod("large", "900"))
+    kube.run()
+    seq, version = read_seq(kube), get_version(kube.get(f"{PODS}/large"))
+
+    def try_again():
+        services.pods_activate(kube.cluster.pk, ["default/large"])
+        assert take_step(kube.cluster.pk)
+
+    def undo_another():
+        start = read_seq(kube)
+        kube.create(CONFIG_MAPS, {"metadata": {"name": "a"}})
+        cluster_reset(kube.cluster.pk, start)
+
+    assert watch(kube, PODS, mark(kube), try_again, undo_another) == [[], [], []]
+    assert (get_version(kube.get(f"{PODS}/large")), read_seq(kube) > seq) == (version, True)
+
+
+def test_a_derived_change_has_a_version_that_resumes_and_that_a_write_accepts(kube):
+    for name in "ab":
+        create_quota(kube, name)
+    since = mark(kube, QUOTAS)
+    kube.create(PODS, build_pod("a"))
+    ((first, second),) = watch(kube, QUOTAS, since)
+    assert first["object"]["status"]["used"] == {"pods": "1"}
+    assert (resume(kube, QUOTAS, first), resume(kube, QUOTAS, second)) == ([second], [])
+    first["object"]["metadata"]["labels"] = {"seen": "yes"}
+    assert [kube.send("PUT", f"{QUOTAS}/a", first["object"]).status_code for _ in range(2)] == [200, 409]
+
+
+def test_a_derived_change_is_not_lost_when_the_watch_breaks_before_it(kube):
+    create_quota(kube, "a")
+    since = mark(kube, QUOTAS)
+    kube.create(PODS, build_pod("a"))
+    create_quota(kube, "b")
+    (events,) = watch(kube, QUOTAS, since)
+    assert summarize(events) == [("ADDED", "b"), ("MODIFIED", "a")]
+    assert [event["object"]["status"] for event in resume(kube, QUOTAS, events[0])] == [events[1]["object"]["status"]]
+
+
+def test_a_pod_starts_when_the_controllers_are_switched_off_and_not_after_an_undo_of_that(kube):
+    kube.create(DEPLOYMENTS, build_deployment("web", 1))
+    while not any("nodeName" in pod["spec"] for pod in kube.get(PODS)["items"]):
+        take_step(kube.cluster.pk)
+    seq, cluster_id = read_seq(kube), kube.cluster.pk
+    changes = lambda: switch_controllers(cluster_id, False), lambda: cluster_reset(cluster_id, seq)
+    batches = watch(kube, PODS, f"{mark(kube)}&fieldSelector=status.phase=Running", *changes)
+    assert [[event["type"] for event in events] for events in batches] == [[], ["ADDED"], ["DELETED"]]
 
 
 def test_a_watch_from_a_version_gets_what_it_missed(kube):
     for name in ("gone", "left", "same", "other"):
         kube.create(PODS, build_pod(name, labels={"app": "x" if name == "other" else "web"}))
-    version = kube.get(PODS)["metadata"]["resourceVersion"]
+    since = mark(kube)
     for name in ("gone", "other"):
         kube.send("DELETE", f"{PODS}/{name}")
     kube.patch(f"{PODS}/left", {"metadata": {"labels": {"app": "x"}}})
     kube.create(PODS, build_pod("new", labels={"app": "web"}))
-    assert summarize(watch(kube, f"resourceVersion={version}&labelSelector=app=web")) == [
-        [("DELETED", "gone"), ("DELETED", "left"), ("ADDED", "new")]
-    ]
+    (events,) = watch(kube, PODS, f"{since}&labelSelector=app=web")
+    assert summarize(events) == [("DELETED", "gone"), ("DELETED", "left"), ("ADDED", "new")]
 
 
-def test_a_version_before_an_undo_has_expired(kube):
-    version = kube.create(PODS, build_pod("a"))["metadata"]["resourceVersion"]
-    cluster_reset(kube.cluster.pk, kube.cluster.seq)
-    ((event,),) = watch(kube, f"resourceVersion={version}")
+@pytest.mark.parametrize("version", ["7", "9" * 18])
+def test_a_version_of_an_earlier_release_or_of_the_future_has_expired(kube, version):
+    ((event,),) = watch(kube, PODS, f"resourceVersion={version}")
     assert (event["type"], event["object"]["code"]) == ("ERROR", 410)
 
 
-def test_initial_events_end_with_a_bookmark(kube):
+@pytest.mark.parametrize(
+    ("query", "expected"),
+    [
+        (f"{INITIAL}&resourceVersion=1", [("ADDED", "a"), ("BOOKMARK", None)]),
+        ("sendInitialEvents=true&resourceVersionMatch=NotOlderThan", [("ADDED", "a")]),
+        ("sendInitialEvents=false&resourceVersionMatch=NotOlderThan", []),
+        ("resourceVersion=0", [("ADDED", "a")]),
+    ],
+)
+def test_initial_events_are_sent_as_asked(kube, query, expected):
     kube.create(PODS, build_pod("a"))
-    assert summarize(watch(kube, "sendInitialEvents=true&resourceVersion=1")) == [[("ADDED", "a"), ("BOOKMARK", None)]]
+    assert summarize(watch(kube, PODS, query)[0]) == expected
+
+
+def test_a_quiet_watch_gets_bookmarks_unbuffered(kube, monkeypatch):
+    monkeypatch.setattr(watching, "_BOOKMARK_SECONDS", -1)
+    since = mark(kube)
+    kube.create(CONFIG_MAPS, {"metadata": {"name": "a"}})
+    ((event,),) = watch(kube, PODS, f"{since}&allowWatchBookmarks=true")
+    assert (event["type"], get_version(event["object"])) == ("BOOKMARK", get_version(kube.get(PODS)))
+    assert watch(kube, PODS, since) == [[]]
+
+    def read_header():
+        opened = Watch(kube, PODS)
+        opened.read()
+        opened.close()
+        return opened.response["X-Accel-Buffering"]
+
+    assert run_watching(read_header) == "no"
 
 
 @pytest.mark.parametrize("headers", [{}, TABLE])
@@ -104,18 +220,19 @@ def test_a_watch_is_masked_and_ends_with_its_token(kube, headers):
         services.object_create(kube.cluster.pk, build_pod("b"))
 
     changes = lambda: kube.create(PODS, pod), lambda: kube.send("DELETE", f"{PODS}/a"), revoke
-    batches = watch(viewer, "includeObject=Object", *changes, **headers)
+    batches = watch(viewer, PODS, "includeObject=Object", *changes, **headers)
     assert [event["type"] for batch in batches for event in batch] == ["ADDED", "DELETED", "ERROR"]
     assert ("hunter2" in str(batches), "<masked>" in str(batches)) == (False, True)
 
 
-def test_open_watches_are_limited(kube, monkeypatch):
+def test_open_watches_are_limited_from_their_request_on(kube, monkeypatch):
     monkeypatch.setattr(watching, "_MAX_WATCHES", 1)
-    codes = []
 
-    def ask_again():
-        codes.append(kube.send("GET", f"{PODS}?watch=1").status_code)
-        kube.create(PODS, build_pod("a"))
+    def ask_twice():
+        opened = Watch(kube, PODS)
+        refused = kube.send("GET", f"{PODS}?watch=1")
+        opened.read()
+        opened.close()
+        return refused.status_code
 
-    watch(kube, "", ask_again)
-    assert (codes, watch(kube, "") != []) == ([429], True)
+    assert (run_watching(ask_twice), watch(kube, PODS)) == (429, [[]])
