@@ -16,12 +16,17 @@ _LIFETIME = timedelta(days=3650)  # every kubeconfig holds the certificate, and 
 _CLOCK_SKEW = timedelta(days=1)
 
 
-def load_certificate(file: Path, host: str, needed_for: timedelta) -> str:
-    """Return the certificate as PEM, after making a new one unless it is valid for `host` and for that long."""
+def find_certificate(file: Path, host: str, needed_for: timedelta) -> str:
+    """Return the certificate as PEM, or "" unless it is valid for `host` and for that long."""
     certificate = _read_certificate(file, host)
     if certificate is None or certificate.not_valid_after_utc < datetime.now(UTC) + needed_for:
-        certificate = _create_certificate(file, host)
+        return ""
     return certificate.public_bytes(Encoding.PEM).decode()
+
+
+def load_certificate(file: Path, host: str, needed_for: timedelta) -> str:
+    """Return the certificate as PEM, after making a new one unless it is valid for `host` and for that long."""
+    return find_certificate(file, host, needed_for) or _create_certificate(file, host)
 
 
 def _read_certificate(file: Path, host: str) -> x509.Certificate | None:
@@ -33,7 +38,7 @@ def _read_certificate(file: Path, host: str) -> x509.Certificate | None:
     return certificate if _encode_host(host) in names else None
 
 
-def _create_certificate(file: Path, host: str) -> x509.Certificate:
+def _create_certificate(file: Path, host: str) -> str:
     key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "Podium")])
     hosts = dict.fromkeys(("127.0.0.1", "localhost", host))
@@ -51,8 +56,9 @@ def _create_certificate(file: Path, host: str) -> x509.Certificate:
         .sign(key, SHA256())
     )
     key_pem = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    write_private_file(file, (certificate.public_bytes(Encoding.PEM) + key_pem).decode())
-    return certificate
+    pem = certificate.public_bytes(Encoding.PEM).decode()
+    write_private_file(file, pem + key_pem.decode())
+    return pem
 
 
 def _encode_host(host: str) -> x509.GeneralName:

@@ -2,6 +2,8 @@
 
 import re
 import socket
+from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import timedelta
 from pathlib import Path
 from typing import NamedTuple
@@ -10,7 +12,7 @@ from urllib.parse import urlsplit
 from django.conf import settings
 
 from config.env import bracket_ipv6, env_bool
-from config.private_files import lock_file, write_private_file
+from config.private_files import PRIVATE, lock_file, write_private_file
 from scheduler.engine.errors import PodiumError
 
 WITHOUT_TLS = "_PODIUM_WITHOUT_TLS"  # a variable, set in a web process that has no TLS port
@@ -33,12 +35,32 @@ def locate_kube_server() -> _KubeServer:
         raise PodiumError("kubectl sends its token only over TLS, so PODIUM_URL must begin with https://.")
     if env_bool(WITHOUT_TLS):
         raise PodiumError("kubectl needs the TLS port of `podium up`, or a PODIUM_URL with https://.")
-    return _load_server(None, timedelta(0))  # a running server keeps its certificate, so only a start renews it
+    with _lock_files():
+        if not _is_prepared():
+            return _write_server(settings.PODIUM_TLS_PORT or _pick_port())
+        server = _read_server()
+    if not server.certificate:  # a running server keeps its own, so only a start may replace it
+        raise PodiumError("The certificate or address for kubectl is missing or has expired. Restart `podium up`.")
+    return server
 
 
-def record_kube_server(port: int) -> _KubeServer:
-    """Remember the TLS port of a server that is starting, and renew its certificate if due. Raises `PodiumError`."""
-    return _load_server(port, _RENEWAL)
+def find_remembered_port() -> int:
+    """Return the TLS port that kubeconfigs have, or 0. Raises `PodiumError`."""
+    with _lock_files():
+        return urlsplit(_read_url()).port or 0
+
+
+def record_kube_server(port: int) -> str:
+    """Remember the TLS port of a server that is starting, and renew its certificate if due. Raises `PodiumError`.
+
+    Return what has changed for earlier kubeconfigs: "address", "certificate" or "".
+    """
+    with _lock_files():
+        was_prepared, before = _is_prepared(), _read_server()
+        after = _write_server(port)
+    if not was_prepared or after == before:
+        return ""
+    return "certificate" if after.url == before.url else "address"
 
 
 def get_tls_host() -> str:
@@ -50,25 +72,52 @@ def get_certificate_file() -> Path:
     return settings.DATA_DIR / "tls.pem"
 
 
-def _load_server(port: int | None, needed_for: timedelta) -> _KubeServer:
-    from config.certificate import load_certificate  # most processes never need `cryptography`
+def _get_url_file() -> Path:
+    return settings.DATA_DIR / "tls-url"
 
-    file = settings.DATA_DIR / "tls-url"
+
+def _get_marker_file() -> Path:
+    """Return the empty file which shows that the other two have existed, even if both were deleted."""
+    return settings.DATA_DIR / "kubectl-prepared"
+
+
+def _is_prepared() -> bool:
+    return any(file.exists() for file in (get_certificate_file(), _get_url_file(), _get_marker_file()))
+
+
+@contextmanager
+def _lock_files() -> Iterator[None]:
     try:
         with lock_file(settings.DATA_DIR / "tls.lock"):
-            remembered = _read_url(file)
-            url = _format_url(port) if port else remembered or _format_url(settings.PODIUM_TLS_PORT or _pick_port())
-            if url != remembered:
-                write_private_file(file, url)
-            return _KubeServer(url, load_certificate(get_certificate_file(), urlsplit(url).hostname or "", needed_for))
+            yield
     except OSError as error:
         raise PodiumError(f"Cannot prepare TLS in {settings.DATA_DIR}: {error.strerror}.") from None
 
 
-def _read_url(file: Path) -> str:
+def _read_server() -> _KubeServer:
+    """Its certificate is "" unless both that and the address can be used."""
+    from config.certificate import find_certificate  # most processes never need `cryptography`
+
+    url = _read_url()
+    return _KubeServer(url, url and find_certificate(get_certificate_file(), urlsplit(url).hostname or "", timedelta()))
+
+
+def _write_server(port: int) -> _KubeServer:
+    from config.certificate import load_certificate
+
+    url = _format_url(port)
+    certificate = load_certificate(get_certificate_file(), urlsplit(url).hostname or "", _RENEWAL)
+    if url != _read_url():
+        write_private_file(_get_url_file(), url)
+    _get_marker_file().touch(PRIVATE)
+    return _KubeServer(url, certificate)
+
+
+def _read_url() -> str:
+    file = _get_url_file()
     text = file.read_text(errors="replace").strip() if file.exists() else ""
-    found = re.fullmatch(r"https://(?:[\w.-]+|\[[\da-fA-F:]+\]):(\d{1,5})", text)
-    return text if found and 0 < int(found[1]) <= 65535 else ""
+    match = re.fullmatch(r"https://(?:[\w.-]+|\[[\da-fA-F:]+\]):(\d{1,5})", text)
+    return text if match and 0 < int(match[1]) <= 65535 else ""
 
 
 def _format_url(port: int) -> str:

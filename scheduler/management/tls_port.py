@@ -2,11 +2,10 @@
 
 import socket
 from collections.abc import Callable
-from urllib.parse import urlsplit
 
 from django.conf import settings
 
-from config.kube_address import get_tls_host, locate_kube_server, record_kube_server
+from config.kube_address import find_remembered_port, get_tls_host, record_kube_server
 from scheduler.engine.errors import PodiumError
 from scheduler.management.errors import StartError
 from scheduler.management.preflight import listen
@@ -18,16 +17,14 @@ def open_tls_port(say: Callable[[str], None]) -> socket.socket | None:
         return None
     listener = None
     try:
-        before = locate_kube_server()
-        listener = _listen(urlsplit(before.url).port or 0)
-        after = record_kube_server(listener.getsockname()[1])
+        listener = _listen(find_remembered_port())
+        changed = record_kube_server(listener.getsockname()[1])
     except (StartError, PodiumError) as error:
         if listener:
             listener.close()
         say(f"warning: kubectl cannot connect. {error}")
         return None
-    if after != before:
-        changed = "certificate" if after.url == before.url else "address"
+    if changed:
         say(f"warning: The {changed} for kubectl has changed, so kubeconfigs must be made again.")
     return listener
 

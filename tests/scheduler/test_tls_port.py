@@ -70,12 +70,29 @@ def test_only_a_start_renews_a_certificate_that_will_soon_expire(monkeypatch):
     assert locate_kube_server().certificate != old.certificate
 
 
-@pytest.mark.parametrize("text", [b"", b"\xff", b"https://127.0.0.1:99999"])
-def test_damaged_files_are_made_again(home, text):
-    for name in ("tls.pem", "tls-url"):
-        (home / name).write_bytes(text)
-    assert locate_kube_server().url == f"https://127.0.0.1:{start()[0][1]}"
+@pytest.mark.parametrize("text", [None, b"", b"\xff", b"https://127.0.0.1:99999"])
+@pytest.mark.parametrize(
+    ("names", "changed"), [("tls.pem", "certificate"), ("tls-url", "address"), ("tls.pem tls-url", "address")]
+)
+def test_only_a_start_replaces_a_lost_file_and_it_says_so(home, text, names, changed):
+    assert start()[1] == []
+    for name in names.split():
+        (home / name).unlink() if text is None else (home / name).write_bytes(text)
+    with pytest.raises(PodiumError, match="Restart `podium up`"):
+        locate_kube_server()
+    (_, port), lines = start()
+    assert lines == [f"warning: The {changed} for kubectl has changed, so kubeconfigs must be made again."]
+    assert locate_kube_server().url == f"https://127.0.0.1:{port}"
     ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(get_certificate_file())
+
+
+def test_only_a_start_replaces_an_expired_certificate_and_it_says_so(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(certificate, "_LIFETIME", timedelta(hours=-1))
+        start()
+    with pytest.raises(PodiumError, match="Restart `podium up`"):
+        locate_kube_server()
+    assert start()[1] == ["warning: The certificate for kubectl has changed, so kubeconfigs must be made again."]
 
 
 def test_an_unusable_file_is_only_a_warning(home):
