@@ -7,6 +7,7 @@ from typing import Any, cast
 
 from msgspec import to_builtins
 
+from scheduler.analysis.reasons import EVENT_REASONS
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.framework import Code
@@ -125,6 +126,8 @@ class ReportIndex:
                 read_field(text, str, "")
                 for text in (event.reason, event.message, event.type or "Warning", event.reporting_component)
             )
+            if about.kind in ("Pod", "PersistentVolumeClaim") and severity == "Normal" and reason not in EVENT_REASONS:
+                continue  # an import drops these too, and an unknown reason is otherwise taken for a warning's
             at_us = parse_time(event.last_timestamp)
             report = Report(source, reason, message, severity, "", at_us, component, about=about.name or "")
             kind = kind_of(about.api_version or "", about.kind or "")
