@@ -1,17 +1,22 @@
 """Measure the Kubernetes API at 100 and 1,000 nodes: `python -m scripts.measure_kubectl`.
 
 A figure is the median CPU seconds of all server processes, as in `measure_loop`. Exits with status 1 if one costs more
-than three times as much on the larger cluster.
+than three times as much on the larger cluster. With `--baseline CHECKOUT`, it compares with that checkout instead,
+which needs kubectl on PATH.
 """
 
+import argparse
 import json
+import os
 import subprocess
 import sys
+import tempfile
 import time
 from base64 import b64decode
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from functools import partial
+from pathlib import Path
 from statistics import median
 
 import requests
@@ -22,6 +27,7 @@ from scripts.temporary import ROOT
 
 _NODES, _ROUNDS, _WATCHES, _MAX_GROWTH = (100, 1_000), 9, 10, 3
 _SETTLE_SECONDS = 0.5  # the watches answer after the step has
+_MAX_RATIOS = {"First kubectl command": 0.2}
 _PODS = "api/v1/namespaces/bench/pods"
 
 
@@ -69,7 +75,38 @@ def _measure_cluster(server: Server, nodes: int) -> Iterator[tuple[str, float]]:
         yield "Step with ten watches of all pods", _measure(server, step)
 
 
+def _measure_first_command(server: Server) -> float:
+    """kubectl keeps its discovery in the home directory, so each round has a new one."""
+    server.run_command("demo", "first", "--lab")
+    (kubeconfig := server.home / "kubeconfig").write_text(server.run_command("kubeconfig", "first"))
+
+    def run_kubectl() -> None:
+        with tempfile.TemporaryDirectory() as home:
+            env = {"PATH": os.environ["PATH"], "HOME": home, "KUBECONFIG": str(kubeconfig)}
+            subprocess.run(["kubectl", "get", "nodes"], env=env, capture_output=True, check=True)
+
+    run_kubectl()
+    server.calibrate()
+    return _measure(server, run_kubectl)
+
+
+def _measure_checkout(checkout: Path) -> dict[str, float]:
+    with run_server(checkout) as server:
+        return {"First kubectl command": _measure_first_command(server)}
+
+
+def _compare_checkouts(baseline: Path) -> int:
+    old, new = _measure_checkout(baseline), _measure_checkout(ROOT)
+    for name, figure in old.items():
+        print(f"{name:34} {figure:6.3f} {new[name]:6.3f} {new[name] / figure:5.2f}×")
+    return int(any(new[name] > _MAX_RATIOS[name] * figure for name, figure in old.items()))
+
+
 def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--baseline", type=Path, help="a checkout of 0.4.0 to compare with")
+    if baseline := parser.parse_args().baseline:
+        return _compare_checkouts(baseline.resolve())
     with run_server(ROOT) as server:
         small, large = (dict(_measure_cluster(server, nodes)) for nodes in _NODES)
     for action, cost in small.items():

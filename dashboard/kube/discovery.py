@@ -21,6 +21,7 @@ REVIEWS = {
 }
 EMPTY_OPENAPI_V2 = b"\x0a\x032.0"
 """Protobuf for `{swagger: "2.0"}`. kubectl asks for it when a kind is not in OpenAPI v3."""
+AGGREGATED_TYPE = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 _VERBS = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]
 _PARTS: dict[str, Manifest] = {
     "binding": {"kind": "Binding", "verbs": ["create"]},
@@ -45,9 +46,7 @@ def find_document(cluster_id: int, path: str) -> Manifest | None:
         return {"kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": []}
     if path.removeprefix("openapi/v3/").count("/") > (1 if path.startswith("api/") else 2):
         return None
-    roots: dict[str, list[Resource]] = {}
-    for resource in [*list_resources(cluster_id), *_list_requests()]:
-        roots.setdefault(f"apis/{resource.api_version}" if resource.group else "api/v1", []).append(resource)
+    roots = _group_by_root(list_resources(cluster_id))
     groups = _build_groups([resources[0] for resources in roots.values() if resources[0].group])
     if path == "apis":
         return {"kind": "APIGroupList", "apiVersion": "v1", "groups": list(groups.values())}
@@ -60,6 +59,46 @@ def find_document(cluster_id: int, path: str) -> Manifest | None:
         return {"paths": {root: {"serverRelativeURL": f"/openapi/v3/{root}"} for root in roots}}
     root = path.removeprefix("openapi/v3/")
     return _build_openapi(root, roots[root]) if root in roots else None
+
+
+def accepts_aggregated(accept: str) -> bool:
+    media_types = (set(text.split(";")) for text in accept.replace(" ", "").split(","))
+    return any(parts.issuperset(AGGREGATED_TYPE.split(";")) and "q=0" not in parts for parts in media_types)
+
+
+def build_aggregated(cluster_id: int, path: str) -> Manifest:
+    """Return every resource below `api` or `apis`, which spares a client one request for each group version."""
+    groups: dict[str, list[Manifest]] = {}
+    for root, resources in _group_by_root(list_resources(cluster_id)).items():
+        if root.startswith(f"{path}/"):
+            version = {"version": root.rpartition("/")[2], "resources": list(map(_aggregate_resource, resources))}
+            groups.setdefault(resources[0].group, []).append(version | {"freshness": "Current"})
+    items = [{"metadata": {"name": name} if name else {}, "versions": versions} for name, versions in groups.items()]
+    return {"kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2", "metadata": {}, "items": items}
+
+
+def _aggregate_resource(resource: Resource) -> Manifest:
+    def describe_response(entry: Manifest) -> Manifest:
+        kind = {name: entry.get(name, "") for name in ("group", "version", "kind")}
+        return {"responseKind": kind, "verbs": entry["verbs"]}
+
+    whole, *parts = _describe_resource(resource)
+    return describe_response(whole) | {
+        "resource": resource.plural,
+        "scope": "Namespaced" if resource.is_namespaced else "Cluster",
+        "singularResource": whole["singularName"],
+        "shortNames": whole["shortNames"],
+        "categories": whole["categories"],
+        "subresources": [{"subresource": part["name"].partition("/")[2], **describe_response(part)} for part in parts],
+    }
+
+
+def _group_by_root(resources: list[Resource]) -> dict[str, list[Resource]]:
+    """Add the resources that can only be created, and return all by the path of their group version."""
+    roots: dict[str, list[Resource]] = {}
+    for resource in [*resources, *_list_requests()]:
+        roots.setdefault(f"apis/{resource.api_version}" if resource.group else "api/v1", []).append(resource)
+    return roots
 
 
 def _list_requests() -> Iterator[Resource]:

@@ -14,7 +14,15 @@ from dashboard.api import get_bearer_token
 from dashboard.kube import writing
 from dashboard.kube.bodies import read_body
 from dashboard.kube.call import Call, authenticate
-from dashboard.kube.discovery import EMPTY_OPENAPI_V2, REVIEWS, build_version, find_document
+from dashboard.kube.discovery import (
+    AGGREGATED_TYPE,
+    EMPTY_OPENAPI_V2,
+    REVIEWS,
+    accepts_aggregated,
+    build_aggregated,
+    build_version,
+    find_document,
+)
 from dashboard.kube.errors import StatusError, build_status, refuse_path
 from dashboard.kube.listing import answer_list, answer_object
 from dashboard.kube.patches import apply_patch, check_patch_type
@@ -92,6 +100,9 @@ def _serve_document(call: Call, path: str) -> HttpResponse | None:
     if path.startswith("openapi/") and call.request.headers.get("kubectl-command") == "kubectl explain":
         call.warnings.append(_NO_EXPLAIN)  # kubectl does not print this error's message
         raise StatusError(400, _NO_EXPLAIN)
+    if path in ("api", "apis") and accepts_aggregated(call.request.headers.get("accept", "")):
+        headers = {"Content-Type": AGGREGATED_TYPE, "Vary": "Accept"}
+        return HttpResponse(msgspec.json.encode(build_aggregated(call.cluster_id, path)), headers=headers)
     if path == "openapi/v2":
         return HttpResponse(EMPTY_OPENAPI_V2, content_type="application/octet-stream")
     if path == "version":

@@ -1,0 +1,52 @@
+"""Aggregated discovery, and the documents that older clients ask for one by one."""
+
+import pytest
+
+AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
+BETA = AGGREGATED.replace("v2", "v2beta1")
+
+
+@pytest.mark.parametrize(
+    ("accept", "is_aggregated"),
+    [
+        (f"{AGGREGATED},{BETA},application/json", True),
+        (f"{AGGREGATED};profile=nopeer, application/json", True),
+        ("application/json;as=APIGroupDiscoveryList;v=v2;g=apidiscovery.k8s.io", True),
+        (f"{BETA},application/json", False),
+        (f"application/json,{AGGREGATED}", True),
+        ("application/json, */*", False),
+        ("", False),
+    ],
+)
+def test_discovery_is_aggregated_for_a_client_that_accepts_that(kube, accept, is_aggregated):
+    for path, kind in (("api", "APIVersions"), ("apis", "APIGroupList")):
+        response = kube.send("GET", path, accept=accept)
+        expected = (AGGREGATED, "APIGroupDiscoveryList") if is_aggregated else ("application/json", kind)
+        assert (response["Content-Type"], response.json()["kind"]) == expected
+
+
+def list_entries(resource):
+    """Return what a client makes of one aggregated resource."""
+    is_namespaced = resource["scope"] == "Namespaced"
+    names = [
+        resource["resource"],
+        *(f"{resource['resource']}/{part['subresource']}" for part in resource["subresources"]),
+    ]
+    parts = zip(names, [resource, *resource["subresources"]], strict=True)
+    return [(name, part["responseKind"]["kind"], part["verbs"], is_namespaced) for name, part in parts]
+
+
+def test_both_discoveries_have_the_same_resources_in_the_same_order(kube):
+    (core,), groups = (kube.get(path, accept=AGGREGATED)["items"] for path in ("api", "apis"))
+    roots = {"api/v1": core["versions"][0]}
+    for group in groups:
+        roots |= {f"apis/{group['metadata']['name']}/{version['version']}": version for version in group["versions"]}
+    versions = (version for group in kube.get("apis")["groups"] for version in group["versions"])
+    assert list(roots) == ["api/v1", *(f"apis/{version['groupVersion']}" for version in versions)]
+    for root, version in roots.items():
+        entries = kube.get(root)["resources"]
+        expected = [(entry["name"], entry["kind"], entry["verbs"], entry["namespaced"]) for entry in entries]
+        assert [entry for resource in version["resources"] for entry in list_entries(resource)] == expected
+    (deployments,) = (resource for resource in roots["apis/apps/v1"]["resources"] if "deploy" in resource["shortNames"])
+    assert (deployments["singularResource"], deployments["categories"]) == ("deployment", ["all"])
+    assert deployments["subresources"][0]["responseKind"] == {"group": "autoscaling", "version": "v1", "kind": "Scale"}
