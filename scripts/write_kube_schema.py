@@ -15,8 +15,8 @@ _HEAD = """\
 # % a map, * a pointer, and ! a field that JSON has even if it is empty. The merge key of a list of values is `=`.
 """
 _ROOTS = {
-    "core/v1": "Binding ConfigMap LimitRange Namespace Node PersistentVolume PersistentVolumeClaim Pod "
-    "ReplicationController ResourceQuota Service ServiceAccount",
+    "core/v1": "Binding ConfigMap Endpoints Event LimitRange Namespace Node PersistentVolume PersistentVolumeClaim "
+    "Pod PodTemplate ReplicationController ResourceQuota Secret Service ServiceAccount",
     "admissionregistration/v1": "MutatingWebhookConfiguration ValidatingAdmissionPolicy "
     "ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration",
     "apps/v1": "ControllerRevision DaemonSet Deployment ReplicaSet StatefulSet",
@@ -25,9 +25,15 @@ _ROOTS = {
     "autoscaling/v1": "HorizontalPodAutoscaler Scale",
     "autoscaling/v2": "HorizontalPodAutoscaler",
     "batch/v1": "CronJob Job",
+    "coordination/v1": "Lease",
+    "discovery/v1": "EndpointSlice",
+    "events/v1": "Event",
+    "flowcontrol/v1": "FlowSchema PriorityLevelConfiguration",
     "meta/v1": "DeleteOptions",
+    "networking/v1": "Ingress IngressClass NetworkPolicy",
     "node/v1": "RuntimeClass",
     "policy/v1": "Eviction PodDisruptionBudget",
+    "rbac/v1": "ClusterRole ClusterRoleBinding Role RoleBinding",
     "resource/v1": "DeviceClass ResourceClaim ResourceClaimTemplate ResourceSlice",
     "scheduling/v1": "PriorityClass",
     "storage/v1": "CSIDriver CSINode CSIStorageCapacity StorageClass VolumeAttachment",
@@ -35,8 +41,9 @@ _ROOTS = {
 _SCALARS = {
     **{name: name for name in ("string", "bool", "int32", "int64")},
     **dict.fromkeys(("UID", "NodeName"), "string"),
-    **dict.fromkeys(("Time", "MicroTime"), "time"),
     **dict.fromkeys(("RawExtension", "FieldsV1"), "raw"),
+    "Time": "time",
+    "MicroTime": "microtime",
     "Quantity": "quantity",
     "IntOrString": "amount",
 }

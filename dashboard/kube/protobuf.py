@@ -7,19 +7,19 @@ from typing import Any
 import msgspec
 
 from dashboard.kube.errors import StatusError
-from dashboard.kube.schema import Field, Struct, find_struct
+from dashboard.kube.schema import Field, Struct, find_struct, format_micro_time
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.objects.base import Manifest
 
 PREFIX = b"k8s\0"
-_MAX_FIELDS = 200_000
+_MAX_FIELDS, _MAX_NAME_LENGTH = 200_000, 200
 _VARINT, _BYTES = 0, 2
 _NUMBERS = ("bool", "int32", "int64")
 _Value = int | bytes
 
 
 def decode_protobuf(body: bytes) -> Manifest:
-    """Return the object as its JSON would be. Of a kind that is not in the schema, only the metadata is read."""
+    """Return the object as its JSON would be. A kind that is not in the schema is refused."""
     try:
         return _Decoder().decode_envelope(body.removeprefix(PREFIX))
     except (ValueError, OverflowError, OSError, RecursionError) as error:
@@ -34,13 +34,11 @@ class _Decoder:
         envelope = dict(self._iterate_fields(data))
         names = dict(self._iterate_fields(envelope.get(1, b"")))
         api_version, kind = (_require_bytes(names.get(number, b"")).decode() for number in (1, 2))
-        content = envelope.get(2, b"")
-        if struct := find_struct(api_version, kind):
-            return {"apiVersion": api_version, "kind": kind, **self._decode_struct(content, struct)}
-        metadata = dict(self._iterate_fields(content)).get(1, b"")
-        pod = find_struct("v1", "Pod")
-        assert pod is not None
-        return {"apiVersion": api_version, "kind": kind, "metadata": self._decode_value(metadata, pod.by_number[1])}
+        struct = find_struct(api_version, kind)
+        if struct is None:
+            name = f"{api_version} {kind}"[:_MAX_NAME_LENGTH]
+            raise StatusError(415, f"Podium has no protobuf schema for {name!r}. Send JSON instead.")
+        return {"apiVersion": api_version, "kind": kind, **self._decode_struct(envelope.get(2, b""), struct)}
 
     def _iterate_fields(self, value: _Value) -> Iterator[tuple[int, _Value]]:
         data, at = _require_bytes(value), 0
@@ -97,6 +95,8 @@ class _Decoder:
             return None
         if scalar == "time":
             return to_rfc3339(_require_number(parts[1]) * SECOND_US)
+        if scalar == "microtime":
+            return format_micro_time(_require_number(parts[1]) * SECOND_US + _require_number(parts.get(2, 0)) // 1_000)
         content = _require_bytes(parts[1])
         return content.decode() if scalar == "quantity" else msgspec.json.decode(content)
 

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
+from scheduler.engine.clock import to_rfc3339
+
 
 @dataclass(frozen=True, slots=True)
 class Field:
@@ -35,8 +37,14 @@ def find_struct(api_version: str, kind: str) -> Struct | None:
     if kind == "DeleteOptions":  # every group has it
         return _load_structs()["meta.DeleteOptions"]
     group, _, version = api_version.rpartition("/")
-    short_group = group.removesuffix(".k8s.io") or "core"
+    short_group = group.partition(".")[0] if group.endswith(".k8s.io") else group or "core"
     return _load_structs().get(f"{short_group}{'' if version == 'v1' else f'-{version}'}.{kind}")
+
+
+def format_micro_time(at_us: int) -> str:
+    """Return a value of the type `microtime`, which Go reads only with all six decimals."""
+    seconds, _, decimals = to_rfc3339(at_us).removesuffix("Z").partition(".")
+    return f"{seconds}.{decimals:0<6}Z"
 
 
 @cache

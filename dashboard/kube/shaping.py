@@ -13,7 +13,7 @@ from scheduler.engine.values.defaults import fill_spec_defaults
 from scheduler.engine.values.quantity import string_form
 
 _PYTHON_TYPES: dict[str, tuple[type, ...]] = {
-    **dict.fromkeys(("string", "time", "bytes"), (str,)),
+    **dict.fromkeys(("string", "time", "microtime", "bytes"), (str,)),
     **dict.fromkeys(("int32", "int64"), (int,)),
     "bool": (bool,),
     "amount": (int, str),

@@ -40,6 +40,20 @@ def test_an_unknown_protobuf_field_is_refused():
         decode_protobuf(b"k8s\0\x0a\x09\x0a\x02v1\x12\x03Pod\x12\x02\x78\x01")
 
 
+def test_protobuf_without_a_schema_is_refused(kube):
+    body = b"k8s\0\x0a\x23\x0a\x17apps.kruise.io/v1alpha1\x12\x08CloneSet\x12\x07\x0a\x05\x0a\x03web"
+    path = "apis/apps.kruise.io/v1alpha1/namespaces/default/clonesets"
+    response = kube.send("POST", path, body, "application/vnd.kubernetes.protobuf")
+    assert (response.status_code, kube.get(path)["items"]) == (415, [])
+    assert response.json()["message"].endswith("'apps.kruise.io/v1alpha1 CloneSet'. Send JSON instead.")
+
+
+def test_a_kind_that_is_not_stored_is_still_read_from_protobuf():
+    body = b"k8s\0\x0a\x0c\x0a\x02v1\x12\x06Secret\x12\x0d\x0a\x03\x0a\x01s\x12\x06\x0a\x01k\x12\x01v"
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "data": {"k": "dg=="}}
+    assert decode_protobuf(body) == secret
+
+
 def test_damaged_protobuf_is_read_or_refused():
     draws, outcomes = random.Random(1), set()
     for _ in range(4_000):
