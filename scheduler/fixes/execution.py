@@ -197,12 +197,12 @@ class _Execution:
             self.apply(Patch(step.key, step.puts))
             return
         state, kind, old = self.state, step.key[0], self._get_manifest(step.key)
-        manifest = reset_pod(apply_puts(old, step.puts))
+        manifest, cause = reset_pod(apply_puts(old, step.puts)), ""
         if isinstance(pod := state.cluster.get(*step.key), Pod):
             self.moved += [pod.key] if pod.node_name else []
             if any(volume.ephemeral for volume in pod.spec.volumes or ()):  # its claims stand in for new ones
-                manifest["metadata"]["uid"] = pod.uid
-        self.handle(DeleteObject(*step.key))
+                manifest["metadata"]["uid"], cause = pod.uid, "rescheduled"
+        self.handle(DeleteObject(*step.key, cause))
         manifest = assign_identity(
             kind, admit(kind, manifest, build_admission_context(state)), to_rfc3339(state.now_us)
         )

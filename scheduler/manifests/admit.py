@@ -11,6 +11,7 @@ from scheduler.engine.errors import Invalid, aggregate
 from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.uids import renew_uid
 from scheduler.manifests.check import validate_manifest
 
 _KIND_LENGTH = 63
@@ -46,7 +47,7 @@ class Admission:
         kind, admitted = self._admit(manifest)
         if self._existing(kind, admitted):
             raise Invalid(f"{kind} {admitted['metadata']['name']} already exists", "metadata.name")
-        return kind, assign_identity(kind, admitted, self._stamp)
+        return kind, self._identify_new(kind, admitted)
 
     def apply(self, manifest: Manifest, *, recreates: bool = False) -> tuple[str, Manifest, bool]:
         """Admit a new or updated object. Return its kind, its defaulted manifest, and whether it already exists.
@@ -56,12 +57,13 @@ class Admission:
         """
         kind, admitted = self._admit(manifest)
         existing = self._existing(kind, admitted)
-        if existing is not None:
-            errors = find_node_change(existing, admitted) if recreates else find_update_errors(kind, existing, admitted)
-            if errors:
-                raise InvalidObject(errors)
-            admitted |= keep_identity(existing, admitted)
-        return kind, assign_identity(kind, admitted, self._stamp), existing is not None
+        if existing is None:
+            return kind, self._identify_new(kind, admitted), False
+        errors = find_node_change(existing, admitted) if recreates else find_update_errors(kind, existing, admitted)
+        if errors:
+            raise InvalidObject(errors)
+        admitted |= keep_identity(existing, admitted)
+        return kind, admitted, True
 
     def admit_at(self, manifest: Manifest, at_us: int) -> tuple[str, Manifest]:
         """Admit a manifest for the future virtual time `at_us`, and return its kind and defaulted manifest.
@@ -71,6 +73,9 @@ class Admission:
         kind, admitted = self._admit(manifest)
         self._stamp = to_rfc3339(at_us // 1_000_000 * 1_000_000)
         return kind, assign_identity(kind, admitted, self._stamp)
+
+    def _identify_new(self, kind: str, admitted: Manifest) -> Manifest:
+        return renew_uid(self._simulation, kind, assign_identity(kind, admitted, self._stamp))
 
     def _admit(self, manifest: Manifest) -> tuple[str, Manifest]:
         kind = kind_of(manifest)

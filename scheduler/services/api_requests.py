@@ -13,12 +13,14 @@ from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.patch import build_merge_patch
+from scheduler.engine.objects.uids import number_uid, split_uid
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.policies import check_deletion, explain_staying
 from scheduler.engine.state.removal import check_deletable
 from scheduler.manifests.admit import Admission, InvalidObject, kind_of
 from scheduler.manifests.strict import find_strict_changes, find_strict_errors
+from scheduler.models import Event as EventRow
 from scheduler.services.commit import Committed, write
 from scheduler.services.objects import admit_manifest, apply_manifests, delete_objects
 
@@ -74,7 +76,10 @@ def create_object(requester: Requester, manifest: Manifest) -> Written:
         _check_default_class(state, named)
         if state.cluster.get(kind, namespace, name):
             raise ObjectExists(f"{kind} {name} already exists.")
-        return admit_manifest(state, named)[1], lambda: apply_manifests(state, [named], keeps_order=True)
+        admitted = admit_manifest(state, named)[1]
+        admitted["metadata"]["uid"] = uid = _choose_uid(requester.cluster_id, state, kind, admitted)
+        identified = merge_patch(named, {"metadata": {"uid": uid}})
+        return admitted, lambda: apply_manifests(state, [identified], keeps_order=True)
 
     return _commit(requester, decide)
 
@@ -168,6 +173,13 @@ def _require_object(state: Simulation, key: ObjectKey) -> Manifest:
     if state.cluster.get(*key) is None:
         raise ObjectMissing(key)
     return state.get_manifest(key)
+
+
+def _choose_uid(cluster_id: int, state: Simulation, kind: str, admitted: Manifest) -> str:
+    """The state knows nothing of undone namesakes, whose UIDs a client may hold. Event numbers never return."""
+    key, (stem, number) = "/".join(key_of(kind, admitted)), split_uid(admitted["metadata"]["uid"])
+    has_namesake = EventRow.objects.filter(cluster_id=cluster_id, object_key=key, kind="ObjectAdded").exists()
+    return number_uid(stem, max(number, state.seq + 1) if has_namesake else number)
 
 
 def _find_pod_errors(state: Simulation, pod: Manifest) -> list[Invalid]:

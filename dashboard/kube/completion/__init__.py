@@ -11,6 +11,7 @@ from dashboard.kube.versions import find_versions
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.objects import get_kind, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.uids import derive_uid
 
 _COMPLETERS: dict[str, Callable[[Manifest, Moment], None]] = {
     "ControllerRevision": workloads.complete_revision,
@@ -45,6 +46,7 @@ def complete_objects(resource: Resource, rows: Sequence[tuple[Manifest, int]], m
             manifest | {"apiVersion": _choose_version(resource, manifest), "kind": resource.api_kind}
         )
         shaped["metadata"]["resourceVersion"] = str(versions[key_of(resource.kind, manifest)])
+        shaped["metadata"].setdefault("uid", derive_uid(key_of(resource.kind, manifest)))
         if resource.kind in _COMPLETERS:
             _COMPLETERS[resource.kind](shaped, moment)
         completed.append(shaped)

@@ -24,6 +24,7 @@ from scheduler.engine.objects import (
     select_kinds,
 )
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
+from scheduler.engine.objects.uids import derive_uid
 from scheduler.engine.uniteddeployment import defaulting as united_deployment
 from scheduler.engine.validation import validate
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
@@ -283,7 +284,7 @@ def assign_identity(kind: str, admitted: Manifest, timestamp: str) -> Manifest:
     if not metadata.get("creationTimestamp"):
         metadata["creationTimestamp"] = timestamp
     if not metadata.get("uid"):
-        metadata["uid"] = "-".join(filter(None, ("uid", kind.lower(), metadata.get("namespace"), metadata["name"])))
+        metadata["uid"] = derive_uid((kind, metadata.get("namespace") or "", metadata["name"]))
     return admitted
 
 

@@ -39,8 +39,10 @@ def find_node_change(existing: KubernetesObject, admitted: Manifest) -> list[Inv
 
 
 def keep_identity(existing: KubernetesObject, admitted: Manifest) -> Manifest:
-    """Return an update with the existing object's UID, creation time and node."""
+    """Return an update with the existing object's UID, creation time and node. It adds no creation time."""
     metadata = dict(admitted["metadata"])
+    if not existing.metadata.creation_timestamp:
+        metadata.pop("creationTimestamp", None)
     for field, value in (("uid", existing.uid), ("creationTimestamp", existing.metadata.creation_timestamp)):
         if value:
             metadata[field] = value

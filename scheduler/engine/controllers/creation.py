@@ -38,6 +38,7 @@ from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.objects import add, create_resource_claims
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.policies import Policies, check_creation
+from scheduler.engine.state.removal import remove_namesake_claim
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.write_requests import build_copy_creation, build_creation
 from scheduler.engine.validation import validate
@@ -188,6 +189,7 @@ def create_ephemeral_claims(state: SimulationState, policies: Policies, pod: Pod
     for volume in pod.spec.volumes or ():
         if volume.ephemeral and (template := read_field(volume.ephemeral.get("volumeClaimTemplate"), Manifest, {})):
             name, owners = claim_name(pod, volume), [owner_reference("Pod", pod)]
+            remove_namesake_claim(state, pod, name)
             try:
                 create_claim(state, policies, template, name=name, namespace=namespace_of(pod), ownerReferences=owners)
             except Invalid as error:

@@ -22,6 +22,7 @@ from scheduler.engine.volumes.matching import (
     get_capacity,
     get_requested_size,
     is_compatible,
+    is_former_volume,
     is_reserved,
 )
 from scheduler.engine.volumes.provisioner import (
@@ -38,12 +39,16 @@ CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
 
 
 def name_new_volume(state: SimulationState, claim: PersistentVolumeClaim) -> str:
-    """Return the name of the claim's provisioned volume. Deleted namesakes had its UID, and may have left theirs."""
+    """Return the name of the claim's provisioned volume. Deleted namesakes may have left theirs."""
     name, number = volume_name(claim), 1
-    while (volume := get_volume(state, name)) and volume.status and volume.status.phase == "Released":
+    while (volume := get_volume(state, name)) and (_is_released(volume) or is_former_volume(volume, claim)):
         number += 1
         name = f"{volume_name(claim)}-{number}"
     return name
+
+
+def _is_released(volume: PersistentVolume) -> bool:
+    return volume.status is not None and volume.status.phase == "Released"
 
 
 def _provision(state: SimulationState, claim: PersistentVolumeClaim, name: str, node_name: str) -> dict[str, str]:
@@ -91,7 +96,7 @@ def bind_claim(state: SimulationState, claim: PersistentVolumeClaim, name: str, 
 def free_released_volume(state: SimulationState, name: str) -> None:
     """Make a Released volume Available once its `claimRef` has been removed."""
     volume = get_volume(state, name)
-    if volume and volume.spec.claim_ref is None and volume.status and volume.status.phase == "Released":
+    if volume and volume.spec.claim_ref is None and _is_released(volume):
         patch(state, VOLUME, volume, {"status": {"phase": "Available"}})
 
 

@@ -26,6 +26,7 @@ from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.termination import track_stop
+from scheduler.engine.state.uids import retire_uid
 from scheduler.engine.workloads.in_place import is_in_place_patch
 
 DURATION_ANNOTATION = "podium.dev/duration"
@@ -153,6 +154,8 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
         state.node_timers.drains.remove(name)
         state.node_timers.down_seqs.pop(name, None)
     if old is not None:
+        if happening.cause != "rescheduled":  # the same pod is added again
+            retire_uid(state, (kind, namespace, name), old)
         track_deletion(state, (kind, namespace, name), old, happening.by)
         handlers.on_deleted(state, kind, old)
 

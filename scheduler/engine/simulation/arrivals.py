@@ -19,6 +19,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.policy_rulings import has_policies
+from scheduler.engine.state.uids import renew_uid
 
 
 def bind_next_arrival(state: Simulation, decide: Decide) -> list[Event]:
@@ -47,7 +48,7 @@ def _admit_plain_pod(state: Simulation, step: ScenarioStep) -> Pod | None:
     """Return the pod that the step adds, if it would enter the active queue and needs no other object."""
     if (step.action, step.kind) != ("add", "Pod") or state.cluster.get("Pod", step.namespace, step.name):
         return None
-    pod = decode("Pod", step.manifest or {})
+    pod = decode("Pod", renew_uid(state, "Pod", step.manifest or {}))
     if not isinstance(pod, Pod) or pod.node_name or pod.nominated_node_name or not is_active(pod):
         return None
     if pod.metadata.owner_references or pod.spec.volumes or pod.spec.resource_claims or has_group(pod):

@@ -44,6 +44,7 @@ def fork(of: _State, *, autoscalers: bool = False) -> _State:
     copy.work = _copy_work(of, autoscalers)
     copy.garbage, copy.deleted_pods = dict(of.garbage), dict(of.deleted_pods)
     copy.name_histories, copy.tie_choices = dict(of.name_histories), dict(of.tie_choices)
+    copy.retired_uids = dict(of.retired_uids)
     copy.paused_autoscalers = frozenset() if autoscalers else _ALL_AUTOSCALERS
     copy.ignored_workloads, copy.unseen_quota_usage = of.ignored_workloads, dict(of.unseen_quota_usage)
     copy.defaulting_namespaces = of.defaulting_namespaces

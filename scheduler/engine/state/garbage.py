@@ -80,7 +80,7 @@ def list_deleted_owners(state: SimulationState, key: ObjectKey) -> Collection[Ob
 
 
 def _is_back(state: SimulationState, key: ObjectKey, reference: OwnerReference) -> bool:
-    """Return whether a deleted owner was restored. A new workload gets the UID of its namesake, and does not count."""
+    """Return whether a deleted owner was restored. A workload does not count: in older logs, namesakes share a UID."""
     owner = state.cluster.get(*key)
     return owner is not None and _has_uid(owner, reference) and not get_kind(key[0]).is_workload
 

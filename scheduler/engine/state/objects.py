@@ -44,6 +44,7 @@ from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE
 from scheduler.engine.state.garbage import names_owner
 from scheduler.engine.state.owners import Owners, controller_of, is_indexed
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.uids import renew_uid
 
 _REVISED_KINDS = select_kinds(lambda kind: kind.has_revisions)
 _NODE_ADD, _NODE_DELETE = event_of(NODE, Action.ADD), event_of(NODE, Action.DELETE)
@@ -58,6 +59,8 @@ def add(state: SimulationState, command: AddObject) -> None:
     new = decode_manifest(kind, manifest)
     if state.cluster.get(*identify(kind, new)) is not None:
         raise Refused(f"{_format_name(kind, new)} exists already.")
+    if (renewed := renew_uid(state, kind, manifest)) is not manifest:
+        manifest, new = renewed, decode_manifest(kind, renewed)
     state.decoded = new
     state.emit(ObjectAdded(kind, manifest))
     if isinstance(new, Pod):

@@ -23,7 +23,7 @@ from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.state.attachments import ClaimUsers
 from scheduler.engine.state.claim_retention import STATEFUL_KINDS, sync_claim_owners
-from scheduler.engine.state.garbage import list_dependents, names_owner
+from scheduler.engine.state.garbage import list_deleted_owners, list_dependents, names_owner
 from scheduler.engine.state.objects import discard, patch, replace_owners
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import iter_claim_names
@@ -191,6 +191,13 @@ def remove_ephemeral_claims(state: SimulationState, pod: Pod) -> None:
             collect_garbage(state, [((_CLAIM, namespace_of(pod), name), get_key("Pod", pod))])
 
 
+def remove_namesake_claim(state: SimulationState, pod: Pod, name: str) -> None:
+    """Delete an ephemeral volume's claim if an earlier pod of this name left it while controllers were off."""
+    key = _CLAIM, namespace_of(pod), name
+    if get_key("Pod", pod) in list_deleted_owners(state, key):
+        remove(state, *key, _OWNER_DELETED, f"Pod/{pod.name}")
+
+
 def _reclaim_volume(state: SimulationState, claim: PersistentVolumeClaim) -> None:
     """Delete or release a deleted claim's volume, so that a new claim of the same name does not get it."""
     key = _VOLUME, "", claim.spec.volume_name or ""
@@ -200,6 +207,6 @@ def _reclaim_volume(state: SimulationState, claim: PersistentVolumeClaim) -> Non
     if volume.spec.persistent_volume_reclaim_policy == "Delete":
         remove(state, *key, _OWNER_DELETED, f"{_CLAIM}/{claim.name}")
     else:
-        is_unique = claim.uid and not claim.uid.startswith("uid-")  # a simulated claim has its namesake's UID
+        is_unique = claim.uid and not claim.uid.startswith("uid-")  # a derived one can return after an export
         reference = {"uid": claim.uid if is_unique else f"{claim.uid or claim.name}-deleted"}
         patch(state, _VOLUME, volume, {"spec": {"claimRef": reference}, "status": {"phase": "Released"}})

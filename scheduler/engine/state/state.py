@@ -71,6 +71,7 @@ class SimulationState(ABC):
         self.garbage: dict[ObjectKey, tuple[ObjectKey, ...]] = {}  # the owners deleted while controllers were off
         self.deleted_pods: dict[ObjectKey, Pod] = {}  # which their operators have yet to replace
         self.name_histories: dict[str, int] = {}  # see `controllers.names`
+        self.retired_uids: dict[str, int] = {}  # see `state.uids`
         self.tie_choices: dict[str, TieChoice] = {}  # by pod, until it is popped
         # Only simulations of files set these three; they are not part of the log.
         self.ignored_workloads: frozenset[ObjectKey] = frozenset()

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from scheduler.engine.objects import CSINode, Node, PersistentVolumeClaim, StorageClass, TopologySelectorTerm
 from scheduler.engine.objects.base import Manifest, namespace_of
+from scheduler.engine.objects.uids import split_uid
 from scheduler.engine.volumes.claims import class_name
 from scheduler.engine.volumes.csi import BY_PLUGIN
 from scheduler.engine.volumes.matching import STORAGE
@@ -16,8 +17,11 @@ PROVISIONED_BY = "pv.kubernetes.io/provisioned-by"
 
 
 def volume_name(claim: PersistentVolumeClaim) -> str:
-    """Return the name of the claim's provisioned volume: `pvc-<uid>`, or `pvc-<namespace>-<name>` without a UID."""
-    return f"pvc-{claim.uid or f'{namespace_of(claim)}-{claim.name}'}"
+    """Return the name of the claim's provisioned volume: `pvc-<uid>`, or `pvc-<namespace>-<name>` without a UID.
+
+    It lacks the number of a recreated claim's UID, whose underscore no name may have.
+    """
+    return f"pvc-{split_uid(claim.uid)[0] or f'{namespace_of(claim)}-{claim.name}'}"
 
 
 def build_provisioned_volume(

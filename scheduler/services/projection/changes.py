@@ -6,7 +6,7 @@ from functools import singledispatchmethod
 from typing import Any, NamedTuple, TypedDict
 
 from scheduler.engine import events as happenings
-from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.clock import parse_time, to_rfc3339
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, key_of, merge_patch
 from scheduler.engine.objects.kinds import build_key
@@ -48,11 +48,13 @@ class Changes:
     """The net effect of a batch of events, from which the table rows are updated.
 
     `pods` holds the columns to overwrite for each pod whose scheduling status may have changed. `merges` holds the
-    patches of objects whose full manifest is not in the batch.
+    patches of objects whose full manifest is not in the batch. `created_us` holds the creation time of each added
+    object, which no later event changes.
     """
 
     objects: dict[ObjectKey, ObjectState] = field(default_factory=dict)
     added: set[ObjectKey] = field(default_factory=set)
+    created_us: dict[ObjectKey, int] = field(default_factory=dict)
     deleted: set[ObjectKey] = field(default_factory=set)
     patches: dict[PodKey, Patch] = field(default_factory=dict)
     merges: dict[ObjectKey, Merges] = field(default_factory=dict)
@@ -96,6 +98,8 @@ class Changes:
     def _(self, happening: happenings.ObjectAdded, event: Event) -> None:
         key = key_of(happening.object_kind, happening.manifest)
         self.added.add(key)
+        stated_us = parse_time(happening.manifest["metadata"].get("creationTimestamp"))
+        self.created_us[key] = event.at_us if stated_us is None else stated_us
         self.put(key, happening.manifest, event)
 
     @take.register
@@ -121,6 +125,7 @@ class Changes:
         else:
             self.deleted.add(key)
         self.objects.pop(key, None)
+        self.created_us.pop(key, None)
         self.merges.pop(key, None)
         if happening.object_kind == "Pod":
             self.patches.pop(key[1:], None)

@@ -27,6 +27,7 @@ def prepare(
     written = Rows(cluster_id, wipe=everything, restores=everything, deleted=set() if everything else changes.deleted)
     for key, (_, seq, created_us) in changes.objects.items():
         row = rows.object_row(cluster_id, key, build_manifest(changes, key), seq, created_us)
+        row.created_us = changes.created_us.get(key, row.created_us)
         (written.inserted if everything or key in changes.added else written.replaced).append(row)
     written.replaced += _merged_rows(cluster_id, changes)
     _update_pod_status(written, simulation, changes)

@@ -26,10 +26,10 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 16
+CHECKPOINT_FORMAT = 17
 """The version of the checkpoint format.
 
-Formats 4, 5 and 11 to 15 have the same layout with fewer fields, so the store replays the log instead.
+Formats 4, 5 and 11 to 16 have the same layout with fewer fields, so the store replays the log instead.
 """
 
 
@@ -125,6 +125,7 @@ class Checkpoint(msgspec.Struct, array_like=True):
     deleted_pods: list[tuple[ObjectKey, Pod]] = []
     name_histories: dict[str, int] = {}
     tie_choices: dict[str, TieChoice] = {}
+    retired_uids: dict[str, int] = {}
 
 
 def build_checkpoint(state: Simulation) -> Checkpoint:
@@ -155,12 +156,13 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
         deleted_pods=list(state.deleted_pods.items()),
         name_histories=state.name_histories,
         tie_choices=state.tie_choices,
+        retired_uids=state.retired_uids,
     )
 
 
 def restore(data: Checkpoint) -> Simulation:
     """Rebuild a simulation from a checkpoint. Raises ValueError for an unsupported format."""
-    if data.format not in (4, 5, 11, 12, 13, 14, 15, CHECKPOINT_FORMAT):
+    if data.format not in (4, 5, 11, 12, 13, 14, 15, 16, CHECKPOINT_FORMAT):
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us
@@ -179,7 +181,7 @@ def restore(data: Checkpoint) -> Simulation:
     state.node_timers = NodeTimers(data.node_timers)
     for dependent, owner in data.garbage:
         state.garbage[dependent] = (*state.garbage.get(dependent, ()), owner)
-    state.deleted_pods = dict(data.deleted_pods)
+    state.deleted_pods, state.retired_uids = dict(data.deleted_pods), dict(data.retired_uids)
     state.name_histories, state.tie_choices = dict(data.name_histories), dict(data.tie_choices)
     if data.open_cycle is not None:
         state.open_cycle = _restore_cycle(state, data.open_cycle)
