@@ -5,9 +5,9 @@ of a stretch are as their own events left them. What is derived from other objec
 """
 
 import zlib
-from collections.abc import Collection, Iterable, Iterator
-from operator import itemgetter
-from typing import NamedTuple
+from collections.abc import Callable, Collection, Iterable, Iterator
+from operator import attrgetter, itemgetter
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -73,7 +73,7 @@ class Follower:
             self._load_known(seq)
             pages = _pack(list(self._known))
         else:
-            pages = self._sort_places(seq, list_places(self._cluster_id, self._selection, seq))
+            pages = self._sort_places(seq, list_places(self._cluster_id, self._selection, seq), tuple)
         while pages:
             yield self._read_initial(seq, _unpack(pages.pop(0)))
 
@@ -125,7 +125,8 @@ class Follower:
         part, resets = EventRange(seq - 1, seq), store.read_resets(self._cluster_id, seq)
         undone = list(list_undone_ranges(resets, seq)) if seq in resets else []
         places = {place for events in undone for _, place in self._list_touched(events)}
-        passes = {Stage.DELETED: self._sort_places(seq - 1, places), Stage.CHANGED: self._sort_places(seq, places)}
+        ends = {Stage.DELETED: part.after, Stage.CHANGED: part.last}
+        passes = {stage: self._sort_places(end, places, attrgetter("position")) for stage, end in ends.items()}
         starting = self._find_starting(part, undone) - places
         del places  # a slow client must not hold them
         for stage, pages in passes.items():
@@ -157,11 +158,11 @@ class Follower:
                 pods ^= set(moment.state.work.readying)
         return set(map(pod_key, pods))
 
-    def _sort_places(self, seq: int, places: Collection[Place]) -> list[bytes]:
-        """Return pages of the places, in the order of their versions at an event."""
+    def _sort_places(self, seq: int, places: Collection[Place], rank: Callable[[Version], Any]) -> list[bytes]:
+        """Return pages of the places, ordered by the rank of their versions at an event."""
         with Moment(self._cluster_id, seq) as moment:
             versions = find_versions(moment, {(self._selection.kind, *place): 1 for place in places})
-        return _pack([key[1:] for key in sorted(versions, key=versions.__getitem__)])
+        return _pack([key[1:] for key in sorted(versions, key=lambda key: rank(versions[key]))])
 
     def _read_objects(self, seq: int, places: Collection[Place]) -> tuple[_Objects, int]:
         with Moment(self._cluster_id, seq) as moment:
@@ -195,7 +196,7 @@ class Follower:
         before, changes = self._read_before(part.after, seqs, after), []
         for place, manifest in before.items():
             if not _is_same(manifest, after.get(place)):
-                version = Version(seqs[place], Stage.DELETED, read_version(manifest).index)
+                version = Version(seqs[place], Stage.DELETED, read_version(manifest).position)
                 changes.append(_Change(version, "DELETED", manifest))
         for place, manifest in after.items():
             if (version := read_version(manifest)).seq > part.after:

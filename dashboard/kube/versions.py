@@ -22,8 +22,8 @@ from scheduler.store import EventRange
 
 OBJECT_EVENTS = ("ObjectAdded", "ObjectUpdated", "ObjectPatched", "ObjectDeleted", "CycleFinished", "PodNominated")
 """The events that change their object as a client sees it."""
-_INDEXES, _POSITIONS = 10**9, 10**6
-SLICE_EVENTS = _INDEXES // _POSITIONS - 1
+_POSITIONS, _OBJECTS = 10**9, 10**6
+SLICE_EVENTS = _POSITIONS // _OBJECTS - 1
 """The most events that a watch reads before it compares what is derived."""
 _IS_CHANGE = Q(kind__in=OBJECT_EVENTS)
 _IS_FAILURE = Q(outcome__in=("unschedulable", "error"))
@@ -40,31 +40,31 @@ class Stage(IntEnum):
 
 
 class Version(NamedTuple):
-    """Its text is a number in the same order. An object's `index` is its own latest event, which no other has."""
+    """Its text is a number in the same order. An object's `position` is its own latest event, which no other has."""
 
     seq: int
     stage: int = Stage.COMPLETE
-    index: int = 0
+    position: int = 0
 
     def __str__(self) -> str:
-        return str((self.seq * 10 + self.stage) * _INDEXES + self.index)
+        return str((self.seq * 10 + self.stage) * _POSITIONS + self.position)
 
     @classmethod
     def parse(cls, text: str) -> Self | None:
         number = parse_whole_number(text, max_digits=20)
-        return None if number is None else cls(*divmod(number // _INDEXES, 10), number % _INDEXES)
+        return None if number is None else cls(*divmod(number // _POSITIONS, 10), number % _POSITIONS)
 
     @classmethod
-    def from_slice(cls, part: EventRange, stage: Stage, position: int) -> Self:
+    def from_slice(cls, part: EventRange, stage: Stage, number: int) -> Self:
         """Return the version of a derived change."""
-        return cls(part.last, stage, (part.last - part.after) * _POSITIONS + position)
+        return cls(part.last, stage, (part.last - part.after) * _OBJECTS + number)
 
     @property
     def start_seq(self) -> int:
         """The event after which a watch from this version reads the log."""
         if self.stage == Stage.COMPLETE:
             return self.seq
-        return max(1, self.seq - (self.index // _POSITIONS if self.is_derived else 1))
+        return max(1, self.seq - (self.position // _OBJECTS if self.is_derived else 1))
 
     @property
     def is_whole(self) -> bool:
@@ -101,7 +101,7 @@ def find_versions(moment: Moment, changed_seqs: Mapping[ObjectKey, int]) -> dict
         undo_seqs = _find_undos(rows, moment, own_seqs)
         for text, key in keys.items():
             seq = max(own_seqs.get(text, changed_seqs[key]), undo_seqs.get(text, 0))
-            versions[key] = Version(seq, Stage.CHANGED, own_seqs.get(text, zlib.crc32(text.encode()) % _INDEXES))
+            versions[key] = Version(seq, Stage.CHANGED, own_seqs.get(text, zlib.crc32(text.encode()) % _POSITIONS))
     return versions
 
 

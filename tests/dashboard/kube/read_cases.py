@@ -30,7 +30,7 @@ CASES = [
     Case("?resourceVersion=$OLD&limit=5", "ConfigMapList a"),
     Case(f"?resourceVersion=$OLD&limit=5&{NOT_OLDER}", "ConfigMapList a b"),
     Case(f"?resourceVersion={FUTURE}", "504"),
-    Case("?resourceVersion=x", "400", real="500"),
+    Case("?resourceVersion=x", "400"),
     Case("?resourceVersionMatch=Exact", "422"),
     Case("?resourceVersion=0&resourceVersionMatch=Exact", "422"),
     Case("?resourceVersion=$OLD&resourceVersionMatch=exact", "422"),

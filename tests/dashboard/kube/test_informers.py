@@ -7,11 +7,10 @@ from contextlib import suppress
 import pytest
 
 from dashboard.kube import following
-from dashboard.kube.completion import DERIVED_KINDS
 from dashboard.kube.events import TIMES
 from dashboard.kube.versions import is_current_version
 from scheduler import services
-from scheduler.engine.errors import Refused
+from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster
 from scheduler.services.clusters import cluster_reset
@@ -112,7 +111,7 @@ class Player:
         def add_pod():
             services.object_create(self.cluster_id, build_pod(f"past-{len(self.seqs)}", labels={"app": "web"}))
 
-        with suppress(Refused):  # by a quota
+        with suppress(Invalid):  # by a quota
             edit_at(self.cluster_id, self.chance.choice(self.seqs[-8:]), self.read_seq(), add_pod)
 
 
@@ -120,12 +119,10 @@ def compare_with_list(informer):
     listed, context = informer.list()[0], (informer.path, informer.query)
     assert informer.objects.keys() == listed.keys(), context
     for place, manifest in listed.items():
-        cached, ignored = informer.objects[place], {}
-        if manifest["kind"] in DERIVED_KINDS:
-            ignored = {"metadata": {"resourceVersion": None}}
+        cached, ignored = informer.objects[place], {"metadata": {"resourceVersion": None}}
         if manifest["kind"] == "Event":  # its times follow the wall clock
             ignored = {"metadata": dict.fromkeys(("resourceVersion", "creationTimestamp")), **dict.fromkeys(TIMES)}
-        else:
+        else:  # the list's own version, or that of a later derived change
             assert is_current_version(get_version(cached), get_version(manifest), 2**31), context
         assert merge_patch(cached, ignored) == merge_patch(manifest, ignored), context
 

@@ -101,6 +101,18 @@ def test_a_watch_resumes_after_any_event_even_amid_an_undo(kube, monkeypatch):
         assert resume(kube, PODS, event) == events[number:]
 
 
+def test_an_undo_deletes_in_order_what_an_earlier_one_has_restored(kube, monkeypatch):
+    monkeypatch.setattr(following, "_PAGE_OBJECTS", 1)
+    start = read_seq(kube)
+    for name in "ab":
+        kube.create(PODS, build_pod(name))
+    end = read_seq(kube)
+    kube.send("DELETE", f"{PODS}/a")
+    cluster_reset(kube.cluster.pk, end)
+    _, events = watch(kube, PODS, mark(kube), lambda: cluster_reset(kube.cluster.pk, start))
+    assert summarize(events) == [("DELETED", "a"), ("DELETED", "b")]
+
+
 @pytest.mark.parametrize("path", [CONFIG_MAPS, "api/v1/namespaces"])
 def test_a_first_list_can_be_resumed(kube, path):
     for name in "ba":
