@@ -1,30 +1,46 @@
 """Counts the changes to a spec, and those that its controller has seen. `kubectl rollout status` waits for that."""
 
+from bisect import bisect_right
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-from django.db.models import Max, Q
+from django.db.models import Max, Q, QuerySet
 
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
+from scheduler import store
 from scheduler.engine.controllers.deployments import DESIRED_REPLICAS_ANNOTATION
 from scheduler.engine.objects import get_kind, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
+from scheduler.models import Event
 from scheduler.services.projection.tables import chunks
+from scheduler.store.cache import LRUCache
 
 _COUNTS = ("replicas", "desiredNumberScheduled")
+_IS_UPDATE = Q(kind="ObjectUpdated")
+_PATCHES_SPEC = Q(kind="ObjectPatched", payload__contains='"spec":')
+_PATCHES_ANNOTATIONS = Q(kind="ObjectPatched", payload__contains='"annotations":')
+_LONG_HISTORY = 16  # events
 
 
 @dataclass
 class _History:
-    """An object's versions since it was last created. `manifest` is the latest, unless pruning has made it unknown.
+    """What `length` events, from `created_seq` to `seq`, did to an object.
 
-    `changes` has the events that made a new generation.
+    `manifest` is its latest version, unless pruning has made that unknown. `changes` has the events that made a new
+    generation, and `reconciles` the turns of its controller.
     """
 
     manifest: Manifest | None = None
     first_generation: int | None = None
+    created_seq: int = 0
+    seq: int = 0
+    length: int = 0
     changes: list[int] = field(default_factory=list)
+    reconciles: list[int] = field(default_factory=list)
+
+
+_long_histories: LRUCache[tuple[store.Identity, str], _History] = LRUCache(128)
 
 
 def read_generated_part(kind: str, manifest: Manifest) -> object:
@@ -40,42 +56,81 @@ def add_generations(kind: str, manifests: list[Manifest], moment: Moment) -> Non
     for chunk in chunks(manifests):
         by_key = {"/".join(key_of(kind, manifest)): manifest for manifest in chunk}
         histories = _load_histories(kind, list(by_key), moment)
-        reconciles = moment.log.filter(kind="Reconciled", object_key__in=by_key).order_by().values_list("object_key")
-        seen_seqs = {} if kind == "Pod" else dict(reconciles.annotate(Max("seq")))
         for key, manifest in by_key.items():
-            stored, changes = dig(manifest, "metadata.generation", 1), histories[key].changes
+            stored, history = dig(manifest, "metadata.generation", 1), histories[key]
+            changes = bisect_right(history.changes, moment.seq)
+            reconciles = bisect_right(history.reconciles, moment.seq)
             # The engine counts some changes of a template in the stored generation, too.
-            generation = max(stored, (histories[key].first_generation or stored) + len(changes))
+            generation = max(stored, (history.first_generation or stored) + changes)
             manifest["metadata"]["generation"] = generation
             status = manifest.get("status")
             if not isinstance(status, dict) or kind in ("Job", "CronJob", "Pod"):
                 continue
             if kind == "PodDisruptionBudget":
                 status["observedGeneration"] = generation
-            elif key in seen_seqs:
-                status["observedGeneration"] = generation - sum(seq > seen_seqs[key] for seq in changes)
+            elif reconciles:
+                seen_changes = bisect_right(history.changes, history.reconciles[reconciles - 1])
+                status["observedGeneration"] = generation - changes + seen_changes
             elif any(status.get(name) for name in _COUNTS):
-                status.setdefault("observedGeneration", generation - len(changes))
+                status.setdefault("observedGeneration", generation - changes)
 
 
 def _load_histories(kind: str, keys: list[str], moment: Moment) -> defaultdict[str, _History]:
+    """Return histories that reach the moment, or go beyond it. A long one is kept, and only extended."""
     histories = defaultdict[str, _History](_History)
     if moment.is_mirror:  # its API server has counted the generations
         return histories
-    is_update = Q(kind="ObjectUpdated")
-    patches_spec = Q(kind="ObjectPatched", payload__contains='"spec":')
-    patches_annotations = Q(kind="ObjectPatched", payload__contains='"annotations":')
-    changed = moment.log.filter(is_update | patches_spec, object_key__in=keys).values("object_key")
-    rows = moment.log.filter(Q(kind="ObjectAdded") | is_update | patches_spec | patches_annotations)
-    rows = rows.filter(object_key__in=changed).order_by("seq")
-    for key, event_kind, seq, payload in rows.values_list("object_key", "kind", "seq", "payload"):
+    identity, latest_seq = store.identity_of(moment.cluster_id)
+    for key in keys:
+        if (known := _long_histories.get((identity, key))) and _is_same_run(known, moment):
+            histories[key] = _extend_history(kind, key, known, moment)
+    new_keys = [key for key in keys if key not in histories]
+    changed = moment.log.filter(_IS_UPDATE | _PATCHES_SPEC, object_key__in=new_keys).values("object_key")
+    _record_events(kind, histories, moment.log.filter(object_key__in=changed))
+    for key, history in histories.items():
+        if history.length >= _LONG_HISTORY:
+            reached_seq = max(history.seq, min(moment.seq, latest_seq))  # a writer's moment may not be stored yet
+            _long_histories.put((identity, key), replace(history, seq=reached_seq))
+    if kind != "Pod":
+        histories.update(_load_last_reconciles([key for key in keys if key not in histories], moment))
+    return histories
+
+
+def _is_same_run(history: _History, moment: Moment) -> bool:
+    """Return whether the history's object existed by the moment, and no Undo lies between the two."""
+    first, last = sorted((history.seq, moment.seq))
+    return history.created_seq <= moment.seq and store.last_reset(moment.cluster_id, first, last) is None
+
+
+def _extend_history(kind: str, key: str, known: _History, moment: Moment) -> _History:
+    if known.seq >= moment.seq:
+        return known
+    histories = {key: replace(known, changes=[*known.changes], reconciles=[*known.reconciles])}
+    later = Event.objects.filter(cluster_id=moment.cluster_id, object_key=key, seq__range=(known.seq + 1, moment.seq))
+    _record_events(kind, histories, later)
+    return histories[key]
+
+
+def _load_last_reconciles(keys: list[str], moment: Moment) -> dict[str, _History]:
+    """Return all that is needed of objects whose spec has never changed. A namesake's reconciles do not count."""
+    latest = {name: Max("seq", filter=Q(kind=name), default=0) for name in ("ObjectAdded", "Reconciled")}
+    rows = moment.log.filter(object_key__in=keys).order_by().values_list("object_key").annotate(**latest)
+    return {key: _History(reconciles=[seen_seq]) for key, created_seq, seen_seq in rows if seen_seq > created_seq}
+
+
+def _record_events(kind: str, histories: dict[str, _History], rows: QuerySet[Event]) -> None:
+    rows = rows.filter(Q(kind__in=("ObjectAdded", "Reconciled")) | _IS_UPDATE | _PATCHES_SPEC | _PATCHES_ANNOTATIONS)
+    for key, event_kind, seq, payload in rows.order_by("seq").values_list("object_key", "kind", "seq", "payload"):
         if event_kind == "ObjectAdded":
-            histories[key] = _History(payload["manifest"], dig(payload, "manifest.metadata.generation", 1))
+            histories[key] = _History(payload["manifest"], dig(payload, "manifest.metadata.generation", 1), seq)
         elif event_kind == "ObjectUpdated":
             _record_update(kind, histories[key], seq, payload["manifest"])
-        else:
+        elif event_kind == "ObjectPatched":
             _record_patch(kind, histories[key], seq, payload["patch"])
-    return histories
+        else:
+            histories[key].reconciles.append(seq)
+        histories[key].seq = seq
+        histories[key].length += 1
 
 
 def _record_update(kind: str, history: _History, seq: int, manifest: Manifest) -> None:
