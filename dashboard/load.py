@@ -68,7 +68,8 @@ def _is_saved_run(scope: Message) -> bool:
 
 
 def _is_watch(scope: Message) -> bool:
-    return scope["path"].startswith("/kube/") and "watch" in parse_qs(scope["query_string"].decode("latin-1"))
+    query = scope["query_string"].decode("latin-1")
+    return scope["path"].startswith("/kube/") and "watch" in parse_qs(query, keep_blank_values=True)
 
 
 def is_expensive(scope: Message) -> bool:

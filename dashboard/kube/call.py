@@ -1,14 +1,18 @@
 """One authenticated request: who asks, about which cluster, and whether its clock moves."""
 
+import math
+import re
+import time
 from dataclasses import dataclass, field, replace
 
 from django.contrib.auth.models import User
-from django.http import HttpRequest
+from django.http import HttpRequest, QueryDict
 
 from dashboard.kube.answers import Form, negotiate_form
 from dashboard.kube.errors import StatusError
 from dashboard.kube.resources import Address
 from dashboard.kube.selection import Selection, parse_selection
+from scheduler.engine.clock import SECOND_US, duration_us
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.services.access import WRITE, may_view_sensitive
 from scheduler.services.projection.tables import table_of
@@ -16,6 +20,7 @@ from scheduler.services.restrictions import may_view_cluster
 from scheduler.services.tokens import authenticate_cluster_token
 
 _ACTIONS = {"create": "add", "update": "change", "patch": "change", "delete": "delete", "deletecollection": "delete"}
+_NO_TIMEOUT = re.compile(r"|0|[0.]+[a-zµ]+|-[0-9.a-zµ]+")
 
 
 @dataclass
@@ -25,9 +30,11 @@ class Call:
     user: User
     is_live: bool
     warnings: list[str] = field(default_factory=list)
+    deadline: float = math.inf
+    """When the client's `timeout` ends, by `time.monotonic`."""
 
     def read_flag(self, name: str) -> bool:
-        return self.request.GET.get(name, "").lower() in ("true", "1")
+        return self.request.GET.get(name, "0").lower() not in ("0", "false")
 
     def read_number(self, name: str) -> int:
         number = parse_whole_number(self.request.GET.get(name) or "0")
@@ -54,6 +61,30 @@ class Call:
         raise StatusError(403, f'{subject} is forbidden: User "{self.user.get_username()}" cannot {action}')
 
 
+def open_call(request: HttpRequest, cluster_id: int, user: User, is_live: bool, warnings: list[str]) -> Call:
+    """Apply the options that any request can have."""
+    if any(name.lower().startswith("impersonate-") for name in request.headers):
+        raise StatusError(403, "Podium does not support impersonation. Use the other user's own kubeconfig.")
+    request.GET = _keep_first_values(request.GET)  # type: ignore[assignment]
+    return Call(request, cluster_id, user, is_live, warnings, _read_deadline(request.GET.get("timeout", "")))
+
+
+def _keep_first_values(query: QueryDict) -> QueryDict:
+    """Of a repeated parameter Kubernetes reads the first value, where Django would read the last."""
+    kept = query.copy()
+    for name, values in query.lists():
+        kept.setlist(name, values if name == "dryRun" else values[:1])
+    return kept
+
+
+def _read_deadline(timeout: str) -> float:
+    if _NO_TIMEOUT.fullmatch(timeout):
+        return math.inf
+    if len(timeout) > 50 or (timeout_us := duration_us(timeout)) is None:
+        raise StatusError(400, "invalid timeout specified in the request URL")
+    return time.monotonic() + timeout_us / SECOND_US
+
+
 def authenticate(secret: str, cluster_name: str) -> tuple[User, int]:
     """Return the user and the cluster's id. Another cluster's token learns nothing, not even that this one exists."""
     token = authenticate_cluster_token(secret, cluster_name)
@@ -68,5 +99,7 @@ def is_allowed(user: User, verb: str, kind: str) -> bool:
     """Apply the REST API's permissions."""
     if verb in ("get", "list", "watch"):
         return True
-    actions = _ACTIONS.values() if verb == "*" else [_ACTIONS.get(verb, verb)]
+    if verb not in (*_ACTIONS, "*"):  # such as impersonate
+        return False
+    actions = _ACTIONS.values() if verb == "*" else [_ACTIONS[verb]]
     return user.has_perms([WRITE, *(f"scheduler.{action}_{table_of(kind)._meta.model_name}" for action in actions)])

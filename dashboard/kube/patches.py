@@ -6,7 +6,7 @@ from typing import Any
 import jsonpatch
 import jsonpointer
 
-from dashboard.kube.bodies import check_size
+from dashboard.kube.bodies import check_depth, check_size, refuse_depth, refuse_media_type
 from dashboard.kube.errors import StatusError
 from dashboard.kube.schema import find_struct, list_merge_keys
 from scheduler.engine.errors import Invalid
@@ -27,8 +27,7 @@ def apply_patch(media_type: str, manifest: Manifest, patch: Any) -> Any:
     struct = find_struct(manifest["apiVersion"], manifest["kind"])
     accepted = [_JSON, _MERGE, _STRATEGIC] if struct else [_JSON, _MERGE]
     if media_type not in accepted:
-        lead = "the body of the request was in an unknown format"
-        raise StatusError(415, f"{lead} - accepted media types include: {', '.join(accepted)}")
+        raise refuse_media_type(accepted)
     if media_type == _JSON and isinstance(patch, list):
         return _apply_operations(manifest, patch)
     if media_type == _JSON or not isinstance(patch, dict):
@@ -54,5 +53,7 @@ def _apply_operations(manifest: Manifest, operations: list[Any]) -> Any:
                 check_size(patched)
     except (jsonpatch.JsonPatchException, jsonpointer.JsonPointerException, TypeError, LookupError, ValueError):
         raise StatusError(422, "the server rejected our request due to an error in our request") from None
-    check_size(patched)
+    except RecursionError:  # moves have nested it, and then it was copied, tested or quoted in an error
+        raise refuse_depth() from None
+    check_depth(patched)
     return patched

@@ -1,8 +1,8 @@
 """Authenticates a request under /kube/CLUSTER/CLOCK/, and hands it to what answers it."""
 
 import json
-from dataclasses import replace
 from functools import partial
+from typing import Any
 
 import msgspec
 from django.conf import settings
@@ -11,9 +11,9 @@ from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.views.decorators.csrf import csrf_exempt
 
 from dashboard.api import get_bearer_token
-from dashboard.kube import writing
+from dashboard.kube import deleting, writing
 from dashboard.kube.bodies import read_body
-from dashboard.kube.call import Call, authenticate
+from dashboard.kube.call import Call, authenticate, open_call
 from dashboard.kube.discovery import (
     AGGREGATED_TYPE,
     EMPTY_OPENAPI_V2,
@@ -23,14 +23,13 @@ from dashboard.kube.discovery import (
     build_version,
     find_document,
 )
-from dashboard.kube.errors import StatusError, build_status, refuse_path
+from dashboard.kube.errors import StatusError, refuse_path
 from dashboard.kube.listing import answer_list, answer_object
 from dashboard.kube.patches import apply_patch, check_patch_type
-from dashboard.kube.reading import get_place, list_objects
 from dashboard.kube.resources import Address, parse_address
 from dashboard.kube.reviews import answer_review
-from dashboard.kube.selection import dig
 from dashboard.kube.watching import start_watch
+from dashboard.kube.write_options import check_write_options
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Cluster
 from scheduler.services.access import mask_for_user
@@ -39,7 +38,7 @@ from scheduler.services.kubeconfigs import LIVE
 _NEED_CONTAINERS = ("log", "exec", "attach", "portforward", "proxy", "ephemeralcontainers")
 _NO_EXPLAIN = "Podium has no descriptions of fields, so kubectl explain does not work"
 _PROBES = ("healthz", "livez", "readyz")
-_MAX_DELETIONS = 500
+_NO_METHOD = "the server does not allow this method on the requested resource"
 _MAX_WARNINGS = 20
 
 
@@ -52,11 +51,14 @@ def serve_api(request: HttpRequest, name: str, clock: str, path: str) -> HttpRes
             raise StatusError(403, "The Kubernetes API is served only over TLS. Use `podium kubeconfig`.")
         user, cluster_id = authenticate(get_bearer_token(request.headers), name)
         request.user = user
-        response = _route(Call(request, cluster_id, user, clock == LIVE, warnings), name, path.strip("/"))
+        response = _route(open_call(request, cluster_id, user, clock == LIVE, warnings), name, path.strip("/"))
     except StatusError as error:
         response = _respond(error.status, error.code)
         if seconds := error.status["details"].get("retryAfterSeconds"):
             response["Retry-After"] = str(seconds)
+    is_pretty = request.GET.get("pretty", "").lower() in ("1", "t", "true")
+    if is_pretty and isinstance(response, HttpResponse) and response["Content-Type"].startswith("application/json"):
+        response.content = msgspec.json.format(response.content)
     if warnings:
         response["Warning"] = ", ".join(
             f"299 - {json.dumps(text)}" for text in list(dict.fromkeys(warnings))[:_MAX_WARNINGS]
@@ -74,10 +76,10 @@ def _route(call: Call, cluster_name: str, path: str) -> HttpResponseBase:
         return response
     if request.method == "POST" and path in REVIEWS:
         api_version = path.removeprefix("apis/").rpartition("/")[0]
-        return _respond(answer_review(call, api_version, REVIEWS[path], read_body(request)), 201)
+        return _respond(answer_review(call, api_version, REVIEWS[path], _read_write(call)), 201)
     if request.method == "POST" and path.startswith("api/v1/namespaces/") and path.endswith("/bindings"):
-        binding, pods = read_body(request), parse_address(call.cluster_id, f"{path.removesuffix('bindings')}pods")
-        return _respond(writing.bind(call, replace(pods, name=dig(binding, "metadata.name", "")), binding), 201)
+        pods = parse_address(call.cluster_id, f"{path.removesuffix('bindings')}pods")
+        return _respond(writing.bind(call, pods, _read_write(call)), 201)
     address = parse_address(call.cluster_id, path)
     if address.part in _NEED_CONTAINERS:
         raise StatusError(400, f"Podium runs no containers, so it has no {address.resource.plural}/{address.part}.")
@@ -85,7 +87,8 @@ def _route(call: Call, cluster_name: str, path: str) -> HttpResponseBase:
         raise refuse_path()
     form = call.choose_form(address)
     if request.method != "GET" or address.part in ("binding", "eviction"):
-        return _respond(form.format_written(_write(call, address)), 201 if request.method == "POST" else 200)
+        answer, code = _write(call, address), 201 if request.method == "POST" else 200
+        return _respond(answer if answer["kind"].endswith("List") else form.format_written(answer), code)
     selection = call.select(address)
     if not address.resource.is_stored and form.is_table:
         call.warnings.append(writing.describe_unstored(address.resource))
@@ -112,15 +115,13 @@ def _serve_document(call: Call, path: str) -> HttpResponse | None:
 
 
 def _write(call: Call, address: Address) -> Manifest:
-    request = call.request
-    check_patch_type(request.content_type or "")
-    body = read_body(request)
+    request, body = call.request, _read_write(call)
     is_placed = bool(address.namespace) == address.resource.is_namespaced
     match request.method, bool(address.name), address.part:
         case "POST", False, _ if is_placed:
             return writing.create(call, address, body)
         case "POST", True, "eviction":
-            return writing.evict(call, address, body)
+            return deleting.evict(call, address, body)
         case "POST", True, "binding":
             return writing.bind(call, address, body)
         case "PUT", True, "" | "resize" | "scale" | "status":
@@ -128,21 +129,17 @@ def _write(call: Call, address: Address) -> Manifest:
         case "PATCH", True, "" | "resize" | "scale" | "status":
             return writing.update(call, address, "patch", partial(apply_patch, request.content_type or "", patch=body))
         case "DELETE", True, "":
-            return writing.delete(call, address, body)
+            return deleting.delete(call, address, body)
         case "DELETE", False, _ if is_placed:
-            return _delete_collection(call, address, body)
-    raise StatusError(405, "the server does not allow this method on the requested resource")
+            return deleting.delete_collection(call, address, body)
+    raise StatusError(405, _NO_METHOD)
 
 
-def _delete_collection(call: Call, address: Address, options: object) -> Manifest:
-    call.require_verb("deletecollection", address)
-    objects = list_objects(call.cluster_id, call.select(address)).objects
-    if len(objects) > _MAX_DELETIONS:
-        raise StatusError(413, f"one request may delete at most {_MAX_DELETIONS} objects")
-    for manifest in objects:
-        try:
-            writing.delete(call, replace(address, name=get_place(manifest)[1]), options)
-        except StatusError as error:
-            if error.code != 404:  # it went with another, or is an Event, which the log keeps
-                raise
-    return build_status(200)
+def _read_write(call: Call) -> Any:
+    """Check the options in a write's query, and return its body. DeleteOptions can be in either."""
+    if call.request.method not in ("POST", "PUT", "PATCH", "DELETE"):
+        raise StatusError(405, _NO_METHOD)
+    check_patch_type(call.request.content_type or "")
+    if call.request.method != "DELETE":
+        check_write_options(call)
+    return read_body(call.request, call.warnings)

@@ -48,6 +48,7 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     `cause` and `by` are copied to the event: both "" for a plain deletion, or `evicted` and the name of the pod's node.
     The running pods among what is deleted are Terminating for `grace_seconds`, which may be `OWN_GRACE_PERIOD`.
     A pod that `is_requeued` comes back with the next command, so its Job does not count it as lost.
+    A workload whose deletion `is_foreground` stays until its pods are gone.
     """
 
     kind: str
@@ -57,6 +58,7 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     by: str = ""
     grace_seconds: int = 0
     is_requeued: bool = False
+    is_foreground: bool = False
 
 
 class OrphanDependents(_Command, tag="orphan", frozen=True):

@@ -1,5 +1,7 @@
 """Carries out one request of a Kubernetes client as an edit, with the checks of an API server."""
 
+import math
+import time
 from collections.abc import Callable, Sequence
 from copy import deepcopy
 from typing import NamedTuple
@@ -11,11 +13,12 @@ from scheduler.engine.controllers.names import generate_name
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.objects.uids import number_uid, split_uid
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.foreground import FOREGROUND_FINALIZER, can_delete_in_foreground
 from scheduler.engine.state.policies import check_deletion, explain_staying
 from scheduler.engine.state.removal import check_deletable
 from scheduler.manifests.admit import Admission, InvalidObject, kind_of
@@ -26,6 +29,11 @@ from scheduler.services.objects import admit_manifest, apply_manifests, delete_o
 
 SYSTEM_NAMESPACES = ("default", "kube-node-lease", "kube-public", "kube-system")
 """Every cluster has these, whether or not they are stored."""
+_FOREGROUND, _ORPHAN = "Foreground", "Orphan"
+_ORPHANING_KINDS = ("Job", "ReplicationController")
+"""In their first API versions a deletion left the pods, so that is still their default."""
+_Check = Callable[[Simulation, Manifest], None]
+"""Receives the stored manifest of a request's target, and may raise."""
 _Decision = tuple[Manifest, Callable[[], Sequence[Event]]]
 """The manifest of a request that has passed its checks, and the function that makes the change."""
 
@@ -44,13 +52,25 @@ class BudgetExhausted(Refused):
     """Raised when an eviction would violate a disruption budget. It may succeed later."""
 
 
+class ForegroundUnsupported(Refused):
+    """Raised for a deletion in the foreground that pods would outlast."""
+
+
+class TimedOut(Refused):
+    """Raised when a change has not begun by its requester's deadline."""
+
+
 class Requester(NamedTuple):
-    """`session` is the same for all requests of one command, whose edits are shown as one."""
+    """`session` is the same for all requests of one command, whose edits are shown as one.
+
+    `deadline` is a value of `time.monotonic`.
+    """
 
     cluster_id: int
     actor: str
     session: str = ""
     is_dry_run: bool = False
+    deadline: float = math.inf
 
 
 class Written(NamedTuple):
@@ -110,51 +130,103 @@ def update_object(
     return _commit(requester, decide)
 
 
-def bind_pod(requester: Requester, key: ObjectKey, node: str) -> Written:
+def bind_pod(
+    requester: Requester,
+    key: ObjectKey,
+    node: str,
+    annotations: dict[str, str] | None = None,
+    *,
+    check: _Check | None = None,
+) -> Written:
+    """The pod gets the `annotations`."""
+
     def decide(state: Simulation) -> _Decision:
-        pod = _require_object(state, key)
+        pod = _require_object(state, key, check)
+        if pod["metadata"].get("deletionTimestamp"):
+            raise ObjectExists(f"pod {key[2]} is being deleted, cannot be assigned to a host")
         if current := pod["spec"].get("nodeName"):
             raise ObjectExists(f'pod {key[2]} is already assigned to node "{current}"')
         if pod["spec"].get("schedulingGates"):
             raise ObjectExists(f"pod {key[2]} has non-empty .spec.schedulingGates")
-        bound = admit_manifest(state, merge_patch(pod, {"spec": {"nodeName": node}}))[1]
+        change = {"metadata": {"annotations": annotations} if annotations else {}, "spec": {"nodeName": node}}
+        bound = admit_manifest(state, merge_patch(pod, change))[1]
         return bound, lambda: state.handle(UpdateObject("Pod", bound))
 
     return _commit(requester, decide)
 
 
 def delete_object(
-    requester: Requester, key: ObjectKey, grace_seconds: int = OWN_GRACE_PERIOD, *, orphans: bool = False
+    requester: Requester,
+    key: ObjectKey,
+    grace_seconds: int = OWN_GRACE_PERIOD,
+    *,
+    orphans: bool = False,
+    policy: str = "",
+    check: _Check | None = None,
 ) -> Written:
-    """With `orphans`, what the object owns stays."""
+    """`policy` is a `propagationPolicy`, and `orphans` stands for Orphan.
+
+    The result has the object as it is afterwards, if it stays Terminating.
+    """
+    remaining: list[Manifest] = []
 
     def decide(state: Simulation) -> _Decision:
-        manifest = _require_object(state, key)
+        manifest = _require_object(state, key, check)
         check_deletable(key)
         check_deletion(state, key)
+        chosen = _choose_policy(state, key, manifest, _ORPHAN if orphans else policy)
 
         def delete() -> list[Event]:
-            events = state.handle(OrphanDependents(*key)) if orphans else []
-            return events + delete_objects(state, [key], grace_seconds)
+            orphanings = state.handle(OrphanDependents(*key)) if chosen == _ORPHAN else []
+            deletions = delete_objects(state, [key], grace_seconds, is_foreground=chosen == _FOREGROUND)
+            remaining[:] = [state.get_manifest(key)] if state.cluster.get(*key) else []
+            return orphanings + deletions
 
         return manifest, delete
 
-    return _commit(requester, decide)
+    written = _commit(requester, decide)
+    return written._replace(manifest=remaining[0]) if remaining else written
 
 
-def evict_pod(requester: Requester, key: ObjectKey, grace_seconds: int = OWN_GRACE_PERIOD) -> Written:
+def evict_pod(
+    requester: Requester,
+    key: ObjectKey,
+    grace_seconds: int = OWN_GRACE_PERIOD,
+    *,
+    policy: str = "",
+    check: _Check | None = None,
+) -> Written:
     """Raises `BudgetExhausted`, or `Refused` if several budgets cover the pod."""
 
     def decide(state: Simulation) -> _Decision:
-        manifest, pod, api = _require_object(state, key), state.cluster.get(*key), EvictionApi(state)
+        manifest, pod, api = _require_object(state, key, check), state.cluster.get(*key), EvictionApi(state)
         assert isinstance(pod, Pod)
+        chosen = _choose_policy(state, key, manifest, policy)
         if denial := explain_staying(state, pod, is_eviction=True):
             raise Rejected(denial)
         if reason := api.evict(pod):
             raise Refused(reason) if api.has_several_budgets(pod) else BudgetExhausted(reason)
-        return manifest, lambda: state.handle(DeleteObject(*key, "evicted", pod.node_name, grace_seconds))
+
+        def evict() -> list[Event]:
+            events = state.handle(OrphanDependents(*key)) if chosen == _ORPHAN else []
+            return events + state.handle(DeleteObject(*key, "evicted", pod.node_name, grace_seconds))
+
+        return manifest, evict
 
     return _commit(requester, decide)
+
+
+def _choose_policy(state: Simulation, key: ObjectKey, manifest: Manifest, policy: str) -> str:
+    """Return the propagation policy of a deletion, or else the object's default. Raises `ForegroundUnsupported`."""
+    finalizers = read_field(manifest["metadata"].get("finalizers"), list[str], [])
+    if not policy and FOREGROUND_FINALIZER in finalizers:
+        policy = _FOREGROUND
+    elif not policy and ("orphan" in finalizers or key[0] in _ORPHANING_KINDS):
+        policy = _ORPHAN
+    if policy == _FOREGROUND and not can_delete_in_foreground(state, key):
+        reason = f"for the pods of a {key[0]}" if state.settings.controllers else "for pods while controllers are off"
+        raise ForegroundUnsupported(f"Podium cannot wait {reason}.")
+    return policy
 
 
 def _commit(requester: Requester, decide: Callable[[Simulation], _Decision]) -> Written:
@@ -162,6 +234,8 @@ def _commit(requester: Requester, decide: Callable[[Simulation], _Decision]) -> 
 
     def make_change(state: Simulation) -> Sequence[Event]:
         manifest, change = decide(state)
+        if time.monotonic() > requester.deadline:
+            raise TimedOut("The request's time ran out; nothing was done.")
         answers.append(manifest)
         return () if requester.is_dry_run else change()
 
@@ -169,10 +243,13 @@ def _commit(requester: Requester, decide: Callable[[Simulation], _Decision]) -> 
     return Written(answers[-1], committed)
 
 
-def _require_object(state: Simulation, key: ObjectKey) -> Manifest:
+def _require_object(state: Simulation, key: ObjectKey, check: _Check | None = None) -> Manifest:
     if state.cluster.get(*key) is None:
         raise ObjectMissing(key)
-    return state.get_manifest(key)
+    manifest = state.get_manifest(key)
+    if check:
+        check(state, manifest)
+    return manifest
 
 
 def _choose_uid(cluster_id: int, state: Simulation, kind: str, admitted: Manifest) -> str:

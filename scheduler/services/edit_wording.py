@@ -13,7 +13,7 @@ from scheduler.engine.admission.requests import guess_plural
 from scheduler.engine.events import read_termination
 from scheduler.engine.formatting import count, format_name, join_words
 from scheduler.engine.framework.cluster_event import FORCE_ACTIVATE
-from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
+from scheduler.engine.objects import ObjectKey, api_kind, get_kind, merge_patch
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
@@ -87,6 +87,7 @@ def _describe_events(rows: QuerySet[Event]) -> Change:
     for row in patches if not objects or objects[0].object_key.startswith("Node/") else ():
         if read_termination(row.payload["patch"]):
             objects.append(Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key))
+    objects = _list_foreground_deletions(rows) or objects
     if not objects:
         return _describe_settings(rows)
     lead = next((row for row in objects if not row.object_key.startswith("PriorityClass/")), objects[0])
@@ -111,6 +112,16 @@ def _describe_events(rows: QuerySet[Event]) -> Change:
         actions = {_describe_update(rows.get(seq=row.seq)) for row in alike}
         action = actions.pop() if len(actions) == 1 else action
     return Change(action, subject, keys, cordons=action.startswith(_CORDON))
+
+
+def _list_foreground_deletions(rows: QuerySet[Event]) -> list[Event]:
+    """Return the workloads that stay Terminating after a command, if the events begin with one, as if deleted."""
+    first = rows.only("kind", "object_key").first()
+    if first is None or first.kind != "ObjectPatched" or not get_kind(_split_key(first.object_key)[0]).is_workload:
+        return []
+    patches = rows.filter(kind="ObjectPatched", object_key__startswith=f"{_split_key(first.object_key)[0]}/")
+    deleted = (row for row in patches if read_termination(row.payload["patch"]) == ("", ""))
+    return [Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key) for row in deleted]
 
 
 def _list_drained_nodes(rows: QuerySet[Event]) -> list[str]:

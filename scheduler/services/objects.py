@@ -205,7 +205,12 @@ def objects_delete(
 
 
 def delete_objects(
-    simulation: Simulation, keys: list[ObjectKey], grace_seconds: int, requeues: bool = True
+    simulation: Simulation,
+    keys: list[ObjectKey],
+    grace_seconds: int,
+    requeues: bool = True,
+    *,
+    is_foreground: bool = False,
 ) -> list[Happened]:
     """Do `objects_delete` to a simulation, and return the events without storing them."""
     events: list[Happened] = []
@@ -214,6 +219,7 @@ def delete_objects(
         check_deletion(simulation, key)
     for key in keys:
         if key in missing or simulation.cluster.get(*key) is not None:
-            deletion = DeleteObject(*key, by=name_deleter(simulation, key), grace_seconds=grace_seconds)
+            deleter = name_deleter(simulation, key)
+            deletion = DeleteObject(*key, by=deleter, grace_seconds=grace_seconds, is_foreground=is_foreground)
             events += simulation.handle(DeleteNodes((key[2],), requeues) if key[0] == "Node" else deletion)
     return events

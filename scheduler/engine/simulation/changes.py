@@ -28,10 +28,11 @@ from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
+from scheduler.engine.state.foreground import delete_object
 from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.removal import orphan_dependents
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import delete, keep_deletion
+from scheduler.engine.state.termination import keep_deletion
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 
 
@@ -89,7 +90,7 @@ OBJECT_HANDLERS: dict[type[Command], Callable[[SimulationState, Any], None]] = {
     AddObject: objects.add,
     CreateObject: create_object,
     UpdateObject: update_object,
-    DeleteObject: delete,
+    DeleteObject: delete_object,
     OrphanDependents: _orphan_dependents,
     ActivatePods: objects.activate,
     InitializeObjects: initialize_objects,

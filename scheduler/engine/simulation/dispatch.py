@@ -29,6 +29,7 @@ from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.state.autoscalers import KIND as POD_AUTOSCALER
 from scheduler.engine.state.disruption import sync_all_budgets, sync_outdated_budgets
+from scheduler.engine.state.foreground import awaits_dependents, continue_deletion
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
@@ -175,6 +176,9 @@ def _run_controller(state: SimulationState, key: ObjectKey) -> int:
         return _AUTOSCALERS[key](state)
     if key[0] == POD_AUTOSCALER:
         return reconcile_autoscaler(state, key)
+    if key[0] in _CONTROLLERS and awaits_dependents(state.cluster.get(*key)):
+        continue_deletion(state, key)
+        return 0
     if state.cluster.objects.get(POD_AUTOSCALER):
         keep_within_bounds(state, key)
     return (_CONTROLLERS.get(key[0]) or _LAUNCHERS[key[0]])(state, key, state.cluster.get(*key))

@@ -134,7 +134,7 @@ def test_a_masked_write_keeps_the_values(kube, masked):
         assert (response.status_code, SECRET.encode() in response.content) == (200, False)
     stored = manifest_of(kube.cluster.pk, ("Deployment", "default", "web"))
     assert (read_env(kube)["image"], "masked" in str(stored), str(stored).count(SECRET)) == ("app:2", False, 4)
-    seen["metadata"]["name"] = "copy"
+    seen["metadata"] |= {"name": "copy", "resourceVersion": ""}
     assert masked.send("POST", DEPLOYMENTS, seen).status_code == 422
 
 

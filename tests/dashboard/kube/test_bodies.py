@@ -9,7 +9,9 @@ import pytest
 from dashboard.kube.bodies import _MAX_BODY_BYTES, _MAX_DEPTH
 from dashboard.kube.errors import StatusError
 from dashboard.kube.protobuf import decode_protobuf
-from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod
+from scheduler.services.objects import object_create
+from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod
+from tests.dashboard.roles import create_user
 
 CREATE_DEPLOYMENT = b64decode(
     "azhzAAoVCgdhcHBzL3YxEgpEZXBsb3ltZW50ErgBCh8KA3dlYhIAGgAiACoAMgA4AEIAWgoKA2FwcBIDd2ViEoYBCAASDAoKCgNhcHASA3dlYhps"
@@ -90,6 +92,36 @@ def test_a_value_of_any_type_anywhere_gets_an_answer(kube):
         assert kube.print_table(path)
 
 
+def build_variable(name, size):
+    return {
+        "spec": {"template": {"spec": {"containers": [{"name": "app", "env": [{"name": name, "value": "a" * size}]}]}}}
+    }
+
+
+@pytest.mark.parametrize("role", ["admin", "operator"])
+def test_patches_cannot_grow_an_object_past_the_limit_even_if_its_values_are_masked(cluster, role):
+    kube, path = KubeClient(create_user("ada", role), cluster), f"{DEPLOYMENTS}/web"
+    kube.create(DEPLOYMENTS, build_deployment("web"))
+    assert [kube.patch(path, build_variable(name, 1 << 20)).status_code for name in "AB"] == [200, 413]
+
+
+def test_a_large_object_cannot_be_created_but_a_stored_one_can_be_changed(kube):
+    large = build_deployment("web", env=[{"name": name, "value": "a" * (1 << 20)} for name in "AB"])
+    assert kube.send("POST", DEPLOYMENTS, large).status_code == 413
+    large["spec"]["template"]["spec"]["containers"][0]["args"] = ["a" * (2 << 20)]
+    object_create(kube.cluster.pk, large)
+    scaling = [{"op": "replace", "path": "/spec/replicas", "value": 1}]
+    assert kube.patch(f"{DEPLOYMENTS}/web", scaling, "json").status_code == 200
+
+
+NEST_ONCE = [
+    {"op": "add", "path": "/y", "value": {}},
+    {"op": "move", "from": "/z", "path": "/y/z"},
+    {"op": "move", "from": "/y", "path": "/z"},
+]
+NESTING = [{"op": "add", "path": "/z", "value": {}}, *NEST_ONCE * 3_000]
+
+
 def nest(depth):
     return {"a": nest(depth - 1)} if depth else 1
 
@@ -104,11 +136,14 @@ def nest(depth):
         (nest(_MAX_DEPTH + 1), "merge", 400),
         ([{"op": "copy", "from": "/spec", "path": f"/spec/x{number}"} for number in range(60)], "json", 413),
         ([{"op": "remove", "path": "/spec/none"}], "json", 422),
+        ([*NESTING, {"op": "copy", "from": "/z", "path": "/y"}], "json", 400),
+        ([*NESTING, {"op": "test", "path": "/z", "value": 1}], "json", 400),
+        (NESTING, "json", 400),
         ([7], "json", 422),
         ({}, "json", 400),
         ({}, "apply", 415),
     ],
-    ids=range(9),
+    ids=range(12),
 )
 def test_a_body_past_a_limit_is_refused(kube, body, form, code):
     kube.create(PODS, build_pod("web"))

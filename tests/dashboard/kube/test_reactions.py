@@ -109,7 +109,6 @@ def test_a_deletion_that_would_wait_in_kubernetes_is_warned_of(kube):
     kube.create(PODS, build_pod("web"))
     assert "finalizers" in kube.patch(f"{PODS}/web", {"metadata": {"finalizers": ["example.com/keep"]}})["Warning"]
     assert "Warning" not in kube.patch(f"{PODS}/web", {"metadata": {"labels": {"tier": "front"}}})
-    assert "background" in kube.send("DELETE", f"{PODS}/web", {"propagationPolicy": "Foreground"})["Warning"]
 
 
 def test_a_pods_generation_counts_changes_of_its_spec_but_not_its_binding(kube):

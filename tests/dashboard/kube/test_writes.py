@@ -66,8 +66,8 @@ def test_an_old_version_conflicts(kube):
     [
         (WEB, {"spec": {"strategy": {"type": "Recreate"}}}, 422, "rollingUpdate: Forbidden"),
         (WEB, {"spec": {"selector": {"matchLabels": {"app": None}}}}, 422, "spec.selector"),
-        (WEB, patch_container(env=[{"name": "A", "value": 1}]), 400, "EnvVar.spec.template.spec.containers.env.value"),
-        (f"{WEB}?fieldValidation=Strict", {"spec": {"replica": 1}}, 400, 'unknown field "spec.replica"'),
+        (WEB, patch_container(env=[{"name": "A", "value": 1}]), 422, "EnvVar.spec.template.spec.containers.env.value"),
+        (f"{WEB}?fieldValidation=Strict", {"spec": {"replica": 1}}, 422, 'unknown field "spec.replica"'),
         (WEB, {"metadata": {"name": "other"}}, 400, "does not match the name on the URL"),
         (f"{PODS}/solo", {"spec": {"tolerations": []}}, 422, "existing toleration can not be modified"),
         (f"{PODS}/solo", {"spec": {"nodeName": "node-0"}}, 422, "pod updates may not change"),
@@ -156,7 +156,7 @@ def test_evictions_with_a_run_between_them_are_one_drain(kube):
         kube.create(PODS, build_pod(name, nodeSelector={"kubernetes.io/hostname": node}))
     for name in "ab":
         kube.run()
-        kube.create(f"{PODS}/{name}/eviction", {}, **SESSION)
+        kube.create(f"{PODS}/{name}/eviction", {"metadata": {"name": name}}, **SESSION)
     assert list_menu(kube)[2:] == [("Drain", node, "Undo edits 3 and 4")]
 
 

@@ -1,0 +1,80 @@
+"""What every write does around its call of the services: it names its author, and turns errors into a Status."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from dashboard.kube.call import Call
+from dashboard.kube.completion import complete_objects
+from dashboard.kube.errors import StatusError, refuse_invalid
+from dashboard.kube.moment import Moment
+from dashboard.kube.resources import Address, Resource
+from scheduler.engine.admission.rejections import Rejected
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.services import api_requests
+from scheduler.services.api_requests import Requester, Written
+from scheduler.services.commit import Busy, ReadOnly
+from scheduler.services.projection.tables import select_row
+from scheduler.services.runs import run_live
+
+_SESSION = re.compile(r"[\w-]{1,64}", re.ASCII)
+_NAMESPACES = Resource("Namespace", "v1", "namespaces", is_namespaced=False)
+
+
+def build_requester(call: Call, *, is_dry_run: bool = False) -> Requester:
+    """`is_dry_run` is what the body says. The query can say so too."""
+    header = call.request.headers.get("kubectl-session", "")
+    session = header if _SESSION.fullmatch(header) else ""
+    is_dry_run = is_dry_run or "dryRun" in call.request.GET
+    return Requester(call.cluster_id, call.user.get_username(), session, is_dry_run, call.deadline)
+
+
+def complete_stored(call: Call, address: Address, state: Simulation, stored: Manifest) -> Manifest:
+    """Return the object that a write finds as a client would read it, but with its sensitive values."""
+    changed_seq = select_row(call.cluster_id, address.key).values_list("changed_seq", flat=True).first() or 1
+    with Moment(call.cluster_id, state.seq, state) as moment:
+        return complete_objects(address.resource, [(stored, changed_seq)], moment)[0]
+
+
+def start_clock(call: Call, written: Written) -> None:
+    if call.is_live and written.committed.events:
+        run_live(call.cluster_id)
+
+
+def complete_written(call: Call, address: Address, written: Written) -> Manifest:
+    seq = written.committed.last_seq
+    with Moment(call.cluster_id, seq) as moment:
+        (completed,) = complete_objects(address.resource, [(written.manifest, seq)], moment)
+    return call.choose_form(address).mask(completed)
+
+
+@contextmanager
+def translate_errors(address: Address) -> Iterator[None]:
+    try:
+        yield
+    except api_requests.ObjectMissing as error:
+        missing = address if error.key == address.key else Address(_NAMESPACES, name=error.key[2])
+        raise missing.refuse(404, " not found") from None
+    except api_requests.ObjectExists:
+        raise address.refuse(409, " already exists", "AlreadyExists") from None
+    except api_requests.BudgetExhausted as error:
+        causes = [{"reason": "DisruptionBudget", "message": str(error)}]
+        raise StatusError(
+            429, "Cannot evict pod as it would violate the pod's disruption budget.", causes=causes
+        ) from None
+    except Invalid as error:
+        if isinstance(error, Rejected) or " is forbidden: " in error.message:
+            raise address.refuse(403, f" is forbidden: {error.message.split(' is forbidden: ', 1)[-1]}") from None
+        raise refuse_invalid(address.resource.api_kind, address.resource.group, address.name, error) from None
+    except api_requests.TimedOut:
+        raise StatusError(504, "Timeout: request did not complete within the allotted timeout", "Timeout") from None
+    except api_requests.ForegroundUnsupported as error:
+        raise StatusError(400, f"{error} Delete it in the background instead.") from None
+    except Busy as error:
+        raise StatusError(429, str(error), retryAfterSeconds=1) from None
+    except ReadOnly as error:
+        raise StatusError(405, str(error)) from None
+    except Refused as error:
+        raise address.refuse(403, f" is forbidden: {error}") from None
