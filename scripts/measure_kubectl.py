@@ -16,6 +16,7 @@ from base64 import b64decode
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from functools import partial
+from itertools import count
 from pathlib import Path
 from statistics import median
 
@@ -27,8 +28,9 @@ from scripts.temporary import ROOT
 
 _NODES, _ROUNDS, _WATCHES, _MAX_GROWTH = (100, 1_000), 9, 10, 3
 _SETTLE_SECONDS = 0.5  # the watches answer after the step has
-_MAX_RATIOS = {"First kubectl command": 0.2}
+_MAX_RATIOS = {"First kubectl command": 0.2, "Patch after 500 patches": 0.85, "Read after 500 patches": 0.85}
 _PODS = "api/v1/namespaces/bench/pods"
+_DEPLOYMENTS = "apis/apps/v1/namespaces/default/deployments"
 
 
 def connect_client(server: Server, name: str) -> tuple[requests.Session, str]:
@@ -90,9 +92,28 @@ def _measure_first_command(server: Server) -> float:
     return _measure(server, run_kubectl)
 
 
+def _measure_long_history(server: Server) -> Iterator[tuple[str, float]]:
+    """Each patch of the Deployment makes a generation."""
+    server.run_command("demo", "patched", "--lab")
+    (http, root), numbers = connect_client(server, "patched"), count()
+    template = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "app", "image": "app"}]}}
+    spec = {"replicas": 0, "selector": {"matchLabels": {"app": "web"}}, "template": template}
+    http.post(f"{root}/{_DEPLOYMENTS}", json={"metadata": {"name": "web"}, "spec": spec}).raise_for_status()
+    url, headers = f"{root}/{_DEPLOYMENTS}/web", {"Content-Type": "application/merge-patch+json"}
+
+    def patch() -> None:
+        http.patch(url, json={"spec": {"minReadySeconds": next(numbers) % 2}}, headers=headers).raise_for_status()
+
+    for _ in range(500):
+        patch()
+    server.calibrate()
+    yield "Patch after 500 patches", _measure(server, patch)
+    yield "Read after 500 patches", _measure(server, lambda: http.get(url).raise_for_status())
+
+
 def _measure_checkout(checkout: Path) -> dict[str, float]:
     with run_server(checkout) as server:
-        return {"First kubectl command": _measure_first_command(server)}
+        return {"First kubectl command": _measure_first_command(server), **dict(_measure_long_history(server))}
 
 
 def _compare_checkouts(baseline: Path) -> int:
