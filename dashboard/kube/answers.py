@@ -37,8 +37,9 @@ class Form:
         return _reduce_to_metadata(self.mask(manifest)) if self.is_partial else self.mask(manifest)
 
     def format_written(self, answer: Manifest) -> Manifest:
-        """`answer` is a Status, or an object that is masked already."""
-        return _reduce_to_metadata(answer) if self.is_partial and answer["kind"] != "Status" else answer
+        """`answer` is a Status, a list that has its form, or an object that is masked."""
+        is_object = answer["kind"] != "Status" and not answer["kind"].endswith("List")
+        return _reduce_to_metadata(answer) if self.is_partial and is_object else answer
 
     def format_bookmark(self, metadata: Manifest) -> Manifest:
         """Return an object that has nothing but this metadata."""
@@ -90,7 +91,8 @@ class Form:
 def negotiate_form(request: HttpRequest, address: Address, *, is_masked: bool, is_watch: bool) -> Form:
     """Return the form that the Accept header prefers among those that this request can have. Raises 406 and 400."""
     is_read = request.method == "GET"
-    partial = f"{_PARTIAL}List" if is_read and not (address.name or is_watch) else _PARTIAL
+    is_list = request.method != "POST" and not (address.name or is_watch)
+    partial = f"{_PARTIAL}List" if is_list else _PARTIAL
     offered = [] if address.part == "scale" else [partial, "Table"] if is_read else [partial]
     kind = next(
         (kind for kind in _list_accepted(request.headers.get("accept") or "*/*") if kind in ("", *offered)), None

@@ -1,6 +1,8 @@
 """Answers a request that reads: one object, or a list in pages."""
 
 from base64 import urlsafe_b64decode, urlsafe_b64encode
+from contextlib import nullcontext
+from threading import BoundedSemaphore
 
 import msgspec
 
@@ -8,11 +10,14 @@ from dashboard.kube.answers import build_scale
 from dashboard.kube.call import Call
 from dashboard.kube.errors import StatusError
 from dashboard.kube.list_options import EXACT, check_list_options, check_reached, read_wanted_version
-from dashboard.kube.reading import Place, check_version, list_objects, refuse_expired
+from dashboard.kube.reading import Listing, Place, check_version, list_objects, refuse_expired
 from dashboard.kube.selection import Selection
 from dashboard.kube.versions import Version
 from scheduler import store
 from scheduler.engine.objects.base import Manifest
+
+_PAGE_OBJECTS = 500  # as kubectl and informers ask for
+_long_lists = BoundedSemaphore(2)  # each has all its objects in memory
 
 
 def answer_object(call: Call, selection: Selection) -> Manifest:
@@ -31,19 +36,24 @@ def answer_list(call: Call, selection: Selection) -> Manifest:
     check_list_options(call, is_watch=False)
     form, limit = call.choose_form(selection.address), call.read_number("limit")
     version, after = _choose_snapshot(call)
-    if version is None:
-        listing = list_objects(call.cluster_id, selection, limit)
-        version = Version(listing.seq)
-    elif version.is_whole:
-        check_version(call.cluster_id, version.seq, store.identity_of(call.cluster_id)[1])
-        with refuse_expired(call.cluster_id, version.seq):
-            listing = list_objects(call.cluster_id, selection, limit, after, seq=version.seq)
-    else:
-        raise StatusError(410, f"resource version {version} is amid the changes of one event, so it has no list")
+    with nullcontext() if 0 < limit <= _PAGE_OBJECTS else _long_lists:
+        listing = _read_snapshot(call, selection, version, after)
+    version = version or Version(listing.seq)
     metadata = {"resourceVersion": str(version)}
     if listing.last:
         metadata["continue"] = urlsafe_b64encode(msgspec.json.encode((str(version), listing.last))).decode()
     return form.format_list(listing.objects, metadata, listing.now_us)
+
+
+def _read_snapshot(call: Call, selection: Selection, version: Version | None, after: Place | None) -> Listing:
+    cluster_id, limit = call.cluster_id, call.read_number("limit")
+    if version is None:
+        return list_objects(cluster_id, selection, limit)
+    check_version(cluster_id, version.seq, store.identity_of(cluster_id)[1])
+    if not version.is_whole:
+        raise StatusError(410, f"resource version {version} is amid the changes of one event, so it has no list")
+    with refuse_expired(cluster_id, version.seq):
+        return list_objects(cluster_id, selection, limit, after, seq=version.seq)
 
 
 def _choose_snapshot(call: Call) -> tuple[Version | None, Place | None]:

@@ -88,7 +88,7 @@ def _route(call: Call, cluster_name: str, path: str) -> HttpResponseBase:
     form = call.choose_form(address)
     if request.method != "GET" or address.part in ("binding", "eviction"):
         answer, code = _write(call, address), 201 if request.method == "POST" else 200
-        return _respond(answer if answer["kind"].endswith("List") else form.format_written(answer), code)
+        return _respond(form.format_written(answer), code)
     selection = call.select(address)
     if not address.resource.is_stored and form.is_table:
         call.warnings.append(writing.describe_unstored(address.resource))

@@ -23,8 +23,7 @@ from scheduler.store.cache import LRUCache
 from tests.dashboard.roles import create_user, log_in
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.mirror.feed import Feed
-from tests.scheduler.mirror.test_recording import change_randomly
+from tests.scheduler.mirror.feed import Feed, change_randomly
 from tests.scheduler.test_rerun_properties import create_cluster, make_random_edit, read_head
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

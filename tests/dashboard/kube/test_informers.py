@@ -15,9 +15,12 @@ from scheduler.engine.objects import merge_patch
 from scheduler.models import Cluster
 from scheduler.services.clusters import cluster_reset
 from scheduler.services.reruns import edit_at
+from scheduler.services.retention import prune_history
 from scheduler.services.steps import take_step
-from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, build_deployment, build_pod
+from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod
 from tests.dashboard.kube.watches import Informer, get_version, run_watching, switch_controllers
+from tests.dashboard.roles import create_user
+from tests.scheduler.mirror.feed import Feed, change_randomly
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.usefixtures("prompt_watches")]
 SEEDS = int(os.environ.get("TEST_WATCHES") or (20 if os.environ.get("TEST_FULL") else 1))
@@ -152,3 +155,21 @@ def test_a_watchers_cache_equals_a_list(kube, monkeypatch, seed):
             informer.watch.close()
 
     run_watching(play)
+
+
+def test_a_mirror_is_followed_until_it_drops_the_history_that_a_client_needs():
+    feed, chance, pods = Feed(), random.Random(1), {}
+    kube = KubeClient(create_user("ada", "admin"), feed.cluster)
+
+    def play():
+        informer = Informer(kube, "api/v1/pods")
+        change_randomly(feed, chance, pods, 14)
+        informer.apply(informer.watch.read())
+        compare_with_list(informer)
+        token = kube.get("api/v1/pods?limit=1")["metadata"]["continue"]
+        change_randomly(feed, chance, pods, 5)
+        assert prune_history(feed.pk, feed.at * 10**6)
+        (event,) = informer.watch.read()
+        return event["object"]["code"], kube.send("GET", f"api/v1/pods?continue={token}").status_code
+
+    assert run_watching(play) == (410, 410)

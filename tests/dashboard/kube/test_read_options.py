@@ -6,7 +6,7 @@ import pytest
 
 from scheduler.services.clusters import cluster_reset
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, build_deployment, build_pod
-from tests.dashboard.kube.read_cases import CASES, PARTIAL, TABLE, build_config_map, describe_answer
+from tests.dashboard.kube.read_cases import CASES, PARTIAL, PARTIAL_LIST, TABLE, build_config_map, describe_answer
 from tests.dashboard.kube.watches import get_version, watch
 
 
@@ -58,3 +58,9 @@ def test_a_watch_and_its_bookmarks_have_the_accepted_form(kube, prompt_watches, 
     kube.create(CONFIG_MAPS, build_config_map("a"))
     (events,) = watch(kube, CONFIG_MAPS, "allowWatchBookmarks=true", accept=accept)
     assert [(event["type"], event["object"]["kind"]) for event in events] == [("ADDED", kind), ("BOOKMARK", kind)]
+
+
+def test_a_deleted_collection_is_answered_as_asked(kube):
+    kube.create(CONFIG_MAPS, build_config_map("a"))
+    response = kube.send("DELETE", CONFIG_MAPS, accept=PARTIAL_LIST)
+    assert describe_answer(response.status_code, response.json()) == "PartialObjectMetadataList a"

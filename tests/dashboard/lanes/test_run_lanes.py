@@ -17,8 +17,7 @@ from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node
-from tests.scheduler.mirror.feed import Feed
-from tests.scheduler.mirror.test_recording import change_randomly
+from tests.scheduler.mirror.feed import Feed, change_randomly
 from tests.scheduler.random_life import Life
 from tests.scheduler.run_stories import FRONT, begin_rollout, build_template, change, finish
 from tests.scheduler.test_lives import check_run

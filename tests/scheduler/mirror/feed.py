@@ -85,3 +85,24 @@ class Feed:
         store.forget()
         assert differences(self.pk) == []
         store.state_at(self.pk).validate()
+
+
+def change_randomly(feed, rng, pods, steps):
+    for _ in range(steps):
+        batch = []
+        for name in rng.choices("abcdefgh", k=3):
+            pod = pods.get(name)
+            if pod is None:
+                pod = a_pod(name)
+            elif pod["spec"].get("nodeName") or rng.random() < 0.3:
+                pod = {**pod, "metadata": {**pod["metadata"], "labels": {rng.choice("xy"): rng.choice("12")}}}
+            elif rng.random() < 0.5:
+                pod = failing(pod, NO_CPU.replace("3", rng.choice("34")))
+                pod["status"] |= rng.choice(({}, {"nominatedNodeName": "mid"}))
+            else:
+                pod = bound(pod, rng.choice(("big", "mid")), rng.choice(("Pending", "Running", "Succeeded")))
+            pods[name] = pod
+            batch.append(pod)
+        feed.put(*batch)
+        if rng.random() < 0.6:
+            feed.put(pods.pop(rng.choice(sorted(pods))), is_deleted=True)

@@ -19,7 +19,7 @@ from scheduler.services.log_faults import find_first_contradiction
 from scheduler.services.past import objects_at
 from scheduler.services.retention import prune_history
 from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.mirror.feed import NO_CPU, RESOURCES, Feed, bound, failing
+from tests.scheduler.mirror.feed import NO_CPU, RESOURCES, Feed, bound, change_randomly, failing
 from tests.sensitive import CANARY, build_pod
 
 pytestmark = pytest.mark.django_db
@@ -211,27 +211,6 @@ def test_in_a_branch_a_new_node_wakes_a_pod_that_really_failed(feed):
     services.objects_apply(branch.pk, [a_node("new", cpu="32")])
     services.cycle_step(branch.pk)
     assert Pod.objects.get(cluster=branch).node_name == "new"
-
-
-def change_randomly(feed, rng, pods, steps):
-    for _ in range(steps):
-        batch = []
-        for name in rng.choices("abcdefgh", k=3):
-            pod = pods.get(name)
-            if pod is None:
-                pod = a_pod(name)
-            elif pod["spec"].get("nodeName") or rng.random() < 0.3:
-                pod = {**pod, "metadata": {**pod["metadata"], "labels": {rng.choice("xy"): rng.choice("12")}}}
-            elif rng.random() < 0.5:
-                pod = failing(pod, NO_CPU.replace("3", rng.choice("34")))
-                pod["status"] |= rng.choice(({}, {"nominatedNodeName": "mid"}))
-            else:
-                pod = bound(pod, rng.choice(("big", "mid")), rng.choice(("Pending", "Running", "Succeeded")))
-            pods[name] = pod
-            batch.append(pod)
-        feed.put(*batch)
-        if rng.random() < 0.6:
-            feed.put(pods.pop(rng.choice(sorted(pods))), is_deleted=True)
 
 
 def describe(state):
