@@ -100,6 +100,9 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         if self.feed:
             self.feed.add_progress(message)
 
+    async def unlogged(self, message: dict[str, Any]) -> None:
+        """A client has written outside the log, which only its watches show."""
+
     async def close(self, code: int | None = None, reason: str | None = None) -> None:
         """Close the WebSocket unless it is closed already, and stop the consumer's other tasks from sending."""
         if self.closed:

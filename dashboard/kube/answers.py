@@ -9,6 +9,7 @@ from django.http import HttpRequest
 
 from dashboard.kube.columns import AGE, NONE, format_age, format_job_duration, list_columns
 from dashboard.kube.errors import StatusError
+from dashboard.kube.event_forms import convert_event
 from dashboard.kube.masking import mask_object
 from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import dig
@@ -29,7 +30,9 @@ class Form:
     is_partial: bool = False
 
     def mask(self, manifest: Manifest) -> Manifest:
-        return mask_object(manifest) if self.is_masked else manifest
+        """Return the object as its user may see it, and an Event in the API that was asked."""
+        masked = mask_object(manifest) if self.is_masked else manifest
+        return convert_event(masked, self.resource.api_version) if self.resource.kind == "Event" else masked
 
     def format_object(self, manifest: Manifest, now_us: int) -> Manifest:
         if self.is_table:

@@ -7,6 +7,7 @@ from typing import Any
 import msgspec
 
 from dashboard.kube.completion.conditions import find_condition
+from dashboard.kube.event_forms import convert_event
 from dashboard.kube.selection import dig, read_event_source
 from scheduler.engine.clock import parse_time
 from scheduler.engine.formatting import age
@@ -45,8 +46,11 @@ def _read_condition(name: str) -> Cell:
     return lambda manifest: find_condition(manifest, name).get("status", "")
 
 
-def _read_event_age(path: str) -> Cell:
-    return lambda event: format_age(event, path, time.time_ns() // 1_000)
+def _read_event_age(*paths: str) -> Cell:
+    def format_cell(event: Manifest) -> str:
+        return format_age(event, next((path for path in paths if dig(event, path)), ""), time.time_ns() // 1_000)
+
+    return format_cell
 
 
 def _format_selector(path: str, *, is_map: bool = False) -> Cell:
@@ -199,7 +203,16 @@ def _format_claim_state(claim: Manifest) -> str:
 
 
 def _name_involved_object(event: Manifest) -> str:
-    return f"{dig(event, 'involvedObject.kind', '').lower()}/{dig(event, 'involvedObject.name', '')}"
+    return f"{dig(event, 'involvedObject.kind', '').lower()}/{dig(event, 'involvedObject.name', '')}".removesuffix("/")
+
+
+def _format_event_source(event: Manifest) -> str:
+    instance = dig(event, "source.host", "") or dig(event, "reportingInstance", "")
+    return f"{read_event_source(event)}, {instance}" if instance else read_event_source(event)
+
+
+def _read_core_event(read_cell: Cell) -> Cell:
+    return lambda event: read_cell(convert_event(event, "v1"))
 
 
 _NAME = {"Name": _read("metadata.name")}
@@ -337,12 +350,15 @@ _COLUMNS: dict[str, dict[str, Cell]] = {
         "Node": _read("spec.nodeName", ""), "Attached": _read("status.attached", False), **_AGE,
     },
 }  # fmt: skip
-_EVENT_COLUMNS = {
-    "Last Seen": _read_event_age("lastTimestamp"), "Type": _read("type", ""), "Reason": _read("reason", ""),
-    "Object": _name_involved_object, "+Subobject": _read("involvedObject.fieldPath", ""),
-    "+Source": read_event_source, "Message": _read("message", ""),
-    "+First Seen": _read_event_age("firstTimestamp"), "+Count": _read("count", 1), "+Name": _read("metadata.name"),
+_FIRST_SEEN = "firstTimestamp", "eventTime"
+_CORE_EVENT_COLUMNS = {
+    "Last Seen": _read_event_age("series.lastObservedTime", "lastTimestamp", *_FIRST_SEEN),
+    "Type": _read("type", ""), "Reason": _read("reason", ""), "Object": _name_involved_object,
+    "+Subobject": _read("involvedObject.fieldPath", ""), "+Source": _format_event_source,
+    "Message": lambda event: dig(event, "message", "").strip(), "+First Seen": _read_event_age(*_FIRST_SEEN),
+    "+Count": lambda event: dig(event, "series.count", 0) or dig(event, "count", 1), "+Name": _read("metadata.name"),
 }  # fmt: skip
+_EVENT_COLUMNS = {heading: _read_core_event(read_cell) for heading, read_cell in _CORE_EVENT_COLUMNS.items()}
 
 
 def list_columns(kind: str) -> dict[str, Cell]:

@@ -9,6 +9,7 @@ from dashboard.kube.bodies import check_request_body
 from dashboard.kube.call import Call
 from dashboard.kube.committing import build_requester, complete_stored, complete_written, start_clock, translate_errors
 from dashboard.kube.errors import StatusError, build_status
+from dashboard.kube.events.writing import delete_event
 from dashboard.kube.listing import answer_list
 from dashboard.kube.preconditions import check_preconditions
 from dashboard.kube.reading import find_implied, get_place, list_objects
@@ -46,7 +47,7 @@ def delete_collection(call: Call, address: Address, body: Any) -> Manifest:
         try:
             _delete_object(call, replace(address, name=get_place(manifest)[1]), options)
         except StatusError as error:
-            if error.code != 404:  # it went with another, or is an Event, which the log keeps
+            if error.code != 404:  # it went with another
                 raise
     return listed
 
@@ -68,6 +69,8 @@ def evict(call: Call, address: Address, eviction: Any) -> Manifest:
 def _delete_object(call: Call, address: Address, options: DeleteOptions) -> Manifest:
     resource = address.resource
     success = partial(build_status, 200, name=address.name, group=resource.group, kind=resource.plural)
+    if resource.kind == "Event":
+        return success(uid=delete_event(call, address, options)["metadata"]["uid"])
     if find_implied(call.cluster_id, address):
         if resource.kind != "Service":
             raise address.refuse(403, f" is forbidden: this {resource.kind.lower()} may not be deleted")

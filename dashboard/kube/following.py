@@ -40,7 +40,7 @@ _UNCOMPARED = {"metadata": dict.fromkeys(("resourceVersion", "creationTimestamp"
 _Objects = dict[Place, Manifest]
 
 
-class _Change(NamedTuple):
+class Change(NamedTuple):
     version: Version
     type: str
     manifest: Manifest
@@ -49,7 +49,7 @@ class _Change(NamedTuple):
 class Batch(NamedTuple):
     """Changes in the order of their versions, and the virtual time that their ages follow."""
 
-    changes: list[_Change]
+    changes: list[Change]
     now_us: int = 0
 
 
@@ -174,7 +174,7 @@ class Follower:
             objects, now_us = self._recall(places), Moment(self._cluster_id, seq).now_us
         else:
             objects, now_us = self._read_objects(seq, places)
-        return Batch([_Change(read_version(manifest), "ADDED", manifest) for manifest in objects.values()], now_us)
+        return Batch([Change(read_version(manifest), "ADDED", manifest) for manifest in objects.values()], now_us)
 
     def _read_before(self, seq: int, places: Collection[Place], after: _Objects) -> _Objects:
         """Return the objects that were selected. One that still is may be left as it was stored, to spare a state."""
@@ -197,11 +197,11 @@ class Follower:
         for place, manifest in before.items():
             if not _is_same(manifest, after.get(place)):
                 version = Version(seqs[place], Stage.DELETED, read_version(manifest).position)
-                changes.append(_Change(version, "DELETED", manifest))
+                changes.append(Change(version, "DELETED", manifest))
         for place, manifest in after.items():
             if (version := read_version(manifest)).seq > part.after:
                 changes.append(
-                    _Change(version, "MODIFIED" if _is_same(manifest, before.get(place)) else "ADDED", manifest)
+                    Change(version, "MODIFIED" if _is_same(manifest, before.get(place)) else "ADDED", manifest)
                 )
         changes = sorted((change for change in changes if change.version.stage in stages), key=itemgetter(0))
         if self._has_derived:
@@ -226,7 +226,7 @@ class Follower:
     def _recall(self, places: Iterable[Place]) -> _Objects:
         return {place: _decompress(self._known[place]) for place in places if place in self._known}
 
-    def _remember(self, changes: list[_Change]) -> None:
+    def _remember(self, changes: list[Change]) -> None:
         for change in changes:
             if change.type == "DELETED":
                 del self._known[get_place(change.manifest)]
@@ -236,17 +236,17 @@ class Follower:
 
 def _list_derived(
     part: EventRange, stage: Stage, before: _Objects, after: _Objects, repeated: Collection[Place]
-) -> list[_Change]:
+) -> list[Change]:
     """Each version names the slice and a position in it, so a watch that resumes there finds the same changes."""
     changes = []
     for position, place in enumerate([*sorted(before.keys() - after.keys()), *after]):
         version = Version.from_slice(part, stage, position)
         if place not in after:
-            changes.append(_Change(version, "DELETED", before[place]))
+            changes.append(Change(version, "DELETED", before[place]))
         elif place not in before:
-            changes.append(_Change(version, "ADDED", after[place]))
+            changes.append(Change(version, "ADDED", after[place]))
         elif place in repeated or merge_patch(before[place], _UNCOMPARED) != merge_patch(after[place], _UNCOMPARED):
-            changes.append(_Change(version, "MODIFIED", after[place]))
+            changes.append(Change(version, "MODIFIED", after[place]))
     return changes
 
 

@@ -2,6 +2,7 @@
 
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from contextlib import nullcontext
+from dataclasses import replace
 from threading import BoundedSemaphore
 
 import msgspec
@@ -9,6 +10,7 @@ import msgspec
 from dashboard.kube.answers import build_scale
 from dashboard.kube.call import Call
 from dashboard.kube.errors import StatusError
+from dashboard.kube.events.written import count_writes
 from dashboard.kube.list_options import EXACT, check_list_options, check_reached, read_wanted_version
 from dashboard.kube.reading import Listing, Place, check_version, list_objects, refuse_expired
 from dashboard.kube.selection import Selection
@@ -38,7 +40,7 @@ def answer_list(call: Call, selection: Selection) -> Manifest:
     version, after = _choose_snapshot(call)
     with nullcontext() if 0 < limit <= _PAGE_OBJECTS else _long_lists:
         listing = _read_snapshot(call, selection, version, after)
-    version = version or Version(listing.seq)
+    version = version or Version(listing.seq, position=listing.position)
     metadata = {"resourceVersion": str(version)}
     if listing.last:
         metadata["continue"] = urlsafe_b64encode(msgspec.json.encode((str(version), listing.last))).decode()
@@ -52,6 +54,8 @@ def _read_snapshot(call: Call, selection: Selection, version: Version | None, af
     check_version(cluster_id, version.seq, store.identity_of(cluster_id)[1])
     if not version.is_whole:
         raise StatusError(410, f"resource version {version} is amid the changes of one event, so it has no list")
+    if selection.has_writes:
+        selection = replace(selection, last_write=count_writes(call.cluster_id, version))
     with refuse_expired(cluster_id, version.seq):
         return list_objects(cluster_id, selection, limit, after, seq=version.seq)
 

@@ -10,7 +10,8 @@ from django.db.models import Q, QuerySet, Value
 from dashboard.kube.completion import complete_objects
 from dashboard.kube.completion.pods import list_pod_labels
 from dashboard.kube.errors import StatusError
-from dashboard.kube.events import list_simulated_events, shift_times
+from dashboard.kube.events import shift_times
+from dashboard.kube.events.written import add_unstored_events, build_write_version, find_last_write
 from dashboard.kube.moment import Moment
 from dashboard.kube.past import Entry, load_entries, select_past_places
 from dashboard.kube.resources import Address, Resource
@@ -44,6 +45,7 @@ class Listing(NamedTuple):
     seq: int
     now_us: int
     last: Place | None = None
+    position: int = 0  # that of its version
 
 
 def get_place(manifest: Manifest) -> Place:
@@ -77,7 +79,7 @@ def list_objects(
     With `names`, return only those that have one of them. The selectors apply after the `limit`, so a page can be
     short or empty although more follow.
     """
-    is_merged = selection.is_completed and selection.kind in (*_IMPLIED, "Event")
+    is_merged = selection.has_writes or (selection.is_completed and selection.kind in _IMPLIED)
     page = (0, None) if is_merged else (limit, after)  # paged once the others have been added
     read_seq, rows = _read_present(cluster_id, _select_page(_select_rows(cluster_id, selection), *page), _ENTRY, seq)
     with Moment(cluster_id, seq or read_seq) as moment:
@@ -86,11 +88,25 @@ def list_objects(
             places = list(_select_page(select_past_places(selection, moment), *page).values_list("namespace", "name"))
             loaded = load_entries(moment, selection.kind, places)
             entries = [loaded[selection.kind, *place] for place in places]
+        if selection.has_writes:
+            return _list_events(selection, moment, entries, limit, after, names)
         if is_merged:
-            entries = _merge_entries(entries, list(_list_unstored(selection, moment)), after)
+            implied = [(manifest, 1) for manifest in _list_implied(cluster_id, selection.address.resource)]
+            entries = _merge_entries(entries, implied, after)
         last = get_place(entries[limit - 1][0]) if limit and len(entries) > limit else None
         entries = [entry for entry in entries[: limit or None] if _may_match(selection, entry[0], names)]
         return Listing(present_entries(selection, entries, moment), moment.seq, moment.now_us, last)
+
+
+def _list_events(
+    selection: Selection, moment: Moment, stored: list[Entry], limit: int, after: Place | None, names: Collection[str]
+) -> Listing:
+    number = find_last_write(moment.cluster_id, moment.seq) if selection.last_write is None else selection.last_write
+    events = add_unstored_events(present_entries(selection, stored, moment), selection, moment, number)
+    places = sorted(place for place in events if (after is None or place > after) and (not names or place[1] in names))
+    last = places[limit - 1] if limit and len(places) > limit else None
+    page = [events[place] for place in places[: limit or None]]
+    return Listing(page, moment.seq, moment.now_us, last, build_write_version(moment.seq, number).position)
 
 
 def list_places(cluster_id: int, selection: Selection, seq: int) -> set[Place]:
@@ -160,14 +176,6 @@ def _build_after_filter(rows: QuerySet[Any], after: Place) -> Q:
     if rows.model is Node:
         return Q(name__gt=after[1])
     return Q(namespace__gte=after[0]) & (Q(namespace__gt=after[0]) | Q(name__gt=after[1]))
-
-
-def _list_unstored(selection: Selection, moment: Moment) -> Iterator[Entry]:
-    if selection.kind == "Event":
-        for event in list_simulated_events(selection, moment):
-            yield event, int(event["metadata"]["resourceVersion"])
-    for manifest in _list_implied(moment.cluster_id, selection.address.resource):
-        yield manifest, 1
 
 
 def _merge_entries(stored: list[Entry], unstored: list[Entry], after: Place | None) -> list[Entry]:

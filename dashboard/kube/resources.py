@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from functools import cache
 
 from dashboard.kube.errors import StatusError, refuse_path
+from dashboard.kube.event_forms import NEWER_VERSION
 from scheduler.engine.admission.requests import guess_plural
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.kinds import TABLE
@@ -53,7 +54,8 @@ class Resource:
     def parts(self) -> list[str]:
         """Its subresources."""
         pod_parts = ["binding", "eviction", "resize"] * (self.kind == "Pod")
-        return [*pod_parts, *["scale"] * get_kind(self.kind).scales, *["status"] * self.is_stored]
+        has_status = self.is_stored and self.kind != "Event"
+        return [*pod_parts, *["scale"] * get_kind(self.kind).scales, *["status"] * has_status]
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,6 +108,7 @@ def _list_known_resources() -> list[Resource]:
         for version in (kind.versions[:1] if is_built_in(kind.api_version) else kind.versions)
     ]
     resources.append(Resource("HorizontalPodAutoscaler", "autoscaling/v1", "horizontalpodautoscalers", True))
+    resources.append(Resource("Event", NEWER_VERSION, "events", True))
     for name, api_version in UNSTORED_KINDS.items():
         if "beta" not in api_version:
             plural = "endpoints" if name == "Endpoints" else guess_plural(api_version, name)

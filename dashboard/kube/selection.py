@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from dashboard.kube.errors import StatusError
+from dashboard.kube.event_forms import convert_field
 from dashboard.kube.resources import Address
 from scheduler.engine import labels
 from scheduler.engine.errors import Invalid
@@ -52,10 +53,16 @@ class Selection:
     selector: labels.Selector
     terms: tuple[_Term, ...]
     is_completed: bool = True
+    last_write: int | None = None  # the number of the last write of an Event that counts, if not the latest
 
     @property
     def kind(self) -> str:
         return self.address.resource.kind
+
+    @property
+    def has_writes(self) -> bool:
+        """Whether it is also about objects that clients write outside the log."""
+        return self.kind == "Event" and self.is_completed
 
     @property
     def is_decided_early(self) -> bool:
@@ -93,9 +100,10 @@ def parse_selection(address: Address, query: Mapping[str, str]) -> Selection:
         match = _TERM.fullmatch(text)
         if match is None:
             raise StatusError(400, f"invalid selector: '{field_text}'; can't understand '{text}'")
-        if match[1] not in (*_NAMES, *_FIELDS.get(address.resource.kind, ())):
+        field = convert_field(match[1], address.resource.api_version)
+        if field not in (*_NAMES, *_FIELDS.get(address.resource.kind, ())):
             raise StatusError(400, f"field label not supported: {match[1]}")
-        terms.append(_Term(match[1], match[2] != "!=", _ESCAPE.sub(r"\1", match[3])))
+        terms.append(_Term(field, match[2] != "!=", _ESCAPE.sub(r"\1", match[3])))
     return Selection(address, selector, tuple(terms))
 
 

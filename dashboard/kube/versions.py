@@ -69,7 +69,8 @@ class Version(NamedTuple):
     @property
     def is_whole(self) -> bool:
         """Whether it stands for the whole of its event, as that of a list or of an object's own event does."""
-        return self in (Version(self.seq), Version(self.seq, Stage.CHANGED, self.seq))
+        is_complete = self.stage == Stage.COMPLETE and self.position % 2 == 0  # see `events.written`
+        return is_complete or self == Version(self.seq, Stage.CHANGED, self.seq)
 
     @property
     def is_derived(self) -> bool:

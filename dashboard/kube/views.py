@@ -24,6 +24,7 @@ from dashboard.kube.discovery import (
     find_document,
 )
 from dashboard.kube.errors import StatusError, refuse_path
+from dashboard.kube.events import writing as event_writing
 from dashboard.kube.listing import answer_list, answer_object
 from dashboard.kube.patches import apply_patch, check_patch_type
 from dashboard.kube.resources import Address, parse_address
@@ -117,17 +118,18 @@ def _serve_document(call: Call, path: str) -> HttpResponse | None:
 def _write(call: Call, address: Address) -> Manifest:
     request, body = call.request, _read_write(call)
     is_placed = bool(address.namespace) == address.resource.is_namespaced
+    writer = event_writing if address.resource.kind == "Event" else writing
     match request.method, bool(address.name), address.part:
         case "POST", False, _ if is_placed:
-            return writing.create(call, address, body)
+            return writer.create(call, address, body)
         case "POST", True, "eviction":
             return deleting.evict(call, address, body)
         case "POST", True, "binding":
             return writing.bind(call, address, body)
         case "PUT", True, "" | "resize" | "scale" | "status":
-            return writing.update(call, address, "update", lambda seen: body)
+            return writer.update(call, address, "update", lambda seen: body)
         case "PATCH", True, "" | "resize" | "scale" | "status":
-            return writing.update(call, address, "patch", partial(apply_patch, request.content_type or "", patch=body))
+            return writer.update(call, address, "patch", partial(apply_patch, request.content_type or "", patch=body))
         case "DELETE", True, "":
             return deleting.delete(call, address, body)
         case "DELETE", False, _ if is_placed:

@@ -32,7 +32,7 @@ from scheduler.services import api_requests
 from scheduler.services.api_requests import Written
 from scheduler.services.commit import check_writable
 
-_SERVER_FIELDS = (
+SERVER_FIELDS = (
     "uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds",
     "managedFields", "selfLink",
 )  # fmt: skip
@@ -51,12 +51,10 @@ def create(call: Call, address: Address, body: Any) -> Manifest:
     call.require_verb("create", address)
     if resource.kind == "CustomResourceDefinition":
         raise StatusError(403, "Podium cannot add kinds. `kubectl api-resources` lists those that it has.")
-    manifest = _check_body(call, address, body)
-    if dig(manifest, "metadata.resourceVersion", "").strip("0"):
-        raise StatusError(400, "resourceVersion should not be set on objects to be created")
+    manifest = check_new_body(call, address, body)
     check_object_size(manifest)
     address = replace(address, name=dig(manifest, "metadata.name", ""))
-    identity = dict.fromkeys(_SERVER_FIELDS) | {"namespace": address.namespace or None}
+    identity = dict.fromkeys(SERVER_FIELDS) | {"namespace": address.namespace or None}
     manifest = merge_patch(
         manifest, {"metadata": identity} | ({} if resource.kind in _KEEP_STATUS else {"status": None})
     )
@@ -86,9 +84,9 @@ def update(call: Call, address: Address, verb: str, edit: Callable[[Manifest], A
             wanted = _edit_scale(call, address, seen, edit)
             check_identity(address, current["metadata"], wanted["metadata"], state.seq)
         else:
-            wanted = _check_body(call, address, edit(seen), seen)
+            wanted = check_body(call, address, edit(seen), seen)
             check_update(address, verb, current["metadata"], wanted["metadata"], state.seq)
-        wanted = _keep_other_parts(address.part, current, _unmask(wanted, current, seen))
+        wanted = _keep_other_parts(address.part, current, unmask(wanted, current, seen))
         known = set(map(str, find_strict_errors(kind, current)))  # an import may have stored what a server would not
         if errors := [error for error in find_strict_errors(kind, wanted) if str(error) not in known]:
             raise InvalidObject(errors)
@@ -139,7 +137,14 @@ def _read_target(binding: Manifest) -> str:
     return str(node)
 
 
-def _check_body(call: Call, address: Address, body: Any, seen: Manifest | None = None) -> Manifest:
+def check_new_body(call: Call, address: Address, body: Any) -> Manifest:
+    manifest = check_body(call, address, body)
+    if dig(manifest, "metadata.resourceVersion", "").strip("0"):
+        raise StatusError(400, "resourceVersion should not be set on objects to be created")
+    return manifest
+
+
+def check_body(call: Call, address: Address, body: Any, seen: Manifest | None = None) -> Manifest:
     """Return the body without nulls if it is an object of the address. Fields that are in `seen` count as known."""
     resource = address.resource
     manifest = check_request_body(call, resource.api_version, resource.api_kind, body, address.namespace, seen)
@@ -155,12 +160,12 @@ def _check_body(call: Call, address: Address, body: Any, seen: Manifest | None =
 
 def _edit_scale(call: Call, address: Address, seen: Manifest, edit: Callable[[Manifest], Any]) -> Manifest:
     scales = replace(address, resource=Resource("Scale", "autoscaling/v1", "scale", is_namespaced=True))
-    scale = _check_body(call, scales, edit(build_scale(seen)))
+    scale = check_body(call, scales, edit(build_scale(seen)))
     preconditions = {name: scale["metadata"].get(name) for name in ("uid", "resourceVersion")}
     return merge_patch(seen, {"metadata": preconditions, "spec": {"replicas": dig(scale, "spec.replicas", 0)}})
 
 
-def _unmask(wanted: Manifest, current: Manifest, seen: Manifest) -> Manifest:
+def unmask(wanted: Manifest, current: Manifest, seen: Manifest) -> Manifest:
     """A masked value keeps the stored one where it stood, and is refused anywhere else."""
     restored = restore_values(wanted, current, seen)
     if count_masks(restored) > count_masks(current):
@@ -170,7 +175,7 @@ def _unmask(wanted: Manifest, current: Manifest, seen: Manifest) -> Manifest:
 
 def _keep_other_parts(part: str, current: Manifest, wanted: Manifest) -> Manifest:
     """Only the subresource `status` changes a status, and it changes no spec."""
-    owned = {name: current["metadata"].get(name) for name in (*_SERVER_FIELDS, "namespace")}
+    owned = {name: current["metadata"].get(name) for name in (*SERVER_FIELDS, "namespace")}
     kept = "spec" if part == "status" else "status"
     others = {name: value for name, value in wanted.items() if name != kept}
     return merge_patch(others, {"metadata": owned}) | ({kept: current[kept]} if kept in current else {})

@@ -69,6 +69,8 @@ def _add_creation_times(kind: str, manifests: list[Manifest], moment: Moment) ->
 def _choose_version(resource: Resource, manifest: Manifest) -> str:
     """The versions of optional kinds differ in their fields, and are not converted, so those keep their own."""
     kind = get_kind(resource.kind)
+    if kind.name == "Event":  # it is converted as it leaves
+        return kind.api_version
     if kind.is_stored and not kind.is_optional:
         return resource.api_version
     return str(manifest.get("apiVersion") or resource.api_version)

@@ -10,6 +10,7 @@ from scheduler.services.tokens import create_api_token
 PODS = "api/v1/namespaces/default/pods"
 CONFIG_MAPS = "api/v1/namespaces/default/configmaps"
 DEPLOYMENTS = "apis/apps/v1/namespaces/default/deployments"
+EVENTS, NEWER_EVENTS = "api/v1/namespaces/default/events", "apis/events.k8s.io/v1/namespaces/default/events"
 TABLE = {"accept": "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"}
 
 
@@ -51,6 +52,23 @@ def build_pod(name, cpu="100m", labels=None, **spec):
     container = {"name": "app", "image": "app:1", "resources": {"requests": {"cpu": cpu}}}
     metadata = {"name": name, "labels": labels or {}}
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": [container], **spec}}
+
+
+def build_event(name, **metadata):
+    """Return an Event of the newer API, as a scheduler writes it."""
+    return {
+        "apiVersion": "events.k8s.io/v1",
+        "kind": "Event",
+        "metadata": {"name": name, **metadata},
+        "eventTime": "2026-01-01T00:00:00.120000Z",
+        "type": "Warning",
+        "reason": "FailedScheduling",
+        "action": "Scheduling",
+        "note": "no node is cold enough",
+        "reportingController": "other",
+        "reportingInstance": "other-1",
+        "regarding": {"apiVersion": "v1", "kind": "Pod", "namespace": "default", "name": "report"},
+    }
 
 
 def build_deployment(name, replicas=2, **container):

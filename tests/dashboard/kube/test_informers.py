@@ -7,6 +7,7 @@ from contextlib import suppress
 import pytest
 
 from dashboard.kube import following
+from dashboard.kube.event_forms import convert_event
 from dashboard.kube.events import TIMES
 from dashboard.kube.versions import is_current_version
 from scheduler import services
@@ -17,7 +18,17 @@ from scheduler.services.clusters import cluster_reset
 from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
 from scheduler.services.steps import take_step
-from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod
+from tests.dashboard.kube.client import (
+    CONFIG_MAPS,
+    DEPLOYMENTS,
+    EVENTS,
+    NEWER_EVENTS,
+    PODS,
+    KubeClient,
+    build_deployment,
+    build_event,
+    build_pod,
+)
 from tests.dashboard.kube.watches import Informer, get_version, run_watching, switch_controllers
 from tests.dashboard.roles import create_user
 from tests.scheduler.mirror.feed import Feed, change_randomly
@@ -27,7 +38,7 @@ SEEDS = int(os.environ.get("TEST_WATCHES") or (20 if os.environ.get("TEST_FULL")
 SETS, JOBS = "apis/apps/v1/namespaces/default/statefulsets", "apis/batch/v1/namespaces/default/jobs"
 BUDGETS, QUOTAS = "apis/policy/v1/namespaces/default/poddisruptionbudgets", "api/v1/namespaces/default/resourcequotas"
 NAMESPACES = "api/v1/namespaces"
-ALWAYS = [("api/v1/pods", ""), (DEPLOYMENTS, ""), (BUDGETS, "")]
+ALWAYS = [("api/v1/pods", ""), (DEPLOYMENTS, ""), (BUDGETS, ""), ("api/v1/events", "")]
 SOMETIMES = [
     (PODS, "labelSelector=app=web"),
     (PODS, "fieldSelector=status.phase=Running"),
@@ -37,7 +48,8 @@ SOMETIMES = [
     ("apis/apps/v1/replicasets", ""),
     ("apis/apps/v1/replicasets", "fieldSelector=status.replicas!=0"),
     ("api/v1/nodes", "fieldSelector=spec.unschedulable=false"),
-    ("api/v1/events", ""),
+    (NEWER_EVENTS, ""),
+    (EVENTS, "labelSelector=app=web"),
     ("api/v1/events", "fieldSelector=involvedObject.name=db-0"),
     *((path, "") for path in (SETS, JOBS, QUOTAS, NAMESPACES)),
 ]
@@ -53,7 +65,7 @@ class Player:
 
     def play(self):
         actions = {self.create: 6, self.change: 4, self.delete: 3, self.step: 4, self.kube.run: 3, self.switch: 1}
-        actions |= {self.undo: 2, self.edit_past: 1}
+        actions |= {self.undo: 2, self.edit_past: 1, self.write_events: 4}
         self.chance.choices(list(actions), list(actions.values()))[0]()
         self.seqs.append(self.read_seq())
 
@@ -99,6 +111,17 @@ class Player:
         paths = self.chance.choice([(PODS,), (DEPLOYMENTS, SETS, JOBS, BUDGETS, QUOTAS, CONFIG_MAPS)])
         assert self.kube.send("DELETE", self.choose(*paths)).status_code in (200, 404)
 
+    def write_events(self):
+        for _ in range(self.chance.randrange(1, 4)):
+            labels = {"labels": {"app": self.chance.choice(["web", "db"])}}
+            if (draw := self.chance.random()) < 0.5:
+                response = self.kube.send("POST", NEWER_EVENTS, build_event(self.chance.choice("abcd"), **labels))
+            elif draw < 0.8:
+                response = self.kube.patch(self.choose(EVENTS), {"metadata": labels})
+            else:
+                response = self.kube.send("DELETE", self.choose(EVENTS))
+            assert response.status_code in (200, 201, 404, 409), response.content
+
     def step(self):
         for _ in range(self.chance.randrange(1, 5)):
             take_step(self.cluster_id)
@@ -125,6 +148,7 @@ def compare_with_list(informer):
         cached, ignored = informer.objects[place], {"metadata": {"resourceVersion": None}}
         if manifest["kind"] == "Event":  # its times follow the wall clock
             ignored = {"metadata": dict.fromkeys(("resourceVersion", "creationTimestamp")), **dict.fromkeys(TIMES)}
+            cached, manifest = (convert_event(event, "v1") for event in (cached, manifest))
         else:  # the list's own version, or that of a later derived change
             assert is_current_version(get_version(cached), get_version(manifest), 2**31), context
         assert merge_patch(cached, ignored) == merge_patch(manifest, ignored), context

@@ -36,14 +36,6 @@ def test_the_schedulers_message_is_a_condition_and_an_event_of_the_wall_clock(ku
     assert abs(parse_time(event["lastTimestamp"]) / 1e6 - time.time()) < 600
 
 
-def test_a_new_pod_of_the_same_name_does_not_get_the_old_ones_events(kube):
-    uid = kube.create(PODS, build_pod("web", cpu="999"))["metadata"]["uid"]
-    kube.run()
-    kube.send("DELETE", f"{PODS}/web")
-    kube.create(PODS, build_pod("web"))
-    assert kube.get(f"api/v1/events?fieldSelector=involvedObject.uid={uid}")["items"] == []
-
-
 def test_a_generation_is_observed_only_once_its_controller_has_run(kube):
     def read_generations():
         deployment = kube.get(f"{DEPLOYMENTS}/web")
@@ -107,7 +99,7 @@ def test_the_python_client_reads_every_kind_of_a_demo(db, demo):
         listed = kube.get(path)
         assert len(kube.print_table(path)) == len(listed["items"])
         model = f"{resource.api_version.rpartition('/')[2].title()}{resource.api_kind}List"
-        model = "CoreV1EventList" if resource.kind == "Event" else model
+        model = f"{'Events' if resource.group else 'Core'}V1EventList" if resource.kind == "Event" else model
         if resource.group != "apps.kruise.io" and hasattr(models, model):
             decoded += len(decoder.deserialize(json.dumps(listed), model, "application/json").items)
     assert decoded > 8

@@ -1,0 +1,72 @@
+"""Follows Events, whose changes are those of the log with the clients' writes in between."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from dashboard.kube.events.written import build_write_version, choose_event, count_writes, load_writes
+from dashboard.kube.following import Batch, Change, Follower
+from dashboard.kube.reading import get_place, list_objects
+from dashboard.kube.selection import Selection
+from dashboard.kube.versions import Version, read_version
+from scheduler.engine.objects.base import Manifest
+from scheduler.services import unlogged
+
+_BATCH_WRITES = 200
+
+
+class EventFollower(Follower):
+    """Its selection has the writes that the client has, so no slice of the log may go past the next one."""
+
+    def list_initial(self) -> Iterator[Batch]:
+        self._count_received()
+        yield from super().list_initial()
+
+    def follow(self, head: int) -> Iterator[Batch]:
+        while True:
+            writes = unlogged.select_writes(self._cluster_id, "Event")
+            later = writes.filter(number__gt=self._count_received(), seq__lte=head).values_list("seq", "number")
+            pending = list(later[:_BATCH_WRITES])
+            yield from super().follow(pending[0][0] if pending else head)
+            if not pending:
+                return
+            yield self._read_writes(*max(place for place in pending if place[0] == pending[0][0]))
+
+    def _count_received(self) -> int:
+        if (number := self._selection.last_write) is None:
+            number = count_writes(self._cluster_id, self.version)
+            self._selection: Selection = replace(self._selection, last_write=number)
+        return number
+
+    def _read_writes(self, seq: int, last: int) -> Batch:
+        """Return what the writes up to number `last` did, which were all made at event `seq`."""
+        received, selection = self._count_received(), self._selection
+        listing = list_objects(self._cluster_id, replace(selection, last_write=0), seq=seq)
+        logged = {get_place(event): event for event in listing.objects}
+        writes = {write.number: write for write in load_writes(self._cluster_id, selection, received, last)}
+        latest = {(write.namespace, write.name): write for write in writes.values() if write.number <= received}
+        changes = []
+        for number in range(received + 1, last + 1):
+            write, old = writes.get(number), writes.get(number - unlogged.IN_EFFECT)
+            if write:
+                latest[write.namespace, write.name] = write
+            if old and latest[place := (old.namespace, old.name)] is old:
+                del latest[place]
+                changes += self._replace_known(Version(seq, position=2 * number - 1), place, logged.get(place))
+            if write:
+                place = write.namespace, write.name
+                event = choose_event(selection, logged.get(place), write)
+                changes += self._replace_known(build_write_version(seq, number), place, event)
+        batch = Batch([change for change in changes if change.version > self.version], listing.now_us)
+        self.version, self._selection = build_write_version(seq, last), replace(selection, last_write=last)
+        return batch
+
+    def _replace_known(self, version: Version, place: tuple[str, str], event: Manifest | None) -> list[Change]:
+        known = self._recall([place]).get(place)
+        if event is None:
+            changes = [Change(version, "DELETED", known)] if known else []
+        elif known and version.position % 2 and read_version(known) == read_version(event):  # the write was outdated
+            changes = []
+        else:
+            changes = [Change(version, "MODIFIED" if known else "ADDED", event)]
+        self._remember(changes)
+        return changes
