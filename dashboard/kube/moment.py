@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 from contextlib import ExitStack
-from functools import cached_property
+from functools import cached_property, partial
 
 from django.db.models import Q, QuerySet
 
@@ -24,6 +24,7 @@ class Moment(ExitStack):
     def __init__(self, cluster_id: int, seq: int, state: Simulation | None = None) -> None:
         super().__init__()
         self.cluster_id, self.seq, self._given_state = cluster_id, seq, state
+        self._messages: dict[str, str] = {}
 
     @cached_property
     def state(self) -> Simulation:
@@ -66,6 +67,21 @@ class Moment(ExitStack):
     def reset_seq(self) -> int:
         """The latest Undo. It is 1 without one."""
         return next(iter(self.resets), 1)
+
+    def find_last_message(self, pod: str) -> str:
+        """Return why the latest attempt to schedule the pod `namespace/name` failed, or ""."""
+        return self._messages[pod] if pod in self._messages else self.state.last_message(pod)
+
+    def load_last_messages(self, pods: Collection[ObjectKey]) -> None:
+        """Read them from the log if it has them all, because an earlier state of a large cluster is costly."""
+        if not pods or store.pruned_seq(self.cluster_id):
+            return
+        find_newest = partial(store.find_newest_per_object, self.cluster_id, last=self.seq)
+        attempts = {row.object_key: row for row in find_newest("CycleFinished", ["/".join(key) for key in pods])}
+        self._messages |= {"/".join(key[1:]): "" for key in pods}
+        for creation in find_newest("ObjectAdded", list(attempts)):
+            if (attempt := attempts[creation.object_key]).seq > creation.seq:
+                self._messages[attempt.payload["pod"]] = attempt.payload["decision"].get("message", "")
 
     def find_creations(self, keys: Collection[ObjectKey]) -> dict[ObjectKey, tuple[int, int]]:
         """Return the event that last created each object, and its time. An earlier object may have had its name."""

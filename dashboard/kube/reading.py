@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from copy import deepcopy
 from typing import Any, NamedTuple
 
-from django.db.models import Q, QuerySet, Value
+from django.db.models import QuerySet
 
 from dashboard.kube.completion import complete_objects
 from dashboard.kube.completion.pods import list_pod_labels
@@ -13,22 +13,19 @@ from dashboard.kube.errors import StatusError
 from dashboard.kube.events import shift_times
 from dashboard.kube.events.written import add_unstored_events, build_write_version, find_last_write
 from dashboard.kube.moment import Moment
-from dashboard.kube.past import Entry, load_entries, select_past_places
 from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import Selection, dig
+from dashboard.kube.stored import Entry, list_past_entries, list_past_places, load_entries, narrow_rows, select_kind
+from dashboard.kube.stored import Place as Place
 from dashboard.kube.versions import Version, find_versions
 from scheduler import store
 from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL, SYSTEM_PRIORITIES, assign_identity
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
-from scheduler.models import Cluster, KubeObject, Node
+from scheduler.models import Cluster
 from scheduler.services.api_requests import SYSTEM_NAMESPACES
-from scheduler.services.projection.tables import table_of
 
-Place = tuple[str, str]
-"""An object's namespace and name, by which lists are ordered."""
-_ENTRY = "manifest", "changed_seq"
 _API_SERVICE = {"clusterIP": "10.96.0.1", "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
 _IMPLIED: dict[str, list[Manifest]] = {
     "Namespace": [{"metadata": {"name": name, "labels": {NAMESPACE_NAME_LABEL: name}}} for name in SYSTEM_NAMESPACES],
@@ -80,14 +77,11 @@ def list_objects(
     short or empty although more follow.
     """
     is_merged = selection.has_writes or (selection.is_completed and selection.kind in _IMPLIED)
-    page = (0, None) if is_merged else (limit, after)  # paged once the others have been added
-    read_seq, rows = _read_present(cluster_id, _select_page(_select_rows(cluster_id, selection), *page), _ENTRY, seq)
+    page = (0, None) if is_merged else (limit and limit + 1, after)  # paged once the others have been added
+    read_seq, entries = _read_present(cluster_id, _select_rows(cluster_id, selection, *page), seq)
     with Moment(cluster_id, seq or read_seq) as moment:
-        entries: list[Entry] = rows
         if moment.seq != read_seq:
-            places = list(_select_page(select_past_places(selection, moment), *page).values_list("namespace", "name"))
-            loaded = load_entries(moment, selection.kind, places)
-            entries = [loaded[selection.kind, *place] for place in places]
+            entries = list_past_entries(selection, moment, *page)
         if selection.has_writes:
             return _list_events(selection, moment, entries, limit, after, names)
         if is_merged:
@@ -110,16 +104,15 @@ def _list_events(
 
 
 def list_places(cluster_id: int, selection: Selection, seq: int) -> set[Place]:
-    """Return where the stored and implied objects at an event are that may be selected."""
-    rows = _select_rows(cluster_id, selection)
-    read_seq, places = _read_present(cluster_id, rows, (Value("") if rows.model is Node else "namespace", "name"), seq)
-    if read_seq != seq:
-        places = list(select_past_places(selection, Moment(cluster_id, seq)).values_list("namespace", "name"))
+    """Return the places that may have a selected object at an event, whether stored or implied."""
+    places = list_past_places(selection, Moment(cluster_id, seq))
     return {*places, *map(get_place, _list_implied(cluster_id, selection.address.resource))}
 
 
 def load_candidates(selection: Selection, moment: Moment, places: Collection[Place]) -> list[Entry]:
     """Return the stored or implied objects at these places that may be selected."""
+    if not selection.address.resource.is_stored:
+        return []
     implied = _list_implied(moment.cluster_id, selection.address.resource) if selection.is_completed else ()
     unstored = [(manifest, 1) for manifest in implied if get_place(manifest) in places]
     entries = _merge_entries(list(load_entries(moment, selection.kind, places).values()), unstored, None)
@@ -142,40 +135,22 @@ def present_entries(selection: Selection, entries: list[Entry], moment: Moment) 
     return list(filter(selection.matches, objects))
 
 
-def _read_present(cluster_id: int, rows: QuerySet[Any], columns: tuple[Any, ...], seq: int) -> tuple[int, list[Any]]:
+def _read_present(cluster_id: int, rows: QuerySet[Any], seq: int) -> tuple[int, list[Entry]]:
     """Return the latest event and the rows as of it. If that is not the event `seq`, the rows may be left out."""
     latest = store.identity_of(cluster_id)[1]
     if seq not in (0, latest):
         return latest, []
     # One statement reads the rows and the cluster's event, so no write can come between them.
-    if read := list(rows.values_list(*columns, "cluster__seq")):
-        return read[0][-1], [row[:-1] for row in read]
+    if read := list(rows.values_list("manifest", "changed_seq", "cluster__seq")):
+        return read[0][-1], [(manifest, changed_seq) for manifest, changed_seq, _ in read]
     return store.identity_of(cluster_id)[1] if seq else latest, []
 
 
-def _select_page(rows: QuerySet[Any], limit: int, after: Place | None) -> QuerySet[Any]:
-    rows = rows.filter(_build_after_filter(rows, after)) if after else rows
-    return rows[: limit + 1] if limit else rows
-
-
-def _select_rows(cluster_id: int, selection: Selection) -> QuerySet[Any]:
-    table = table_of(selection.kind)
-    rows: QuerySet[Any] = table._base_manager.filter(cluster_id=cluster_id)
-    columns = {
-        "kind": selection.kind if table is KubeObject else None,
-        "namespace": None if table is Node else selection.require("metadata.namespace"),
-        "name": selection.require("metadata.name"),
-        "node_name": selection.require("spec.nodeName") if selection.kind == "Pod" else None,
-    }
-    rows = rows.filter(**{column: value for column, value in columns.items() if value is not None})
-    rows = rows.order_by("name") if table is Node else rows.order_by("namespace", "name")
-    return rows if selection.address.resource.is_stored else rows.none()
-
-
-def _build_after_filter(rows: QuerySet[Any], after: Place) -> Q:
-    if rows.model is Node:
-        return Q(name__gt=after[1])
-    return Q(namespace__gte=after[0]) & (Q(namespace__gt=after[0]) | Q(name__gt=after[1]))
+def _select_rows(cluster_id: int, selection: Selection, limit: int, after: Place | None) -> QuerySet[Any]:
+    rows = narrow_rows(select_kind(cluster_id, selection.kind), selection, after).order_by("namespace", "name")
+    if selection.kind == "Pod" and (node := selection.require("spec.nodeName")) is not None:
+        rows = rows.filter(node_name=node)
+    return rows[: limit or None] if selection.address.resource.is_stored else rows.none()
 
 
 def _merge_entries(stored: list[Entry], unstored: list[Entry], after: Place | None) -> list[Entry]:

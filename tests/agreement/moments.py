@@ -187,7 +187,7 @@ class SeededRun:
     def _dump_object(self, key):
         manifest = shape_manifest(json.loads(json.dumps(read_manifest(self.state, key))))
         if key[0] in _COMPLETERS:
-            _COMPLETERS[key[0]](manifest, SimpleNamespace(state=self.state))
+            _COMPLETERS[key[0]](manifest, SimpleNamespace(state=self.state, find_last_message=self.state.last_message))
         if get_kind(key[0]).is_workload and manifest.get("status"):
             is_behind = key in self._edited and self.state.work.reconciles.get_due_us(key) is not None
             manifest["status"]["observedGeneration"], manifest["metadata"]["generation"] = 1, 1 + is_behind

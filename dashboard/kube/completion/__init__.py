@@ -6,6 +6,7 @@ from dashboard.kube.completion import others, pods, workloads
 from dashboard.kube.completion.generations import add_generations
 from dashboard.kube.moment import Moment
 from dashboard.kube.resources import Resource
+from dashboard.kube.selection import dig
 from dashboard.kube.shaping import shape_manifest
 from dashboard.kube.versions import find_versions
 from scheduler.engine.clock import SECOND_US, to_rfc3339
@@ -41,6 +42,8 @@ def complete_objects(resource: Resource, rows: Sequence[tuple[Manifest, int]], m
     """`rows` has each manifest with the event that last changed it. The results have their sensitive values."""
     completed = []
     versions = find_versions(moment, {key_of(resource.kind, manifest): seq for manifest, seq in rows})
+    if resource.kind == "Pod":
+        moment.load_last_messages([key_of("Pod", pod) for pod, _ in rows if not dig(pod, "spec.nodeName")])
     for manifest, _ in rows:
         shaped = shape_manifest(
             manifest | {"apiVersion": _choose_version(resource, manifest), "kind": resource.api_kind}

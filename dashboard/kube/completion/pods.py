@@ -49,7 +49,7 @@ def _get_key(pod: Manifest) -> str:
 def _add_scheduling_failure(pod: Manifest, moment: Moment) -> None:
     if pod["spec"].get("schedulingGates"):
         reason, message = "SchedulingGated", _GATED
-    elif message := moment.state.last_message(_get_key(pod)):
+    elif message := moment.find_last_message(_get_key(pod)):
         reason = "Unschedulable" if "nodes" in message.partition(":")[0] else "SchedulerError"
     else:
         return
