@@ -1,17 +1,22 @@
-"""Gives users' writes priority over a running simulation: a writer that hit a conflict asks the runner to wait.
+"""Gives users' writes priority over a running simulation: a writer asks the runner to wait, and lets its slice end.
 
 This is best effort. Without Redis, the writer retries until it finds a gap between the runner's commits.
 """
 
+import math
 import secrets
 import time
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from types import TracebackType
+from typing import Any
 
 from scheduler.execution.redis import Unavailable, client
 
-ASK_SECONDS = 5.0  # a request expires after this, in case its process died
-PAUSE_SECONDS = 5.0  # after a failure: a broker that hangs must not slow a run down
+ASK_SECONDS = 20.0  # a request expires after this, in case its process died
+PAUSE_SECONDS = 5.0  # after a failure: a broker that hangs must not slow a run or a writer down
+_SLICE_SECONDS = 5  # likewise for a runner that died in a slice
+_POLL_SECONDS = 0.01
 _silent_until = 0.0
 
 
@@ -19,7 +24,8 @@ class Precedence:
     """A context manager for a writer's request that the runner wait. It lasts from `ask` to the end of the block."""
 
     def __init__(self, cluster_id: int) -> None:
-        self._key, self._name, self._asks = _key(cluster_id), secrets.token_hex(8), False
+        self._key, self._slice_key = _key(cluster_id), _slice_key(cluster_id)
+        self._name, self._asks = secrets.token_hex(8), False
 
     def __enter__(self) -> "Precedence":
         return self
@@ -28,29 +34,55 @@ class Precedence:
         self, kind: type[BaseException] | None, fault: BaseException | None, traceback: TracebackType | None
     ) -> None:
         if self._asks:
-            with suppress(*Unavailable):
-                client().zrem(self._key, self._name)
+            _send(lambda: client().zrem(self._key, self._name), is_needed=True)
 
     def ask(self) -> None:
-        """Ask the runner to wait. The request expires unless it is repeated within `ASK_SECONDS`."""
-        self._asks = True
-        with suppress(*Unavailable), client().pipeline() as pipe:
-            pipe.zadd(self._key, {self._name: time.time() + ASK_SECONDS})
-            pipe.expire(self._key, int(ASK_SECONDS) + 1)
-            pipe.execute()
+        """Ask the runner to begin no slice. The request expires unless it is repeated within `ASK_SECONDS`."""
+
+        def add_request() -> Any:
+            with client().pipeline() as pipe:
+                pipe.zadd(self._key, {self._name: time.time() + ASK_SECONDS})
+                return pipe.expire(self._key, int(ASK_SECONDS) + 1).execute()
+
+        self._asks |= bool(_send(add_request))
+
+    def await_slice(self) -> None:
+        """Wait for a slice that began before `ask`. Its commit would make the writer start again."""
+        deadline = time.monotonic() + _SLICE_SECONDS
+        while _send(lambda: client().exists(self._slice_key)) and time.monotonic() < deadline:
+            time.sleep(_POLL_SECONDS)
 
 
-def is_wait_requested(cluster_id: int) -> bool:
-    """Return whether any writer is asking this cluster's runner to wait."""
-    global _silent_until
-    if time.monotonic() < _silent_until:
-        return False
+@contextmanager
+def announce_slice(cluster_id: int) -> Iterator[None]:
+    """Tell writers of a slice. Look for their requests inside the block, so that one side always sees the other."""
+    _send(lambda: client().set(_slice_key(cluster_id), 1, ex=_SLICE_SECONDS))
     try:
-        return client().zcount(_key(cluster_id), time.time(), "+inf") > 0
+        yield
+    finally:
+        _send(lambda: client().delete(_slice_key(cluster_id)))
+
+
+def is_wait_requested(cluster_id: int, asked_by: float = math.inf) -> bool:
+    """Return whether a writer that asked no later than the time `asked_by` still wants the runner to wait."""
+    return bool(_send(lambda: client().zcount(_key(cluster_id), time.time(), asked_by + ASK_SECONDS)))
+
+
+def _send(command: Callable[[], Any], *, is_needed: bool = False) -> Any:
+    """Return the answer of Redis, or None if it fails or, unless the command `is_needed`, has just failed."""
+    global _silent_until
+    if time.monotonic() < _silent_until and not is_needed:
+        return None
+    try:
+        return command()
     except Unavailable:
         _silent_until = time.monotonic() + PAUSE_SECONDS
-        return False
+        return None
 
 
 def _key(cluster_id: int) -> str:
     return f"podium:precedence:{cluster_id}"
+
+
+def _slice_key(cluster_id: int) -> str:
+    return f"podium:slice:{cluster_id}"

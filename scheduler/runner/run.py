@@ -83,8 +83,13 @@ class Run:
         if cluster.wanted != Cluster.Wanted.RUNNING:
             self._record_elapsed_time()
             return False
-        if self._should_rest(cluster.current_steps_per_second) or self._should_yield_to_writer():
+        if self._should_rest(cluster.current_steps_per_second):
             return True
+        with precedence.announce_slice(self.cluster_id):
+            return self._should_yield_to_writer() or self._commit_slice(cluster)
+
+    def _commit_slice(self, cluster: Cluster) -> bool:
+        """Return False if the run is over."""
         self._began, self._tries = time.monotonic(), 0
         try:
             committed = write(self.cluster_id, lambda simulation: self._slice(simulation, cluster), by_run=True)
@@ -106,16 +111,15 @@ class Run:
         return self.seconds_to_sleep() > 0
 
     def _should_yield_to_writer(self) -> bool:
-        """Return whether to skip this slice so that a writer that lost a race against this run can write first.
+        """Return whether to skip this slice so that a user can write first.
 
-        The run waits for at most `LONGEST_WAIT_SECONDS`.
+        The run lets every writer finish that asks within `LONGEST_WAIT_SECONDS`. Later ones wait for one slice.
         """
-        now, waits = time.monotonic(), precedence.is_wait_requested(self.cluster_id)
-        since = self._waits_since or now
-        if not waits or now - since > LONGEST_WAIT_SECONDS:
+        since = self._waits_since or time.time()
+        if not precedence.is_wait_requested(self.cluster_id, asked_by=since + LONGEST_WAIT_SECONDS):
             self._waits_since = None
             return False
-        self._waits_since, self._sleep_until = since, now + WAIT_SECONDS
+        self._waits_since, self._sleep_until = since, time.monotonic() + WAIT_SECONDS
         return True
 
     def seconds_to_sleep(self) -> float:

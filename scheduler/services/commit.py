@@ -35,8 +35,8 @@ from scheduler.services.projection import Changes, Rows, prepare, prepare_undo_r
 from scheduler.services.projection.rebuild import build_head_columns
 from scheduler.services.projection.tables import load_manifest
 
-ATTEMPTS = 12
-PATIENCE_SECONDS = 10.0  # a user's command is retried at least this long, as attempts are slow under load
+ATTEMPTS = 12  # of the runner
+PATIENCE_SECONDS = 10.0  # a user's command is retried for this long
 RETRY_CHECKPOINT = 250  # events
 CONTENT_EVENTS = frozenset({"ObjectAdded", "ObjectUpdated", "ProfileChanged", "ScenarioLoaded"})  # hold users' text
 logger = logging.getLogger(__name__)
@@ -108,17 +108,24 @@ def write(
     began, mark = time.monotonic(), partial(mark_edit, is_drain=is_drain, purpose=purpose, session=session)
     with Precedence(cluster_id) as precedence:
         for attempt in count(1):
+            if not by_run:
+                _stop_runner(precedence)
             try:
                 with get_lock(cluster_id, "write"):
                     return _write_once(cluster_id, decide, actor, by_run, tell, also, is_step, mark)
             except _ConflictError:
-                if attempt >= ATTEMPTS and (by_run or time.monotonic() - began > PATIENCE_SECONDS):
+                is_out_of_time = time.monotonic() - began > PATIENCE_SECONDS
+                if attempt >= ATTEMPTS if by_run else is_out_of_time:
                     break
-            if not by_run:
-                precedence.ask()
             time.sleep(random.uniform(0, 0.005 * 2 ** min(attempt, 5)))
             _checkpoint_before_retry(cluster_id)
     raise Busy("Too many concurrent changes to this cluster; nothing was done. Try again.")
+
+
+def _stop_runner(precedence: Precedence) -> None:
+    precedence.ask()
+    if not connection.in_atomic_block:  # the slice may be waiting for this transaction's locks
+        precedence.await_slice()
 
 
 def write_observed(cluster_id: int, decide: Decide, save_position: Callable[[], None]) -> Committed:

@@ -104,7 +104,6 @@ def test_after_a_lost_race_the_way_to_the_newest_state_is_short(monkeypatch):
 
 def test_endless_conflicts_end_with_a_sentence_and_nothing_written(monkeypatch):
     cluster = a_cluster(pods=8)
-    monkeypatch.setattr(commit, "ATTEMPTS", 3)
     monkeypatch.setattr(commit, "PATIENCE_SECONDS", 0.0)
 
     def decide(simulation):
@@ -114,7 +113,7 @@ def test_endless_conflicts_end_with_a_sentence_and_nothing_written(monkeypatch):
 
     with pytest.raises(Busy, match="nothing was done"):
         write(cluster.pk, decide, actor="mine")
-    assert Event.objects.filter(cluster=cluster, kind="CycleFinished", actor="others").count() == 3
+    assert Event.objects.filter(cluster=cluster, kind="CycleFinished", actor="others").count() == 1
     assert not Event.objects.filter(cluster=cluster, actor="mine").exists()
 
 
