@@ -3,9 +3,11 @@
 import json
 import threading
 import time
-from contextlib import nullcontext
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, nullcontext
 
 import pytest
+from django.db import connection
 
 from scheduler import store
 from scheduler.engine.commands import PopPod, Schedule
@@ -23,8 +25,9 @@ from scheduler.services import (
     run_start,
     scenario_load,
 )
+from scheduler.services.steps import take_step
 from tests.scheduler.builders import a_cluster, a_pod
-from tests.scheduler.running import Started, at_speed, runner, seqs, turns
+from tests.scheduler.running import Started, at_speed, runner, seqs
 from tests.services import wait_until
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -123,18 +126,56 @@ def test_a_step_goes_before_a_run_flat_out(redis_url, monkeypatch):
 
 
 @pytest.mark.services
-def test_a_run_waits_for_whoever_asks_but_not_for_ever(runner, redis_url, monkeypatch):
+def test_a_run_lets_a_slow_writer_finish_but_is_not_starved_by_later_ones(runner, redis_url, monkeypatch):
     cluster = a_cluster(pods=3)
     run_start(cluster.pk, speed=0)
-    with precedence.Precedence(cluster.pk) as mine:
-        mine.ask()
+    monkeypatch.setattr(run, "LONGEST_WAIT_SECONDS", 0.0)
+    with precedence.Precedence(cluster.pk) as later:
+        with precedence.Precedence(cluster.pk) as slow:
+            slow.ask()
+            for _ in range(3):
+                runner.turn()
+                time.sleep(runner.seconds_to_sleep())
+            assert not Event.objects.filter(cluster=cluster, kind="CycleFinished").exists()
+            later.ask()
         runner.turn()
-        assert runner.seconds_to_sleep() > 0
-        cluster.refresh_from_db()
-        assert not Event.objects.filter(cluster=cluster, kind="CycleFinished").exists()
-        monkeypatch.setattr(run, "LONGEST_WAIT_SECONDS", 0.0)
-        turns(runner, cluster)
-    assert Pod.objects.filter(cluster=cluster, node_name="").count() == 0
+    assert Event.objects.filter(cluster=cluster, kind="CycleFinished").exists()
+
+
+@pytest.mark.services
+def test_a_write_lets_the_slice_under_way_commit_and_decides_once(redis_url):
+    cluster, decided_at = a_cluster(pods=3), []
+
+    def decide(simulation):
+        decided_at.append(simulation.seq)
+        return simulation.handle(Schedule())
+
+    with ThreadPoolExecutor(1) as pool:
+        with precedence.announce_slice(cluster.pk):
+            writing = pool.submit(closing_connection(commit.write), cluster.pk, decide)
+            wait_until(lambda: precedence.is_wait_requested(cluster.pk))
+            sliced = commit.write(cluster.pk, lambda simulation: simulation.handle(Schedule()), by_run=True)
+        writing.result()
+    assert decided_at == [sliced.last_seq]
+
+
+def closing_connection(function):
+    def call(*arguments):
+        with closing(connection):
+            return function(*arguments)
+
+    return call
+
+
+@pytest.mark.services
+def test_a_step_during_a_run_in_real_time_advances_to_the_next_change(runner, redis_url):
+    cluster = a_cluster(pods=0)
+    scenario_load(cluster.pk, read_scenario("later.yaml", json.dumps([{"at": "1h", "object": a_pod("late")}])))
+    run_start(cluster.pk, speed=1)
+    runner.turn()
+    time.sleep(0.01)
+    assert take_step(cluster.pk) is not None
+    assert Pod.objects.filter(cluster=cluster, name="late").exists()
 
 
 @pytest.mark.services
