@@ -172,6 +172,15 @@ def test_a_large_cluster_keeps_the_rows_that_are_shown_and_can_be_guessed(open_f
     expect(page.locator("#status-sentence")).to_contain_text("The run has ended")
 
 
+def test_a_file_that_is_cut_off_says_so(visit, tmp_path):
+    path = tmp_path / "run.html"
+    elsewhere(lambda: save_run(play(create_cluster(a_node("a"), a_pod("web"))), path))
+    path.write_bytes(path.read_bytes()[:-5_000])
+    page = visit(offline=True).page.context.new_page()  # the loader reports its error, which fails a visited page
+    page.goto(path.as_uri())
+    expect(page.locator("#page")).to_contain_text("The file is incomplete")
+
+
 def test_a_reader_saves_a_run_from_the_status_line(visit):
     cluster = elsewhere(lambda: play(create_cluster(a_node("a"), a_pod("web"))))
     page = visit().open(f"/c/{cluster.name}/")
