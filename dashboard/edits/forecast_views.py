@@ -11,7 +11,7 @@ from django.views.decorators.http import require_POST
 from dashboard.board.commands import NO_RUNNER
 from dashboard.common.actions import apply_and_redirect, require_write_access
 from dashboard.common.forecasts import build_forecast_bar
-from dashboard.common.views import cluster_or_404, json_response, past_view, read_number, show
+from dashboard.common.views import PageNotFound, cluster_or_404, json_response, past_view, read_number, show
 from dashboard.edits.views import get_next_url
 from dashboard.lanes.presenters.forecast import present_forecast_lanes
 from dashboard.load import GivingWay
@@ -102,7 +102,10 @@ def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     if not all(forecasts.is_forecastable(cluster, edit) for edit in edits):
         query = f"base={cluster.name}&base_event={max(since - 1, log.snapshot_seq)}&event={cluster.seq}"
         return redirect(f"{reverse('what-if-compare', args=(cluster.name,))}?{query}")
-    pair = forecasts.play_edits(cluster, edits, shares_later=bool(since) and "all" not in request.GET)
+    try:
+        pair = forecasts.play_edits(cluster, edits, shares_later=bool(since) and "all" not in request.GET)
+    except PodiumError as error:
+        raise PageNotFound(f"No forecast: {error}") from error
     forecast, effects = forecasts.summarize_pair(pair, edits[-1]), list_effects(pair)
     return show(
         request,

@@ -6,6 +6,7 @@ from io import StringIO
 
 import pytest
 from django.core.management import CommandError, call_command
+from django.utils.html import strip_tags
 
 from scheduler import services, store
 from scheduler.engine.commands import DeleteObject, Schedule
@@ -101,3 +102,15 @@ def test_no_demo_contradicts_itself(name):
     for _ in range(5):
         services.take_step(cluster.pk)
     assert find_first_contradiction(cluster.pk) is None
+
+
+def test_an_edit_that_contradicts_the_log_has_no_forecast(cluster, admin_client, plain_static):
+    services.node_delete(cluster.pk, "replaced")
+    rename_in_log("replaced", "other")
+    pages = {page: admin_client.get(f"/c/test/{page}") for page in ("status/wait/", "edits/compare/")}
+    assert [page.status_code for page in pages.values()] == [200, 404]
+    for page in pages.values():
+        assert re.search(
+            "No forecast: .* deletes Node replaced, which does not exist.*rebuild --check", strip_tags(page.text)
+        )
+    assert admin_client.get("/c/test/edits/forecast/rows.json").status_code == 404

@@ -7,8 +7,10 @@ from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.autoscaling.review import Launch, list_launches
 from scheduler.analysis.stepping import LoadFacts, force_controllers
 from scheduler.analysis.workloads import count_all_replicas, summarize_workloads
+from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event, ObjectDeleted, Reconciled
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.contradictions import find_contradiction
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.work import AUTOSCALER
 from scheduler.what_if.assumptions import AS_RUN
@@ -43,8 +45,16 @@ class ForecastRun(Run):
     def replay(self, events: Sequence[Event]) -> None:
         for event in events:
             self.after.seq = event.seq - 1  # an undo leaves a gap
-            self.after.apply(event)
+            self._apply_logged(event)
             self._record([event])
+
+    def _apply_logged(self, event: Event) -> None:
+        try:
+            self.after.apply(event)
+        except (LookupError, ValueError):
+            if text := find_contradiction(self.after, event.happening):
+                raise Refused(f"Event {event.seq} {text}. Run `podium rebuild --check`.") from None
+            raise
 
     def play(self) -> None:
         self.check_demand(summarize_workloads(self.after).values())
