@@ -26,15 +26,18 @@ from dashboard.kube.versions import (
     read_version,
 )
 from scheduler import store
-from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects import get_kind, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import build_key
-from scheduler.models import Event
+from scheduler.models import Cluster, Event
+from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.projection.changes import pod_key
 from scheduler.store import EventRange
 
 _PAGE_OBJECTS = 200
 _ALONE = ("Reset", "ProfileChanged")  # each has a slice of its own, since it can change many objects
+_CLUSTER_WIDE = (*_ALONE, "CoverageChanged")
+_MAX_NAMESPACES = 10  # that are listed one by one
 _UNCOMPARED = {"metadata": dict.fromkeys(("resourceVersion", "creationTimestamp")), **dict.fromkeys(TIMES)}
 
 _Objects = dict[Place, Manifest]
@@ -200,9 +203,8 @@ class Follower:
                 changes.append(Change(version, "DELETED", manifest))
         for place, manifest in after.items():
             if (version := read_version(manifest)).seq > part.after:
-                changes.append(
-                    Change(version, "MODIFIED" if _is_same(manifest, before.get(place)) else "ADDED", manifest)
-                )
+                change_type = "MODIFIED" if _is_same(manifest, before.get(place)) else "ADDED"
+                changes.append(Change(version, change_type, manifest))
         changes = sorted((change for change in changes if change.version.stage in stages), key=itemgetter(0))
         if self._has_derived:
             self._remember(changes)
@@ -210,14 +212,30 @@ class Follower:
 
     def _compare_known(self, part: EventRange) -> Batch:
         """An object's version does not tell what was derived when it was sent, so after one the others are repeated."""
-        listing = list_objects(self._cluster_id, self._selection, seq=part.last)
-        before, after = self._recall(self._known), _sort_objects(listing.objects)
-        if self.version.stage in (Stage.COMPLETE, Stage.DERIVED):
-            changes = _list_derived(part, Stage.DERIVED, before, after, ())
-        else:
-            changes = _list_derived(part, Stage.REPEATED, before, after, after.keys() - self._fresh)
+        stage = Stage.DERIVED if self.version.stage in (Stage.COMPLETE, Stage.DERIVED) else Stage.REPEATED
+        namespaces = self._find_affected_namespaces(part) if stage == Stage.DERIVED else None
+        selections = [self._selection] if namespaces is None else map(self._selection.narrow, sorted(namespaces))
+        listings = [list_objects(self._cluster_id, selection, seq=part.last) for selection in selections]
+        before = self._recall(place for place in self._known if namespaces is None or place[0] in namespaces)
+        after = _sort_objects([manifest for listing in listings for manifest in listing.objects])
+        repeated = after.keys() - self._fresh if stage == Stage.REPEATED else ()
+        changes = _list_derived(part, stage, before, after, repeated)
         self._remember(changes)
-        return Batch(changes, listing.now_us)
+        return Batch(changes, listings[0].now_us if listings else 0)
+
+    def _find_affected_namespaces(self, part: EventRange) -> set[str] | None:
+        """Return the namespaces whose selected workloads the events can change, or None if that may be any."""
+        if not get_kind(self._selection.kind).is_workload:
+            return None
+        if part.after <= get_snapshot_seq(Cluster.objects.get(pk=self._cluster_id)):  # see `unreported_counts`
+            return None
+        rows = Event.objects.filter(cluster_id=self._cluster_id, seq__gt=part.after, seq__lte=part.last)
+        keys = [key for kind, key in rows.values_list("kind", "object_key") if key or kind in _CLUSTER_WIDE]
+        namespaces = {key.split("/")[1] if key else "" for key in keys}
+        if "" in namespaces or len(namespaces) > _MAX_NAMESPACES:
+            return None
+        required = self._selection.require("metadata.namespace")
+        return namespaces if required is None else namespaces & {required}
 
     def _load_known(self, seq: int) -> None:
         objects = _sort_objects(list_objects(self._cluster_id, self._selection, seq=seq).objects)

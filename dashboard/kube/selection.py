@@ -2,8 +2,8 @@
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
-from typing import Any, NamedTuple
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple, Self
 
 from dashboard.kube.errors import StatusError
 from dashboard.kube.event_forms import convert_field
@@ -69,6 +69,9 @@ class Selection:
         """Whether it asks only for names and a pod's labels, which are judged before an object is completed."""
         has_early_labels = self.selector.is_empty or (self.kind == "Pod" and self.is_completed)
         return has_early_labels and all(term.field in _NAMES for term in self.terms)
+
+    def narrow(self, namespace: str) -> Self:
+        return replace(self, terms=(_Term("metadata.namespace", True, namespace), *self.terms))
 
     def has_key(self, key: ObjectKey) -> bool:
         named = {"metadata": {"namespace": key[1], "name": key[2]}}

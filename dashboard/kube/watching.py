@@ -37,6 +37,7 @@ _POLL_SECONDS = 2  # a message of the cluster's group may be lost
 _REST_SECONDS = 0.05
 _TURN_SECONDS, _TURN_BYTES = 0.2, 256 << 10  # after either, a watch sends what it has read
 _BOOKMARK_SECONDS = 30
+_UNREADABLE = "The cluster could not be read. Watch again from the last version."
 _INITIAL_END = {"k8s.io/initial-events-end": "true"}
 
 _PROMPT_THREADS = ThreadPoolExecutor(2, "watch")
@@ -110,8 +111,10 @@ class _Watch:
         try:
             user, _ = authenticate(get_bearer_token(self._call.request.headers), self._cluster_name)
             head = store.identity_of(self._call.cluster_id)[1]
-        except (DatabaseError, Cluster.DoesNotExist):  # the next turn tells what became of it
-            return b""
+        except (DatabaseError, Cluster.DoesNotExist):
+            if self._backlog:
+                raise StatusError(500, _UNREADABLE) from None
+            return b""  # the next turn tells what became of it
         self._form = replace(self._form, is_masked=not may_view_sensitive(user))
         backlog, lines, end = self._backlog or self._read_lines(head), bytearray(), monotonic() + _TURN_SECONDS
         self._backlog = None
@@ -122,7 +125,7 @@ class _Watch:
                     self._backlog = backlog
                     break
         except (DatabaseError, Cluster.DoesNotExist):
-            raise StatusError(500, "The cluster could not be read. Watch again from the last version.") from None
+            raise StatusError(500, _UNREADABLE) from None
         return bytes(lines)
 
     def _read_lines(self, head: int) -> Iterator[bytes]:

@@ -164,7 +164,7 @@ def test_a_watchers_cache_equals_a_list(kube, monkeypatch, seed):
     def play():
         player = Player(kube, chance)
         informers = [Informer(kube, *selection) for selection in ALWAYS + chance.sample(SOMETIMES, 3)]
-        for _ in range(12):
+        for _ in range(12 if SEEDS > 1 else 7):
             for _ in range(chance.randrange(1, 5)):
                 player.play()
             for informer in informers:

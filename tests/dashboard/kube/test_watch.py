@@ -1,9 +1,12 @@
 """A watch sends each change of the log, with a version of its own, and can resume from any of them."""
 
+from functools import partial
+
 import pytest
 
 from dashboard.kube import following, watching
 from scheduler import services
+from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
 from scheduler.models.access import ApiToken
 from scheduler.services.clusters import cluster_reset
@@ -13,6 +16,7 @@ from scheduler.services.tokens import revoke_tokens
 from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, TABLE, KubeClient, build_deployment, build_pod
 from tests.dashboard.kube.watches import Watch, get_version, run_watching, summarize, switch_controllers, watch
 from tests.dashboard.roles import create_user
+from tests.scheduler.builders import a_cluster
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.usefixtures("prompt_watches")]
 QUOTAS = "api/v1/namespaces/default/resourcequotas"
@@ -161,6 +165,22 @@ def test_a_derived_change_is_not_lost_when_the_watch_breaks_before_it(kube):
     (events,) = watch(kube, QUOTAS, since)
     assert summarize(events) == [("ADDED", "b"), ("MODIFIED", "a")]
     assert [event["object"]["status"] for event in resume(kube, QUOTAS, events[0])] == [events[1]["object"]["status"]]
+
+
+def test_a_workload_follows_its_nodes_and_the_first_edit_of_its_cluster(db):
+    daemons = build_deployment("agent") | {"kind": "DaemonSet", "status": {"numberReady": 5}}
+    del daemons["spec"]["replicas"]
+    daemons["metadata"]["uid"] = "agent"
+    pod = build_pod("agent-0", labels={"app": "agent"}, nodeName="node-0")
+    owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "agent", "uid": "agent", "controller": True}
+    pod["metadata"]["ownerReferences"] = [owner]
+    cluster = a_cluster(2, 0, 0, "still", more=[daemons, pod], settings=Settings(controllers=False))
+    kube, path = KubeClient(create_user("ada", "admin"), cluster), "apis/apps/v1/daemonsets"
+    elsewhere = "api/v1/namespaces/kube-system/configmaps"
+    changes = [partial(kube.create, elsewhere, {"metadata": {"name": name}}) for name in "ab"]
+    batches = watch(kube, path, mark(kube, path), *changes, partial(kube.send, "DELETE", "api/v1/nodes/node-1"))
+    desired = [[event["object"]["status"]["desiredNumberScheduled"] for event in events] for events in batches]
+    assert desired == [[], [2], [], [1]]
 
 
 def test_a_pod_starts_when_the_controllers_are_switched_off_and_not_after_an_undo_of_that(kube):
