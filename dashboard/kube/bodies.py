@@ -86,7 +86,7 @@ def check_object_size(manifest: Manifest, stored: Manifest | None = None) -> Non
 
 def _measure_object(value: Any) -> int:
     """Count a string by its bytes, as protobuf does, and not with JSON's escapes."""
-    text = msgspec.json.encode(value)
+    text = msgspec.json.encode(value).replace(b"\\\\", b"_")
     return len(text) - text.count(b"\\")
 
 

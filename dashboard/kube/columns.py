@@ -122,7 +122,8 @@ def _format_quota(*, are_limits: bool) -> Cell:
 
 def _format_job_status(job: Manifest) -> str:
     names = ("Complete", "Failed", "Suspended", "FailureTarget", "SuccessCriteriaMet")
-    return next((name for name in names if find_condition(job, name).get("status") == "True"), "Running")
+    status = next((name for name in names if find_condition(job, name).get("status") == "True"), "Running")
+    return "Terminating" if dig(job, "metadata.deletionTimestamp") and status not in names[:2] else status
 
 
 def _format_completions(job: Manifest) -> str:

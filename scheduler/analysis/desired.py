@@ -17,6 +17,7 @@ from scheduler.engine.objects.pods import STAND_IN_LABEL
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.operators.demand import count_demand
 from scheduler.engine.state.families import get_families
+from scheduler.engine.state.foreground import awaits_dependents
 from scheduler.engine.state.job_failures import explain_job_failure
 from scheduler.engine.state.owner_chains import find_object, find_top_owner
 from scheduler.engine.state.state import SimulationState
@@ -31,7 +32,9 @@ _JOB_FAILURES = "Failed", "FailureTarget"
 
 
 def count_desired(state: SimulationState, kind: str, workload: KubernetesObject) -> int:
-    """Return how many pods a workload's own controller would keep. That is none for a Job that has ended."""
+    """Return how many pods a workload's own controller would keep. That is none once it has ended or was deleted."""
+    if awaits_dependents(workload):
+        return 0
     if isinstance(workload, AnyWorkload) and get_kind(kind).scales and workload.replicas is not None:
         return workload.replicas
     spec, status = read_field(spec_of(workload), dict[str, Any], {}), status_of(workload)

@@ -22,13 +22,13 @@ from scheduler.engine.controllers.ownership import adopt_orphans, settle_owner
 from scheduler.engine.controllers.pod_autoscalers import plan_autoscaler
 from scheduler.engine.controllers.running_revisions import record_running_revision
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, free_released_volume, sync_claims
-from scheduler.engine.objects import Node, Pod, key_of
+from scheduler.engine.objects import Node, Pod, get_kind, key_of
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
-from scheduler.engine.state.foreground import delete_object
+from scheduler.engine.state.foreground import awaits_dependents, delete_object
 from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.removal import orphan_dependents
 from scheduler.engine.state.state import SimulationState
@@ -66,6 +66,8 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
         new = state.pods[old.key]
         if (old.node_name, old.spec.tolerations) != (new.node_name, new.spec.tolerations):
             check_placed_pod(state, new)
+    elif old is not None and get_kind(kind).is_workload and awaits_dependents(old):
+        objects.update(state, UpdateObject(kind, keep_deletion(manifest, old)))
     else:
         objects.update(state, command)
         plan_autoscaler(state, key_of(kind, manifest))

@@ -12,7 +12,7 @@ from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
 from scheduler.engine.events import CoverageChanged, EventRecorded
 from scheduler.engine.notices import Coverage
-from scheduler.engine.objects import Node, ObjectKey, Pod, kind_of, merge_patch
+from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, kind_of, merge_patch
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
 from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.objects.patch import reset_pod
@@ -122,8 +122,8 @@ def _mark_terminating(state: SimulationState, pod: Pod, seconds: int, cause: str
         objects.patch(state, "Pod", pod, fields)
 
 
-def keep_deletion(manifest: Manifest, old: Pod) -> Manifest:
-    """Return the update of a stopping pod with the fields of its deletion, which no update can take back."""
+def keep_deletion(manifest: Manifest, old: KubernetesObject) -> Manifest:
+    """Return the update of a Terminating object with the fields of its deletion, which no update can take back."""
     metadata = {
         "deletionTimestamp": old.metadata.deletion_timestamp,
         "deletionGracePeriodSeconds": old.metadata.deletion_grace_period_seconds,

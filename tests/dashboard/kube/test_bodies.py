@@ -92,17 +92,15 @@ def test_a_value_of_any_type_anywhere_gets_an_answer(kube):
         assert kube.print_table(path)
 
 
-def build_variable(name, size):
-    return {
-        "spec": {"template": {"spec": {"containers": [{"name": "app", "env": [{"name": name, "value": "a" * size}]}]}}}
-    }
+def build_variable(name, value):
+    return {"spec": {"template": {"spec": {"containers": [{"name": "app", "env": [{"name": name, "value": value}]}]}}}}
 
 
-@pytest.mark.parametrize("role", ["admin", "operator"])
-def test_patches_cannot_grow_an_object_past_the_limit_even_if_its_values_are_masked(cluster, role):
+@pytest.mark.parametrize(("role", "character"), [("admin", "\\"), ("operator", "a")])
+def test_patches_cannot_grow_an_object_past_the_limit_even_if_its_values_are_masked(cluster, role, character):
     kube, path = KubeClient(create_user("ada", role), cluster), f"{DEPLOYMENTS}/web"
     kube.create(DEPLOYMENTS, build_deployment("web"))
-    assert [kube.patch(path, build_variable(name, 1 << 20)).status_code for name in "AB"] == [200, 413]
+    assert [kube.patch(path, build_variable(name, character * 2**20)).status_code for name in "AB"] == [200, 413]
 
 
 def test_a_large_object_cannot_be_created_but_a_stored_one_can_be_changed(kube):

@@ -2,6 +2,7 @@
 
 import pytest
 from django.contrib.auth.models import Permission
+from django.core.management import call_command
 
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
@@ -101,7 +102,7 @@ def build_cron_job():
     ("path", "manifest"),
     [(DEPLOYMENTS, build_deployment("web")), ("apis/batch/v1/namespaces/default/cronjobs", build_cron_job())],
 )
-def test_an_owner_that_is_deleted_in_the_foreground_outlasts_its_pods(kube, path, manifest):
+def test_an_owner_that_is_deleted_in_the_foreground_outlasts_its_pods(kube, capsys, path, manifest):
     cluster_id = kube.cluster.pk
     kube.create(path, manifest)
     kube.run()
@@ -111,6 +112,9 @@ def test_an_owner_that_is_deleted_in_the_foreground_outlasts_its_pods(kube, path
     assert {row["Status"] for row in kube.print_table(PODS)} == {"Terminating"}
     cluster = Cluster.objects.get(pk=cluster_id)
     assert describe_edit(cluster, Edit.objects.latest("first_seq")).title == "Delete: default/web"
+    call_command("diagnose", "--cluster", "lab")
+    assert "In progress: Pod default/web" in capsys.readouterr().out
+    require_success(kube.send("PUT", f"{path}/web", manifest))
     while kube.get(PODS)["items"]:
         assert kube.get(f"{path}/web")["metadata"]["deletionTimestamp"]
         assert take_step(cluster_id)
