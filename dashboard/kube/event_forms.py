@@ -16,7 +16,7 @@ _NEWER_NAMES = {core: newer for newer, core in _CORE_NAMES.items()}
 
 
 def convert_event(event: Manifest, api_version: str) -> Manifest:
-    if event["apiVersion"] == api_version:
+    if event.get("apiVersion", "v1") == api_version:
         return event
     names = _NEWER_NAMES if api_version == NEWER_VERSION else _CORE_NAMES
     return {names.get(name, name): value for name, value in event.items() if value != ""} | {"apiVersion": api_version}

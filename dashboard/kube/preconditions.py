@@ -36,7 +36,9 @@ def check_update(address: Address, verb: str, current: Manifest, stated: Manifes
     if verb == "patch" and uid and uid != current["uid"]:
         raise Invalid(f'Invalid value: "{str(uid)[:_MAX_QUOTED]}": field is immutable', "metadata.uid")
     check_identity(address, current, stated, seq)
-    needs_version = resource.kind in _NEED_VERSION or not is_built_in(resource.api_version)
+    needs_version = resource.kind in _NEED_VERSION or not (
+        is_built_in(resource.api_version) or resource.kind == "Event"
+    )
     if needs_version and not int(stated.get("resourceVersion") or 0):
         error = Invalid("Invalid value: 0: must be specified for an update", "metadata.resourceVersion")
         raise refuse_invalid(resource.plural, resource.group, address.name, error)

@@ -153,6 +153,7 @@ def test_a_series_goes_on_but_the_newer_api_changes_nothing_else(kube):
         == 409
     )
     assert kube.send("DELETE", path, {"preconditions": {"uid": "other"}}).status_code == 409
+    assert require_success(kube.send("PUT", path, build_event("new", labels={"a": "b"})))["metadata"]["labels"]
     assert require_success(kube.patch(f"{EVENTS}/new", {"message": "other"}))["message"] == "other"
 
 
