@@ -106,7 +106,8 @@ def parse_selection(address: Address, query: Mapping[str, str]) -> Selection:
         field = convert_field(match[1], address.resource.api_version)
         if field not in (*_NAMES, *_FIELDS.get(address.resource.kind, ())):
             raise StatusError(400, f"field label not supported: {match[1]}")
-        terms.append(_Term(field, match[2] != "!=", _ESCAPE.sub(r"\1", match[3])))
+        value = _ESCAPE.sub(r"\1", match[3]).replace("\0", "\ufffd")  # as in a path: PostgreSQL refuses NUL
+        terms.append(_Term(field, match[2] != "!=", value))
     return Selection(address, selector, tuple(terms))
 
 

@@ -1,6 +1,7 @@
 """What a resourceVersion is: an event of the log, and a position among the changes that a client sees at that event.
 
 An object's version follows from the log alone, so lists, watches and writes agree on it in every process.
+Events that clients write are not in the log: see `events.written`.
 """
 
 import zlib

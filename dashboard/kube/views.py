@@ -24,7 +24,7 @@ from dashboard.kube.discovery import (
     find_document,
 )
 from dashboard.kube.errors import StatusError, refuse_path
-from dashboard.kube.events import writing as event_writing
+from dashboard.kube.events.writing import create_event, update_event
 from dashboard.kube.listing import answer_list, answer_object
 from dashboard.kube.patches import apply_patch, check_patch_type
 from dashboard.kube.resources import Address, parse_address
@@ -118,18 +118,19 @@ def _serve_document(call: Call, path: str) -> HttpResponse | None:
 def _write(call: Call, address: Address) -> Manifest:
     request, body = call.request, _read_write(call)
     is_placed = bool(address.namespace) == address.resource.is_namespaced
-    writer = event_writing if address.resource.kind == "Event" else writing
+    is_event = address.resource.kind == "Event"
+    create, update = (create_event, update_event) if is_event else (writing.create, writing.update)
     match request.method, bool(address.name), address.part:
         case "POST", False, _ if is_placed:
-            return writer.create(call, address, body)
+            return create(call, address, body)
         case "POST", True, "eviction":
             return deleting.evict(call, address, body)
         case "POST", True, "binding":
             return writing.bind(call, address, body)
         case "PUT", True, "" | "resize" | "scale" | "status":
-            return writer.update(call, address, "update", lambda seen: body)
+            return update(call, address, "update", lambda seen: body)
         case "PATCH", True, "" | "resize" | "scale" | "status":
-            return writer.update(call, address, "patch", partial(apply_patch, request.content_type or "", patch=body))
+            return update(call, address, "patch", partial(apply_patch, request.content_type or "", patch=body))
         case "DELETE", True, "":
             return deleting.delete(call, address, body)
         case "DELETE", False, _ if is_placed:

@@ -6,7 +6,6 @@ from dataclasses import replace
 from dashboard.kube.events.written import build_write_version, choose_event, count_writes, load_writes
 from dashboard.kube.following import Batch, Change, Follower
 from dashboard.kube.reading import get_place, list_objects
-from dashboard.kube.selection import Selection
 from dashboard.kube.versions import Version, read_version
 from scheduler.engine.objects.base import Manifest
 from scheduler.services import unlogged
@@ -26,15 +25,16 @@ class EventFollower(Follower):
             writes = unlogged.select_writes(self._cluster_id, "Event")
             later = writes.filter(number__gt=self._count_received(), seq__lte=head).values_list("seq", "number")
             pending = list(later[:_BATCH_WRITES])
-            yield from super().follow(pending[0][0] if pending else head)
+            next_seq = pending[0][0] if pending else head
+            yield from super().follow(next_seq)
             if not pending:
                 return
-            yield self._read_writes(*max(place for place in pending if place[0] == pending[0][0]))
+            yield self._read_writes(next_seq, max(number for seq, number in pending if seq == next_seq))
 
     def _count_received(self) -> int:
         if (number := self._selection.last_write) is None:
             number = count_writes(self._cluster_id, self.version)
-            self._selection: Selection = replace(self._selection, last_write=number)
+            self._selection = replace(self._selection, last_write=number)
         return number
 
     def _read_writes(self, seq: int, last: int) -> Batch:

@@ -35,7 +35,7 @@ _MAX_BYTES = 16 << 10
 _MAX_PREFIX_LENGTH = 58
 
 
-def create(call: Call, address: Address, body: Any) -> Manifest:
+def create_event(call: Call, address: Address, body: Any) -> Manifest:
     call.require_verb("create", address)
     manifest = writing.check_new_body(call, address, body)
     name, prefix = (dig(manifest, f"metadata.{field}", "") for field in ("name", "generateName"))
@@ -55,7 +55,7 @@ def create(call: Call, address: Address, body: Any) -> Manifest:
     return call.choose_form(address).mask(event)
 
 
-def update(call: Call, address: Address, verb: str, edit: Callable[[Manifest], Any]) -> Manifest:
+def update_event(call: Call, address: Address, verb: str, edit: Callable[[Manifest], Any]) -> Manifest:
     call.require_verb(verb, address)
     form = call.choose_form(address)
     with translate_errors(address), lock_cluster(call.cluster_id) as seq:

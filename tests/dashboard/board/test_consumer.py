@@ -140,6 +140,15 @@ async def test_progress_reaches_the_browser_with_all_its_cells(cluster):
     await browser.leave()
 
 
+async def test_a_write_outside_the_log_leaves_the_socket_open(cluster):
+    browser = socket()
+    await opened(browser)
+    await say(cluster, {"type": "unlogged"})
+    await step(cluster)
+    assert (await browser.hear())["type"] == "news"
+    await browser.leave()
+
+
 async def test_two_browsers_hear_the_same(cluster):
     browsers = [socket(), socket()]
     for browser in browsers:

@@ -96,6 +96,7 @@ def test_protobuf_loses_nothing_and_the_python_client_lists_it(kube, path, versi
     ("path", "selector", "names"),
     [
         (EVENTS, "involvedObject.name=report", ["new", "old"]),
+        (EVENTS, "involvedObject.name=report%00", []),
         (EVENTS, "source=other", ["new"]),
         (EVENTS, "reportingComponent!=other", ["old"]),
         (EVENTS, "regarding.name=report", None),
@@ -110,7 +111,7 @@ def test_protobuf_loses_nothing_and_the_python_client_lists_it(kube, path, versi
 def test_each_api_has_its_own_field_selectors(kube, path, selector, names):
     kube.create(NEWER_EVENTS, build_event("new"))
     kube.create(EVENTS, OLDER)
-    if names:
+    if names is not None:
         assert list_names(kube, f"{path}?fieldSelector={selector}") == names
     else:
         message = kube.send("GET", f"{path}?fieldSelector={selector}").json()["message"]
