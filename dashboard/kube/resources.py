@@ -54,7 +54,7 @@ class Resource:
     def parts(self) -> list[str]:
         """Its subresources."""
         pod_parts = ["binding", "eviction", "resize"] * (self.kind == "Pod")
-        has_status = self.is_stored and self.kind != "Event"
+        has_status = self.is_stored and self.api_version != NEWER_VERSION
         return [*pod_parts, *["scale"] * get_kind(self.kind).scales, *["status"] * has_status]
 
 
