@@ -114,8 +114,9 @@ def write(
                 with get_lock(cluster_id, "write"):
                     return _write_once(cluster_id, decide, actor, by_run, tell, also, is_step, mark)
             except _ConflictError:
-                is_out_of_time = time.monotonic() - began > PATIENCE_SECONDS
-                if attempt >= ATTEMPTS if by_run else is_out_of_time:
+                if by_run and attempt >= ATTEMPTS:
+                    break
+                if not by_run and time.monotonic() - began > PATIENCE_SECONDS:
                     break
             time.sleep(random.uniform(0, 0.005 * 2 ** min(attempt, 5)))
             _checkpoint_before_retry(cluster_id)
