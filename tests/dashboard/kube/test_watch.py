@@ -193,6 +193,13 @@ def test_a_pod_starts_when_the_controllers_are_switched_off_and_not_after_an_und
     assert [[event["type"] for event in events] for events in batches] == [[], ["ADDED"], ["DELETED"]]
 
 
+def test_podiums_own_reader_gets_what_is_stored_under_the_same_versions(kube):
+    kube.create(PODS, build_pod("a"))
+    (added,), (bound,) = watch(kube, PODS, "", kube.run, **{"user-agent": "podium"})
+    assert (added["type"], "containerStatuses" in bound["object"]["status"]) == ("ADDED", False)
+    assert get_version(bound["object"]) == get_version(kube.get(f"{PODS}/a"))
+
+
 def test_a_watch_from_a_version_gets_what_it_missed(kube):
     for name in ("gone", "left", "same", "other"):
         kube.create(PODS, build_pod(name, labels={"app": "x" if name == "other" else "web"}))
