@@ -66,7 +66,7 @@ def select_kind(cluster_id: int, kind: str) -> QuerySet[Any]:
     table = table_of(kind)
     rows: QuerySet[Any] = table._base_manager.filter(cluster_id=cluster_id)
     if table is Node:
-        return rows.annotate(namespace=Value(""))
+        rows = rows.annotate(namespace=Value(""))
     return rows.filter(kind=kind) if table is KubeObject else rows
 
 
