@@ -189,7 +189,7 @@ def create_ephemeral_claims(state: SimulationState, policies: Policies, pod: Pod
     for volume in pod.spec.volumes or ():
         if volume.ephemeral and (template := read_field(volume.ephemeral.get("volumeClaimTemplate"), Manifest, {})):
             name, owners = claim_name(pod, volume), [owner_reference("Pod", pod)]
-            remove_namesake_claim(state, pod, name)
+            remove_namesake_claim(state, pod, name or "")
             try:
                 create_claim(state, policies, template, name=name, namespace=namespace_of(pod), ownerReferences=owners)
             except Invalid as error:
