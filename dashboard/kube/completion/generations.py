@@ -84,22 +84,23 @@ def _load_histories(kind: str, keys: list[str], moment: Moment) -> defaultdict[s
     for key in keys:
         if (known := _long_histories.get((identity, key))) and _is_same_run(known, moment):
             histories[key] = _extend_history(kind, key, known, moment)
-    new_keys = [key for key in keys if key not in histories]
-    changed = moment.log.filter(_IS_UPDATE | _PATCHES_SPEC, object_key__in=new_keys).values("object_key")
-    _record_events(kind, histories, moment.log.filter(object_key__in=changed))
+    if new_keys := [key for key in keys if key not in histories]:
+        changed = moment.log.filter(_IS_UPDATE | _PATCHES_SPEC, object_key__in=new_keys).values("object_key")
+        _record_events(kind, histories, moment.log.filter(object_key__in=changed))
     for key, history in histories.items():
         if history.length >= _LONG_HISTORY:
             reached_seq = max(history.seq, min(moment.seq, latest_seq))  # a writer's moment may not be stored yet
             _long_histories.put((identity, key), replace(history, seq=reached_seq))
-    if kind != "Pod":
-        histories.update(_load_last_reconciles([key for key in keys if key not in histories], moment))
+    if kind != "Pod" and (unchanged_keys := [key for key in keys if key not in histories]):
+        histories.update(_load_last_reconciles(unchanged_keys, moment))
     return histories
 
 
 def _is_same_run(history: _History, moment: Moment) -> bool:
     """Return whether the history's object existed by the moment, and no Undo lies between the two."""
-    first, last = sorted((history.seq, moment.seq))
-    return history.created_seq <= moment.seq and store.last_reset(moment.cluster_id, first, last) is None
+    if history.seq <= moment.seq:
+        return moment.reset_seq <= history.seq
+    return history.created_seq <= moment.seq and store.last_reset(moment.cluster_id, moment.seq, history.seq) is None
 
 
 def _extend_history(kind: str, key: str, known: _History, moment: Moment) -> _History:
