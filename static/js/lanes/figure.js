@@ -27,7 +27,7 @@ const SHADES = {
   gated: { name: 'gated', fill: '--bar', line: '--ink-2' },
   nominated: { name: 'nominated', fill: '--accent-tint', line: '--accent' },
   unschedulable: { name: 'Unschedulable', fill: '--no-mark' },
-  backoff: { name: 'BackoffQ', fill: '--warn-line', line: '--warn' },
+  backoff: { name: 'BackoffQ', fill: '--backoff-mark', line: '--backoff' },
   in_flight: ACTIVE,
   active: ACTIVE,
 };
