@@ -10,7 +10,8 @@ are painted too.
 
 After each step a weight is edited twice, and timed until the preview is painted. The first edit follows the focus at
 once, so it includes loading every node's scores. `--baseline DIR` also serves another checkout, and steps both in turn.
-Exits with status 1 if a step misses its target or 1.1 times the baseline, or if a preview takes over half a step.
+Then each runs in turn at ten steps a second, for the mean time between animation frames. Exits with status 1 if a step
+misses its target, if a step or a frame takes over 1.1 times the baseline's, or if a preview takes over half a step.
 
 It also reports the longest task of a first visit to the board, with the whole of plotly.js and as served.
 """
@@ -33,6 +34,7 @@ from playwright.sync_api import sync_playwright
 
 ROOT = Path(__file__).resolve().parents[1]
 STEPS, WARM_UP, LOADS = 30, 3, 10
+_RUNS, _RUN_SECONDS, _PACE = 5, 2, 10
 PASSWORD = "only-to-measure-1"
 TARGETS = {1_000: 150, 5_000: 300}
 MAX_SLOWDOWN = 1.1
@@ -94,6 +96,14 @@ PREVIEW = """async (weight) => {
   field.dispatchEvent(new Event('input', { bubbles: true }));
   await drawn.then(frame).then(frame);
   return performance.now() - began;
+}"""
+
+_FRAMES = """async (seconds) => {
+  const frame = () => new Promise(requestAnimationFrame);
+  const began = await frame();
+  let [now, frames] = [began, 0];
+  for (; now - began < 1000 * seconds; frames += 1) now = await frame();
+  return (now - began) / frames;
 }"""
 
 # Useful: pods in the queues, and rows of nodes.
@@ -172,7 +182,7 @@ def make_cluster(nodes: int) -> None:
     }
     manifests = [node_manifest(i) for i in range(nodes)]
     manifests += [pod_manifest(f"run-{i}", i, node=f"node-{i % nodes:05d}") for i in range(nodes * 5)]
-    manifests += [pod_manifest(f"web-{i}", i) for i in range(STEPS + WARM_UP + 50)]
+    manifests += [pod_manifest(f"web-{i}", i) for i in range(STEPS + WARM_UP + 50 + _RUNS * _RUN_SECONDS * _PACE)]
     cluster_create(f"measure-{nodes}", manifests, configuration=configuration)
 
 
@@ -200,13 +210,18 @@ def report_steps(playwright: Any, addresses: list[str], nodes: int) -> list[str]
     for page in pages:
         executor = page.evaluate("fetch('state.json').then(r => r.json()).then(s => s.cluster.executor)")
         assert executor == "celery", f"map and reduce ran {executor}"
+    runs = [[_measure_frame(page) for page in pages] for _ in range(_RUNS)]
+    frames = [median(series) for series in zip(*runs, strict=True)]
     browser.close()
     times = {name: [measured[name] for measured in rounds] for name in rounds[0]}
     ratios = {name: median(times[name]) / median(times["painted"]) for name in times}
     print(f"{f'{nodes} nodes, ms':22} p50   p95  p50 / painted")
     for name, series in times.items():
         print(f"{name:21}{median(series):5.0f} {percentile(series, 95):5.0f}  {ratios[name]:.2f}")
+    print("frame in a run      ", "; baseline ".join(f"{ms:5.1f}" for ms in frames))
     missed = []
+    if frames[0] > MAX_SLOWDOWN * frames[-1]:
+        missed.append(f"At {nodes} nodes a frame takes more than {MAX_SLOWDOWN} times the baseline's.")
     if nodes in TARGETS and percentile(times["painted"], 95) > TARGETS[nodes]:
         missed.append(f"At {nodes} nodes p95 is above {TARGETS[nodes]} ms.")
     if ratios.get("baseline painted", 1) < 1 / MAX_SLOWDOWN:
@@ -214,6 +229,20 @@ def report_steps(playwright: Any, addresses: list[str], nodes: int) -> list[str]
     if nodes in PREVIEW_TARGETS and ratios["preview"] > PREVIEW_TARGETS[nodes]:
         missed.append(f"At {nodes} nodes a preview takes more than {PREVIEW_TARGETS[nodes]} of a step.")
     return missed
+
+
+def _measure_frame(page: Any) -> float:
+    _send_command(page, command="run", until="done", steps_per_second=_PACE)
+    milliseconds = float(page.evaluate(_FRAMES, _RUN_SECONDS))
+    _send_command(page, command="pause")
+    page.wait_for_timeout(1_500)  # for the paused board to come to rest
+    return milliseconds
+
+
+def _send_command(page: Any, **body: object) -> None:
+    token = next(cookie["value"] for cookie in page.context.cookies() if "csrf" in cookie["name"])
+    answer = page.request.post(f"{page.url}commands/", data=body, headers={"X-CSRFToken": token}).json()
+    assert answer["ok"], answer
 
 
 def measure_round(page: Any, baseline: Any = None) -> dict[str, float]:
