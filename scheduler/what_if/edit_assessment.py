@@ -23,10 +23,12 @@ from scheduler.engine.formatting import list_names
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
-from scheduler.engine.state.evictions import PodEviction, plan_drain
+from scheduler.engine.state.evictions import PodEviction, list_empty_dirs, plan_drain
+from scheduler.engine.state.nodes import list_drained_pods
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_staying, is_updating_request
 from scheduler.engine.state.write_requests import build_creation, build_eviction, build_stored_manifest, build_update
@@ -205,13 +207,23 @@ class EditAssessment(Assessment):
             if is_unreachable(node) and any(end.by == name for end in self.run.deleted.values()):
                 text = "Its kubelet is unreachable, so a real drain never finishes. Here, its pods were deleted anyway."
                 yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
-            for eviction in () if self.run.is_exhausted else plan_drain(state, name, ignore_budgets=False):
-                if eviction.fate != "stays":
-                    key, why = get_key("Pod", eviction.pod), _explain_remaining(state, eviction)
-                    self.staying[key] = why
-                    text = f"It is still on {name}{why and ': '}{why}."
-                    yield Caveat.blocker("eviction", key, text, node=name)
+            if not self.run.is_exhausted:
+                yield from self._judge_remaining(node)
             yield from self._doubt_evictions(name)
+
+    def _judge_remaining(self, node: Node) -> Iterator[Caveat]:
+        """Yield a blocker for each pod that a drain has left on the node, or one for a node that it never began."""
+        state, name = self.run.after, node.name
+        evictions = [plan for plan in plan_drain(state, name, ignore_budgets=False) if plan.fate != "stays"]
+        pods = [eviction.pod for eviction in evictions]
+        is_untouched = set(map(uid_of, pods)) == set(map(uid_of, list_drained_pods(self.run.before, name)))
+        if pods and is_untouched and name not in state.node_timers.drains.blocked:
+            yield Caveat.blocker("eviction", ("Node", "", name), _explain_refusal(state, node, pods), node=name)
+            return
+        for eviction in evictions:
+            key, why = get_key("Pod", eviction.pod), _explain_remaining(state, eviction)
+            self.staying[key] = why
+            yield Caveat.blocker("eviction", key, f"It is still on {name}{why and ': '}{why}.", node=name)
 
     def _doubt_evictions(self, node: str) -> Iterator[Caveat]:
         """Yield what a real API server might say to the evictions that the engine has carried out."""
@@ -221,6 +233,17 @@ class EditAssessment(Assessment):
             self.webhooks += review.webhooks
             if doubt := f"a real API server refuses it: {review.refusal}." if review.refusal else review.doubt:
                 yield Caveat.unknown("admission", f"The eviction of {pod.key}: {doubt}", subject=get_key("Pod", pod))
+
+
+def _explain_refusal(state: Simulation, node: Node, pods: Sequence[Pod]) -> str:
+    """Say why a drain never began. The edit does not have its options, so name a cause only if no other can apply."""
+    obstacles = {"emptyDir data": any(map(list_empty_dirs, pods)), "no controller": any(map(is_orphan, pods))}
+    named = " or ".join(obstacle for obstacle, is_present in obstacles.items() if is_present)
+    has_other_cause = is_unreachable(node) or state.node_timers.drains.blocked
+    has_terminating_pod = any(info.pod.is_terminating for info in state.cluster.pods_on(node.name))
+    if not named or has_other_cause or has_terminating_pod:
+        return "No pod is evicted."
+    return f"kubectl refuses pods with {named}."
 
 
 def _explain_remaining(state: Simulation, eviction: PodEviction) -> str:

@@ -99,6 +99,9 @@ def _describe_blockers(pair: RunPair, tense: Tense) -> str:
         return f"{names} {tense.inflect('lose')} more pods than {'their' if blockers[1:] else 'its'} strategy allows"
     titles = list_some((blocker.title for blocker in blockers), 2)
     if all(caveat.code == "eviction" for caveat in select_level(pair.result.caveats, Level.BLOCKER)):
+        if all(blocker.key[0] == "Node" for blocker in blockers):
+            nodes = list_objects((blocker.key for blocker in blockers), 2)
+            return f"the drain of {nodes} {'did' if tense is Tense.PAST else 'would'} not start"
         return f"the drain {tense.inflect('be')} blocked by {titles}"
     return f"the edit would be blocked by {titles}{_IN_REAL_CLUSTER if tense is Tense.PAST else ''}"
 

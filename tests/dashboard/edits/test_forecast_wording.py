@@ -4,6 +4,8 @@ import msgspec
 import pytest
 
 from scheduler import services
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services import what_if_tasks
 from scheduler.services.imports import DEMOS
 from scheduler.services.workloads import workloads_scale
 from scheduler.what_if.edit_outcome import EditOutcome
@@ -66,6 +68,21 @@ def test_victims_share_a_clause_and_their_preemptor_is_the_reason(tmp_path):
         "`default/p` and `default/q` would not run.",
         "`default/p` and `default/q` stopped running.",
         "default/big would preempt both",
+    )
+
+
+def test_a_drain_that_kubectl_refuses_blames_none_of_the_pods_that_could_leave(tmp_path, admin_client):
+    scratch = build.deployment("scratch", 1)
+    scratch["spec"]["template"]["spec"]["volumes"] = [{"name": "tmp", "emptyDir": {}}]
+    cluster = import_objects(tmp_path, [a_node("a"), a_node("b"), *WEB_ON_A, *build.running(scratch, "a")])
+    admin_client.post("/c/test/what-if/start/", {"kind": "drain", "selector": "a"})
+    job = WhatIfJob.objects.get()
+    what_if_tasks.run_waiting_tasks(job.pk)
+    admin_client.post(f"/c/test/what-if/{job.pk}/try/")
+    assert read_words(cluster) == (
+        "The drain of `a` would not start.",
+        "The drain of `a` did not start.",
+        "kubectl refuses pods with emptyDir data",
     )
 
 
