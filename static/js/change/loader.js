@@ -25,8 +25,8 @@ function locatePicture(state) {
 
 /** @param {import('../store.js').Store} store @param {string} base */
 export function followEditPicture(store, base) {
-  let [loaded, isLoading, previous] = ['', false, store.state];
-  const identifyRequest = () => `${locatePicture(store.state)} ${store.state.editPicture?.is_awaited ? store.state.status?.text : ''}`;
+  let [loaded, isLoading, previous, forecasts] = ['', false, store.state, 0];
+  const identifyRequest = () => `${locatePicture(store.state)} ${store.state.editPicture?.is_awaited ? [forecasts, store.state.status?.text] : ''}`;
 
   const load = async () => {
     if (isLoading || !needsPicture(store.state) || loaded === identifyRequest()) return;
@@ -41,6 +41,10 @@ export function followEditPicture(store, base) {
     load();
   };
 
+  store.addEventListener('forecast', () => {
+    forecasts += 1;
+    load();
+  });
   store.addEventListener('change', () => {
     const [before, { cycle, cluster, step_rows: stepRows }] = [previous, store.state];
     previous = store.state;

@@ -136,7 +136,8 @@ class RunLanes extends HTMLElement {
   }
 
   identifyRequest() {
-    return `${this.store.state.cluster.seq} ${this.buildQuery()}`;
+    const { cluster, editPicture } = this.store.state;
+    return `${cluster.seq} ${this.buildQuery()} ${Boolean(editPicture?.is_awaited)}`; // a late forecast regroups the lanes
   }
 
   async load() {
