@@ -8,6 +8,7 @@ from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.nodes import Group, RowQuery, Selection, assemble_view, present_node, select_rows, sort_by_zone
 from dashboard.rows.schemas import NodeRow
+from dashboard.rows.zones import NodeChange
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
@@ -68,6 +69,9 @@ def _select_differing(nodes: list[NodeInfo], ends: dict[str, NodeEnd], edited: s
 
 
 def _list_differences(end: NodeEnd) -> Iterator[str]:
+    if end.without and end.without.pods and NodeChange("", end.without, end.edited).state == "lost":
+        yield f"{count(len(end.without.pods), 'pod')} lost"
+        return
     changed = end.lost & end.gained
     for sign, counts in (("+", end.gained - changed), ("−", end.lost - changed)):
         if len(counts) > _MAX_NAMED:

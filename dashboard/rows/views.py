@@ -5,7 +5,7 @@ from dataclasses import replace
 from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.board.steps import read_phase
-from dashboard.common.views import cluster_view, json_response, past_view, read_at_seq, read_number
+from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
 from dashboard.cycles.presenters.loading import open_styled_attempt
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.schemas import RowsView
@@ -19,6 +19,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import cycle_record, last_cycle
 from scheduler.selectors.history import Position
+from scheduler.selectors.past import as_of
 
 _MAX_ROWS = 200
 
@@ -47,10 +48,12 @@ def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     return json_response(load_step_rows(cluster, seq, None, query))
 
 
-@past_view
+@cluster_view
 def get_edit_picture(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return a large cluster's nodes at `?at=`, and the workloads that its latest edit harms."""
-    return json_response(load_edit_picture(cluster, cluster.seq))
+    seq = read_at_seq(request, cluster) or cluster.seq
+    shown = cluster if seq == cluster.seq else as_of(cluster, seq)  # the latest step links to live pages
+    return json_response(load_edit_picture(shown, seq))
 
 
 def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsView | None:

@@ -3,13 +3,14 @@
 from datetime import datetime
 
 from scheduler import store
+from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.analysis.workload_changes import WorkloadChange
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas
 from scheduler.engine.simulation.fork import fork
 from scheduler.models import Cluster
 from scheduler.reports.harmed_workloads import WorkloadGroup, group_workloads
 from scheduler.store.cache import LRUCache
-from scheduler.what_if.assessment import explain_shortfall
+from scheduler.what_if.assessment import explain_shortfall, explain_stateful_loss
 from scheduler.what_if.result import WorkloadResult
 
 _groups: LRUCache[tuple[int, datetime, int, int], list[WorkloadGroup]] = LRUCache(4)
@@ -26,13 +27,14 @@ def _compare_states(cluster_id: int, old_seq: int, new_seq: int) -> list[Workloa
         old_counts = count_all_replicas(fork(lent))
     with store.reading(cluster_id, new_seq) as lent:
         state = fork(lent)
-    rows = []
+    rows, lost = [], list_lost_nodes(state)
     for key, after in count_all_replicas(state).items():
         before = old_counts.get(key) or WorkloadSummary(key)
         row = WorkloadResult.from_summary(after, before.ready, after.ready, after.desired)
         row.is_harmed = WorkloadChange(before, after).is_harmed
         if row.is_harmed:
             row.status = "degraded"
-            explain_shortfall(state, key, after).copy_to(row)
+            explain_shortfall(state, key, after, lost=lost).copy_to(row)
+            explain_stateful_loss(row, after, lost)
         rows.append(row)
     return rows

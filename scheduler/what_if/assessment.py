@@ -400,8 +400,7 @@ class Assessment:
         rejected = next((self._rejected[pod.key] for pod in after.pods if pod.key in self._rejected), "")
         if known := self.causes.get(key) or rejected:
             result.cause = known
-            if any(is_stateful(pod) and pod.node_name in self.lost for pod in after.stranded):
-                result.reason, result.explanation = _STATEFUL_REASON, _STATEFUL_EXPLANATION
+            explain_stateful_loss(result, after, self.lost)
             return None
         if key[0] == "Pod" and not after.pods and moved and is_orphan(moved[0]):
             preemptor = self.run.victims.get(moved[0].key)
@@ -566,6 +565,12 @@ class Shortfall(NamedTuple):
 def describe_shortfall(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> str:
     """Say why a workload has fewer ready pods than it wants."""
     return explain_shortfall(state, key, replicas).cause
+
+
+def explain_stateful_loss(row: WorkloadResult, replicas: WorkloadSummary, lost: Collection[str]) -> None:
+    """Give the row the reason that all workloads share whose stateful pod is on a lost node, if it is one of them."""
+    if any(is_stateful(pod) and pod.node_name in lost for pod in replicas.stranded):
+        row.reason, row.explanation = _STATEFUL_REASON, _STATEFUL_EXPLANATION
 
 
 def explain_shortfall(

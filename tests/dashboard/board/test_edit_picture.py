@@ -4,8 +4,9 @@ import pytest
 from django.utils.html import strip_tags
 
 from scheduler.models.what_if import WhatIfJob
+from scheduler.selectors.harm_at_end import load_groups_at_end
 from scheduler.services import what_if_tasks
-from tests.dashboard.edits.forecasting import finish_run, forecast_last, import_production
+from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit, import_production
 
 pytestmark = pytest.mark.django_db
 
@@ -38,7 +39,12 @@ def test_an_outage_has_one_picture_before_and_after_run(admin_client):
     assert (end["moment"], end["nodes"]) == ("ended", forecast["nodes"])
     for text in ("7 workloads lack a pod", "monitoring/main Prometheus 1/2", "4 have a Pending pod"):
         assert text in read_text(end["harmed"])
+    cluster.refresh_from_db()
+    assert "?at=" not in admin_client.get(f"{base}edit-picture.json?at={cluster.seq}").json()["harmed"]
+    groups = load_groups_at_end(cluster, get_last_edit(cluster).first_seq, cluster.seq)
+    assert [len(group.members) for group in groups] == [7, 4]
     past = admin_client.get(f"{base}edit-picture.json?at={edit_seq}").json()
+    assert f"?at={edit_seq}" in past["harmed"]
     assert (past["title"], past["moment"]) == ("30 nodes in 3 zones", "running")
     lanes = admin_client.get(f"{base}run.json").json()["picture"]["lanes"]
     assert (lanes[0]["name"], lanes[0]["note"]) == ("7 short of pods", "7 on an unready node")

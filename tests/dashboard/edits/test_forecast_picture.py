@@ -4,6 +4,7 @@
 import pytest
 
 from scheduler import services, store
+from scheduler.engine.objects import merge_patch
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.workloads import workloads_scale
 from tests.dashboard.edits.forecasting import finish_run, get_last_edit
@@ -34,6 +35,19 @@ def test_both_ends_are_those_of_run(tour, admin_client):
         drawn = {name: {pod["key"] for pod in bar["pods"]} for name, row in rows.items() if (bar := row["ends"][side])}
         assert drawn == {info.name: {pod.key for pod in info.pods} for info in store.state_at(tour.pk).cluster}
         services.cluster_reset(tour.pk, get_last_edit(tour).first_seq - 1)
+
+
+def test_a_lost_node_counts_its_pods_as_lost(tmp_path, admin_client):
+    cluster = import_objects(tmp_path, [build.node("a", "x", 4), build.deployment("web", 3, "1")])
+    finish_run(cluster)
+    services.objects_apply(cluster.pk, [build.node("b", "x", 4)])
+    finish_run(cluster)
+    lost = {"conditions": [{"type": "Ready", "status": "Unknown"}]}
+    services.objects_apply(cluster.pk, [merge_patch(build.node("a", "x", 4), {"status": lost})])
+    assert {name: row["difference"] for name, row in read_rows(admin_client).items()} == {
+        "a": "3 pods lost",
+        "b": "+3 `web`",
+    }
 
 
 def test_a_harmless_edit_draws_no_difference(tour, admin_client):
