@@ -48,7 +48,7 @@ def _render_form(request: HttpRequest, cluster: Cluster, form: SaveRunForm) -> H
         last, errors = form.refusal.last_seq, [f"{form.refusal.limit} “To” is now the last that fits."]
         form.data = {name: form[name].value() for name in form.fields} | {"last": str(last)}
     elif form.refusal and (first or last):
-        errors = ["No step lies between these moments."]
+        errors = ["No step leads from the first moment to the second."]
     context = {"form": form, "errors": errors, "moments": list_moments(cluster, (at, first, last)), **words}
     return show(request, "saved_runs/form.html", "export", as_of(cluster, at) if at else cluster, **context)
 

@@ -24,6 +24,7 @@ from scheduler.selectors.history import Position
 from scheduler.selectors.mirrors import select_pending_pods
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Outlook, Steps, format_wait
+from scheduler.services.edit_wording import join_subject
 from scheduler.services.purposes import PurposeReport, describe_assumptions, read_purpose, report_purpose
 from scheduler.services.withholding import screen_outcome
 from scheduler.store.visibility import reveal_values
@@ -254,14 +255,7 @@ def _name_edits(last: ListedEdit, edits: int) -> tuple[str, str]:
     """Return the numbers of the latest edits and, if there is one, what it does."""
     if edits > 1:
         return f"Edits {last.number - edits + 1} to {last.number}", ""
-    return f"Edit {last.number}", _describe_action(last)
-
-
-def _describe_action(edit: ListedEdit) -> str:
-    """Put the subject after the verb, as in "Scale `shop/web` from 6 to 8"."""
-    if edit.action.startswith("Scale from ") and edit.subject:
-        return edit.action.replace("Scale", f"Scale `{edit.subject}`", 1)
-    return f"{edit.action} `{edit.subject}`" if edit.subject else edit.action
+    return f"Edit {last.number}", join_subject(last.action, last.subject and f"`{last.subject}`")
 
 
 def _name_last_edit(log: EditLog, edits: int) -> str:

@@ -1,5 +1,7 @@
 """Finds the nodes that are not ready, and the pods that are stranded on them."""
 
+from collections.abc import Set
+
 from scheduler.engine.objects import Pod, Workload
 from scheduler.engine.objects.base import get_controller
 from scheduler.engine.objects.nodes import is_down
@@ -20,11 +22,16 @@ def list_lost_nodes(state: SimulationState) -> set[str]:
 
 def name_lost_zone(state: SimulationState) -> str:
     """Return the zone whose nodes, and no others, are all lost. Return "" if there is no such zone."""
-    lost = {get_zone(node) for node in state.cluster.select("Node", is_down)}
-    if len(lost) != 1:
+    return name_whole_zone(state, list_lost_nodes(state))
+
+
+def name_whole_zone(state: SimulationState, names: Set[str]) -> str:
+    """Return the zone that consists of exactly these nodes, or ""."""
+    zones = {get_zone(node) for node in list_nodes(state) if node.name in names} if names else set()
+    if len(zones) != 1:
         return ""
-    zone = lost.pop()
-    return zone if all(is_down(node) for node in list_nodes(state) if get_zone(node) == zone) else ""
+    zone = zones.pop()
+    return zone if all(node.name in names for node in list_nodes(state) if get_zone(node) == zone) else ""
 
 
 def is_stranded(state: SimulationState, pod: Pod) -> bool:

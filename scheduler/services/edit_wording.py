@@ -26,7 +26,7 @@ CHANGE_PROFILES = "Change profiles"
 KEEP_SETTINGS, RETRY = "Keep the settings", "Retry"
 _VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
 _COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a workload, node or pod
-_CORDON = "Cordon"
+_CORDON, _SCALE = "Cordon", "Scale from "
 _MAX_COMPARED = 10
 _FIELDS = {
     "nodeSelector": "node selector",
@@ -64,6 +64,12 @@ def describe_edit(cluster: Cluster, row: Edit) -> Change:
     if row.is_drain:
         return change._replace(action="Drain", cordons=True)
     return Change("Run until settled") if row.outcome and not change.keys else change
+
+
+def join_subject(action: str, subject: str) -> str:
+    """Put the subject in its place after the verb, as in "Scale `shop/web` from 6 to 8"."""
+    verb, separator, amounts = action.partition(" from ") if action.startswith(_SCALE) else (action, "", "")
+    return f"{verb} {subject}{separator}{amounts}" if subject else action
 
 
 def describe_carried_edit(title: str, refusal: str) -> str:
@@ -193,6 +199,6 @@ def _describe_update(row: Event) -> str:
             paths.discard("spec.taints")
         verb += " and change" if paths else ""
     if paths == {"spec.replicas"}:
-        return f"Scale from {was.get('replicas', 1)} to {now.get('replicas', 1)}"
+        return f"{_SCALE}{was.get('replicas', 1)} to {now.get('replicas', 1)}"
     fields = {next((word for name, word in _FIELDS.items() if f".{name}" in path), "") for path in paths}
     return f"{verb} {join_words(sorted(fields))}" if all(fields) and 0 < len(fields) <= 3 else verb

@@ -9,15 +9,14 @@ from scheduler import store
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.causes import Remedy
 from scheduler.analysis.caveats import format_title
+from scheduler.analysis.lost_nodes import name_whole_zone
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.framework.fixes.change import CONFIGURATION
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.operator_pods import find_pod_operator
-from scheduler.engine.volumes.zones import get_zone
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.fixes import build_fix_change, list_edited_keys
 from scheduler.services.purposes import Assumed, Purpose, Target
@@ -141,9 +140,7 @@ def _name_case(state: Simulation, question: Question, result: Result, steps: Seq
 def _name_zone(state: Simulation, steps: Sequence[Step]) -> str:
     """Return the zone whose several nodes the steps change, if they are all of its nodes. Otherwise return ""."""
     names = {step.key[2] for step in steps if step.key[0] == "Node"}
-    zones = {get_zone(node) for node in list_nodes(state) if node.name in names}
-    members = {node.name for node in list_nodes(state) if get_zone(node) in zones}
-    return zones.pop() if len(zones) == 1 and len(names) > 1 and members <= names else ""
+    return name_whole_zone(state, names) if len(names) > 1 else ""
 
 
 def _list_harmed(shown: Result | Domain) -> tuple[ObjectKey, ...]:
