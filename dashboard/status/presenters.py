@@ -9,6 +9,7 @@ from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.common.links import get_object_url
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.edits.menu import read_latest_result
+from dashboard.rows.nodes import MAX_UNGROUPED
 from dashboard.status.markers import CUT_SHORT, PAST, list_markers
 from dashboard.status.schemas import State, StatusLine, StatusPage
 from dashboard.status.ties import add_tie_choice
@@ -289,6 +290,9 @@ def _write_ending(
     is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
     standing = "" if is_in_heading else end.standing
     if line.page.kind == "lanes" and ends_with_cycle and not (troubles or problem):
+        if bar and _is_large(cluster):  # the board ends on its nodes, not on that cycle
+            line.sentence, line.note = join_sentences(lead, purpose.text or standing), line.details["Last step"]
+            return
         line.sentence = join_sentences(lead, line.details["Last step"])
         line.note = purpose.text or standing
         return
@@ -307,6 +311,11 @@ def _write_ending(
         line.note = end.cause
     elif end.timer_name:
         line.note = f"In {line.skip}: {end.timer_name}."
+
+
+def _is_large(cluster: Cluster) -> bool:
+    with store.reading(cluster.pk, cluster.seq) as state:
+        return sum(1 for _ in state.cluster) > MAX_UNGROUPED
 
 
 def _describe_shortfall(cluster: Cluster, bar: ForecastBar | None, end: RunEnd) -> str:

@@ -130,6 +130,8 @@ def report_purpose(cluster: Cluster, edit: Edit, state_seq: int) -> PurposeRepor
         lost = list_lost_nodes(state)
         for key, fate in (_find_fate(state, target, workloads.get(target.owner), lost) for target in targets):
             keys[fate].append(key)
+    if list(keys) == [_WHOLE] and len(targets) > 2:
+        return PurposeReport(f"The {len(keys[_WHOLE]):,} affected workloads {_WHOLE[1]}.")
     short = len(keys.pop(_SHORT)) if len(keys.get(_SHORT, ())) > 1 else 0
     fates = [fate for fate in _WORST_FIRST if fate in keys]
     bad_fates = [fate for fate in fates if fate not in (_ON_NODES, _WHOLE)]

@@ -1,18 +1,35 @@
 """The board between cycles: nodes by zone, and the harmed workloads, before and after Run."""
 
+import re
+
 import pytest
 from django.utils.html import strip_tags
 
+from scheduler import services
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.harm_at_end import load_groups_at_end
 from scheduler.services import what_if_tasks
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit, import_production
+from tests.dashboard.edits.test_edits import import_objects
+from tests.scheduler.builders import a_node, a_pod
 
 pytestmark = pytest.mark.django_db
 
 
 def read_text(markup):
     return " ".join(strip_tags(markup).split())
+
+
+@pytest.mark.sqlite_only
+@pytest.mark.usefixtures("plain_static")
+@pytest.mark.parametrize(("nodes", "names_cycle"), [(24, True), (25, False)])
+def test_the_last_headline_is_about_the_cycle_only_if_the_board_shows_it(tmp_path, admin_client, nodes, names_cycle):
+    cluster = import_objects(tmp_path, [a_node(f"n{number}") for number in range(nodes)])
+    services.object_create(cluster.pk, a_pod("solo"))
+    finish_run(cluster)
+    assert ("nodes" in admin_client.get("/c/test/edit-picture.json").json()) != names_cycle
+    headline = re.search(r'(?s)id="status-sentence".*?</p>', admin_client.get("/c/test/status/?page=lanes").text)[0]
+    assert ("default/solo goes to" in read_text(headline)) == names_cycle
 
 
 @pytest.mark.slow
