@@ -9,6 +9,7 @@ from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.common.links import get_object_url
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.edits.menu import read_latest_result
+from dashboard.rows.nodes import MAX_UNGROUPED
 from dashboard.status.markers import CUT_SHORT, PAST, list_markers
 from dashboard.status.schemas import State, StatusLine, StatusPage
 from dashboard.status.ties import add_tie_choice
@@ -24,6 +25,7 @@ from scheduler.selectors.history import Position
 from scheduler.selectors.mirrors import select_pending_pods
 from scheduler.selectors.run_end import RunEnd
 from scheduler.selectors.steps import Outlook, Steps, format_wait
+from scheduler.services.edit_wording import join_subject
 from scheduler.services.purposes import PurposeReport, describe_assumptions, read_purpose, report_purpose
 from scheduler.services.withholding import screen_outcome
 from scheduler.store.visibility import reveal_values
@@ -254,14 +256,7 @@ def _name_edits(last: ListedEdit, edits: int) -> tuple[str, str]:
     """Return the numbers of the latest edits and, if there is one, what it does."""
     if edits > 1:
         return f"Edits {last.number - edits + 1} to {last.number}", ""
-    return f"Edit {last.number}", _describe_action(last)
-
-
-def _describe_action(edit: ListedEdit) -> str:
-    """Put the subject after the verb, as in "Scale `shop/web` from 6 to 8"."""
-    if edit.action.startswith("Scale from ") and edit.subject:
-        return edit.action.replace("Scale", f"Scale `{edit.subject}`", 1)
-    return f"{edit.action} `{edit.subject}`" if edit.subject else edit.action
+    return f"Edit {last.number}", join_subject(last.action, last.subject and f"`{last.subject}`")
 
 
 def _name_last_edit(log: EditLog, edits: int) -> str:
@@ -295,6 +290,9 @@ def _write_ending(
     is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
     standing = "" if is_in_heading else end.standing
     if line.page.kind == "lanes" and ends_with_cycle and not (troubles or problem):
+        if bar and _is_large(cluster):  # the board ends on its nodes, not on that cycle
+            line.sentence, line.note = join_sentences(lead, purpose.text or standing), line.details["Last step"]
+            return
         line.sentence = join_sentences(lead, line.details["Last step"])
         line.note = purpose.text or standing
         return
@@ -313,6 +311,11 @@ def _write_ending(
         line.note = end.cause
     elif end.timer_name:
         line.note = f"In {line.skip}: {end.timer_name}."
+
+
+def _is_large(cluster: Cluster) -> bool:
+    with store.reading(cluster.pk, cluster.seq) as state:
+        return sum(1 for _ in state.cluster) > MAX_UNGROUPED
 
 
 def _describe_shortfall(cluster: Cluster, bar: ForecastBar | None, end: RunEnd) -> str:
