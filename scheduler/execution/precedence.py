@@ -42,7 +42,8 @@ class Precedence:
         def add_request() -> Any:
             with client().pipeline() as pipe:
                 pipe.zadd(self._key, {self._name: time.time() + ASK_SECONDS})
-                return pipe.expire(self._key, int(ASK_SECONDS) + 1).execute()
+                pipe.expire(self._key, int(ASK_SECONDS) + 1)
+                return pipe.execute()
 
         self._asks |= bool(_send(add_request))
 

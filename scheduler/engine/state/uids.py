@@ -11,6 +11,8 @@ from scheduler.engine.objects.kinds import key_of
 from scheduler.engine.objects.uids import derive_uid, number_uid, split_uid
 from scheduler.engine.state.state import SimulationState
 
+_KEPT_UIDS = 2_000
+
 
 def retire_uid(state: SimulationState, key: ObjectKey, deleted: KubernetesObject) -> None:
     """Remember the UID of a deleted object, if another could be given the same."""
@@ -18,8 +20,12 @@ def retire_uid(state: SimulationState, key: ObjectKey, deleted: KubernetesObject
         return
     stem, number = split_uid(deleted.uid or derive_uid(key))
     is_generated = isinstance(deleted, Pod) and not stem.endswith(f"-{key[2]}")  # see `controllers.names`
-    if stem.startswith("uid-") and not is_generated:
-        state.retired_uids[stem] = max(number, state.retired_uids.get(stem, 0))
+    if is_generated or not stem.startswith("uid-"):
+        return
+    retired = state.retired_uids
+    retired[stem] = max(number, retired.pop(stem, 0))
+    if len(retired) > 2 * _KEPT_UIDS:  # a trace deletes pods without end, and each checkpoint has this
+        state.retired_uids = dict(list(retired.items())[-_KEPT_UIDS:])
 
 
 def renew_uid(state: SimulationState, kind: str, manifest: Manifest) -> Manifest:

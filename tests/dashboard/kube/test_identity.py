@@ -10,6 +10,7 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.simulation.fork import fork
+from scheduler.engine.state import uids
 from scheduler.manifests.scenario import read_scenario
 from scheduler.services.clock import clock_advance
 from scheduler.services.commit import execute
@@ -20,7 +21,7 @@ from scheduler.services.scenarios import scenario_load
 from scheduler.services.undo import undo
 from tests.dashboard.kube.client import CONFIG_MAPS, PODS, KubeClient, build_pod, require_success
 from tests.dashboard.roles import create_user
-from tests.scheduler.builders import START_US, a_claim, a_cluster, a_storage_class
+from tests.scheduler.builders import START_US, a_claim, a_cluster, a_pod, a_storage_class
 from tests.what_if.manifests import workload
 
 CLAIMS, VOLUMES = "api/v1/namespaces/default/persistentvolumeclaims", "api/v1/persistentvolumes"
@@ -148,3 +149,12 @@ def test_a_rebuild_keeps_the_age_of_a_claim_that_an_older_release_has_dated(data
     dated = merge_patch(claim, {"metadata": {"creationTimestamp": "2030-01-01T00:00:00Z"}})
     execute(database.cluster.pk, UpdateObject("PersistentVolumeClaim", dated))
     assert differences(database.cluster.pk) == []
+
+
+def test_only_the_latest_deleted_uids_are_remembered(monkeypatch):
+    monkeypatch.setattr(uids, "_KEPT_UIDS", 2)
+    kube = connect()
+    for name in "abcde":
+        object_create(kube.cluster.pk, a_pod(name))
+        object_delete(kube.cluster.pk, "Pod", "default", name)
+    assert list(store.state_at(kube.cluster.pk).retired_uids) == ["uid-default-d", "uid-default-e"]
