@@ -151,6 +151,7 @@ def test_a_rebuild_keeps_the_age_of_a_claim_that_an_older_release_has_dated(data
     assert differences(database.cluster.pk) == []
 
 
+@pytest.mark.django_db
 def test_only_the_latest_deleted_uids_are_remembered(monkeypatch):
     monkeypatch.setattr(uids, "_KEPT_UIDS", 2)
     kube = connect()
