@@ -13,7 +13,8 @@ from dashboard.kube import writing
 from dashboard.kube.call import Call
 from dashboard.kube.committing import build_requester, translate_errors
 from dashboard.kube.errors import StatusError, refuse_invalid
-from dashboard.kube.event_forms import convert_event
+from dashboard.kube.event_forms import NEWER_VERSION, convert_event
+from dashboard.kube.events import TIMES
 from dashboard.kube.events.validation import find_event_errors, normalize_values
 from dashboard.kube.events.written import present_write
 from dashboard.kube.preconditions import check_preconditions, check_update
@@ -21,6 +22,7 @@ from dashboard.kube.reading import list_objects
 from dashboard.kube.resources import Address
 from dashboard.kube.selection import dig, parse_selection
 from dashboard.kube.shaping import shape_manifest
+from dashboard.kube.versions import Stage, read_version
 from dashboard.kube.write_options import DeleteOptions
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
@@ -64,6 +66,8 @@ def update_event(call: Call, address: Address, verb: str, edit: Callable[[Manife
         wanted = writing.check_body(call, address, edit(seen), seen)
         check_update(address, verb, current["metadata"], wanted["metadata"], seq)
         wanted = writing.unmask(wanted, convert_event(current, address.resource.api_version), seen)
+        if verb == "update" and address.resource.api_version == NEWER_VERSION:
+            wanted = _refresh_times(wanted, current)
         identity = {name: current["metadata"].get(name) for name in ("uid", "creationTimestamp", "resourceVersion")}
         event = _admit(address, wanted, identity, current)
         if event != current and not build_requester(call).is_dry_run:
@@ -85,6 +89,14 @@ def _require_event(call: Call, address: Address) -> Manifest:
     if not events:
         raise ObjectMissing(address.key)
     return events[0]
+
+
+def _refresh_times(wanted: Manifest, current: Manifest) -> Manifest:
+    """The times of the log's Events move between two reads, and the newer API would refuse that as a change."""
+    if read_version(current).stage == Stage.COMPLETE:  # a client wrote it
+        return wanted
+    times = {name: current.get(name) for name in TIMES}
+    return merge_patch(wanted, convert_event(times, NEWER_VERSION))
 
 
 def _admit(address: Address, manifest: Manifest, identity: Manifest, old: Manifest | None) -> Manifest:

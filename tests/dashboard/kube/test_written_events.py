@@ -1,6 +1,7 @@
 """Events that clients write, through either API. The errors are those of a real API server."""
 
 import json
+import time
 
 import pytest
 from kubernetes.client import ApiClient
@@ -156,6 +157,23 @@ def test_a_series_goes_on_but_the_newer_api_changes_nothing_else(kube):
     assert kube.send("DELETE", path, {"preconditions": {"uid": "other"}}).status_code == 409
     assert require_success(kube.send("PUT", path, build_event("new", labels={"a": "b"})))["metadata"]["labels"]
     assert require_success(kube.patch(f"{EVENTS}/new", {"message": "other"}))["message"] == "other"
+
+
+def test_an_event_of_the_log_can_be_put_back_although_its_times_have_moved(kube, monkeypatch):
+    kube.create(PODS, build_pod("web"))
+    kube.run()
+    (event,) = kube.get(NEWER_EVENTS)["items"]
+    path, later_ns = f"{NEWER_EVENTS}/{event['metadata']['name']}", time.time_ns() + 5 * 10**9
+    monkeypatch.setattr(time, "time_ns", lambda: later_ns)
+    assert kube.get(path)["eventTime"] != event["eventTime"]
+    assert require_success(kube.send("PUT", path, event))["metadata"] == kube.get(path)["metadata"]
+    assert not UnloggedWrite.objects.exists()
+    assert kube.send("PUT", path, event | {"note": "other"}).status_code == 422
+    assert kube.patch(path, {"eventTime": event["eventTime"]}).status_code == 422
+    event["metadata"]["labels"] = {"a": "b"}
+    written = require_success(kube.send("PUT", path, event))
+    assert written["metadata"]["labels"] == {"a": "b"}
+    assert kube.send("PUT", path, written | {"eventTime": event["eventTime"]}).status_code == 422
 
 
 def test_a_dry_run_a_viewer_and_a_mirrors_client_write_nothing(kube):
