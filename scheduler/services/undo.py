@@ -268,6 +268,9 @@ def _is_same_move_batch(row: Event, earlier: Event) -> bool:
 
 
 def _describe_action(row: Event, rows: list[Event]) -> str:
+    if row.kind == "PodUnqueued":  # the pod's next event says why
+        following = [later for later in rows if later.seq > row.seq and later.object_key == row.object_key]
+        row = following[-1] if following else row
     by = f" by {row.actor}" if row.actor and row.kind in OBJECTS else ""
     kind, _, name = row.object_key.partition("/")
     name = name.removeprefix("/")

@@ -127,7 +127,7 @@ def test_undo_goes_further_back_each_time_and_ends_at_the_beginning():
 def test_an_undone_pod_is_there_again():
     cluster = a_cluster(pods=1)
     object_delete(cluster.pk, "Pod", "default", "web-0")
-    undo(cluster.pk)
+    assert undo(cluster.pk)[0].text == "Pod default/web-0 deleted"
     assert Pod.objects.filter(cluster=cluster, name="web-0").exists()
 
 
