@@ -1,6 +1,7 @@
 """Streams a watch. An idle one holds its position in the log, and reads on threads that all watches share."""
 
 import asyncio
+from asyncio import FIRST_COMPLETED
 from collections.abc import AsyncIterator, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -14,6 +15,7 @@ from channels.layers import get_channel_layer
 from django.db import DatabaseError, close_old_connections
 from django.http import StreamingHttpResponse
 
+from config.shutdown import expect_shutdown
 from dashboard.api import get_bearer_token
 from dashboard.kube.call import Call, authenticate
 from dashboard.kube.errors import StatusError
@@ -78,7 +80,7 @@ class _Watch:
         """Yield lines, and no bytes whenever the client has everything."""
         layer, group, deadline = get_channel_layer(), group_of(self._call.cluster_id), monotonic() + seconds
         channel = await layer.new_channel()
-        news = asyncio.ensure_future(layer.receive(channel))
+        news, shutdown = asyncio.ensure_future(layer.receive(channel)), expect_shutdown()
         try:
             await layer.group_add(group, channel)
             while True:
@@ -86,12 +88,12 @@ class _Watch:
                 if lines := await database_sync_to_async(self._take_turn, thread_sensitive=False, executor=threads)():
                     yield lines
                     del lines  # an idle watch would keep them
-                if (left := deadline - monotonic()) <= 0:
+                if (left := deadline - monotonic()) <= 0 or shutdown.done():
                     break
                 if self._backlog:
                     continue
                 yield b""
-                await asyncio.wait([news], timeout=min(left, _POLL_SECONDS))
+                await asyncio.wait([news, shutdown], timeout=min(left, _POLL_SECONDS), return_when=FIRST_COMPLETED)
                 await asyncio.sleep(_REST_SECONDS)
                 while news.done():  # one read answers all the messages so far
                     news = asyncio.ensure_future(layer.receive(channel))

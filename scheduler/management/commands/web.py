@@ -14,6 +14,7 @@ from django.core.management.base import CommandError, CommandParser
 
 from config.hosts import add_mapped_networks
 from config.kube_address import WITHOUT_TLS, get_certificate_file
+from config.shutdown import announce_shutdown
 from scheduler.management.bootstrap import collect_static
 from scheduler.management.errors import StartError
 from scheduler.management.output import PodiumCommand
@@ -80,6 +81,12 @@ class Command(PodiumCommand):
         return config
 
 
+class _Server(uvicorn.Server):
+    async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
+        announce_shutdown()
+        await super().shutdown(sockets)
+
+
 async def _serve(listeners: dict[uvicorn.Config, socket.socket]) -> None:
     """A signal stops the last server, which then passes it on to the one before."""
-    await asyncio.gather(*(uvicorn.Server(config).serve([listener]) for config, listener in listeners.items()))
+    await asyncio.gather(*(_Server(config).serve([listener]) for config, listener in listeners.items()))

@@ -3,7 +3,9 @@
 from functools import partial
 
 import pytest
+from asgiref.sync import async_to_sync
 
+from config.shutdown import announce_shutdown
 from dashboard.kube import following, watching
 from scheduler import services
 from scheduler.engine.settings import Settings
@@ -262,6 +264,19 @@ def test_a_watch_is_masked_and_ends_with_its_token(kube, headers):
     batches = watch(viewer, PODS, "includeObject=Object", *changes, **headers)
     assert [event["type"] for batch in batches for event in batch] == ["ADDED", "DELETED", "ERROR"]
     assert ("hunter2" in str(batches), "<masked>" in str(batches)) == (False, True)
+
+
+def test_a_watch_ends_with_a_bookmark_when_the_server_stops(kube):
+    async def stop():
+        announce_shutdown()
+
+    def read_to_the_end():
+        opened = Watch(kube, PODS, f"allowWatchBookmarks=true&{mark(kube)}")
+        opened.read()
+        async_to_sync(stop)()
+        return summarize(opened.read()), opened.chunks.ag_frame
+
+    assert run_watching(read_to_the_end) == ([("BOOKMARK", None)], None)
 
 
 def test_open_watches_are_limited_from_their_request_on(kube, monkeypatch):
