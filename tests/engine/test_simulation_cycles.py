@@ -138,9 +138,8 @@ def test_a_pod_created_anew_while_in_flight_waits_on_its_own(scenario):
     scenario.delete("Pod", "web")
     scenario.add(a_pod("web"))
     assert scenario.place("web") == "active"
-    scenario.finish("bound", node="n1")
-    assert scenario.node_of("web") == "n1"
-    assert scenario.place("web") == ""
+    scenario.finish("bound", node="n1")  # the decision is for another UID
+    assert (scenario.node_of("web"), scenario.place("web")) == ("", "active")
 
 
 def test_the_failure_of_a_pod_that_waits_again_already_changes_nothing(scenario):

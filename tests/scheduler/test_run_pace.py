@@ -26,7 +26,7 @@ pytestmark = pytest.mark.django_db
 def clock(monkeypatch):
     """The runner's real time, which only the test moves."""
     clock = SimpleNamespace(seconds=1_000.0)
-    monkeypatch.setattr(run, "time", SimpleNamespace(monotonic=lambda: clock.seconds))
+    monkeypatch.setattr(run, "time", SimpleNamespace(monotonic=lambda: clock.seconds, time=lambda: clock.seconds))
     monkeypatch.setattr(run, "SLICE_SECONDS", math.inf)
     return clock
 
