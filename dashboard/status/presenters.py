@@ -290,7 +290,7 @@ def _write_ending(
     is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
     standing = "" if is_in_heading else end.standing
     if line.page.kind == "lanes" and ends_with_cycle and not (troubles or problem):
-        if bar and _is_large(cluster):  # the board ends on its nodes, not on that cycle
+        if bar and end.node_count > MAX_UNGROUPED:  # the board ends on its nodes, not on that cycle
             line.sentence, line.note = join_sentences(lead, purpose.text or standing), line.details["Last step"]
             return
         line.sentence = join_sentences(lead, line.details["Last step"])
@@ -311,11 +311,6 @@ def _write_ending(
         line.note = end.cause
     elif end.timer_name:
         line.note = f"In {line.skip}: {end.timer_name}."
-
-
-def _is_large(cluster: Cluster) -> bool:
-    with store.reading(cluster.pk, cluster.seq) as state:
-        return sum(1 for _ in state.cluster) > MAX_UNGROUPED
 
 
 def _describe_shortfall(cluster: Cluster, bar: ForecastBar | None, end: RunEnd) -> str:

@@ -52,6 +52,7 @@ class RunEnd(NamedTuple):
     is_out_of_time: bool = False
     changed: ObjectKey | None = None
     lost_zone: str = ""
+    node_count: int = 0
 
     @property
     def text(self) -> str:
@@ -91,6 +92,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         is_out_of_time=ending.is_out_of_time,
         changed=changed.owner if changed else None,
         lost_zone=name_lost_zone(state),
+        node_count=sum(1 for _ in state.cluster),
     )
     if end.is_out_of_time:
         return end
