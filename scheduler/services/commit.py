@@ -35,7 +35,7 @@ from scheduler.services.projection import Changes, Rows, prepare, prepare_undo_r
 from scheduler.services.projection.rebuild import build_head_columns
 from scheduler.services.projection.tables import load_manifest
 
-ATTEMPTS = 12  # of the runner
+ATTEMPTS = 12  # of the runner, and the least of a Step whose cycle another process finishes
 PATIENCE_SECONDS = 10.0  # a user's command is retried for this long
 RETRY_CHECKPOINT = 250  # events
 CONTENT_EVENTS = frozenset({"ObjectAdded", "ObjectUpdated", "ProfileChanged", "ScenarioLoaded"})  # hold users' text
