@@ -26,6 +26,7 @@ from dashboard.kube.versions import (
     read_version,
 )
 from scheduler import store
+from scheduler.engine.events import parse_subject_key
 from scheduler.engine.objects import get_kind, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import build_key
@@ -146,7 +147,7 @@ class Follower:
         selection = self._selection
         rows = Event.objects.filter(cluster_id=self._cluster_id, seq__gt=part.after, seq__lte=part.last).order_by()
         rows = rows.filter(kind__in=OBJECT_EVENTS, object_key__startswith=f"{selection.kind}/")
-        keys = ((seq, build_key(*text.split("/", 2))) for seq, text in rows.values_list("seq", "object_key"))
+        keys = ((seq, build_key(*parse_subject_key(text))) for seq, text in rows.values_list("seq", "object_key"))
         return sorted((seq, key[1:]) for seq, key in keys if selection.has_key(key))
 
     def _find_starting(self, part: EventRange, undone: list[EventRange]) -> set[Place]:

@@ -31,6 +31,7 @@ from scheduler.engine.events import (
     ObjectUpdated,
     PhaseReached,
     get_subject_key,
+    parse_subject_key,
 )
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Pod
@@ -94,8 +95,7 @@ def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
     keys = []
     for event in events:
         if isinstance(event.happening, ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted):
-            kind, namespace, name = get_subject_key(event.happening).split("/", 2)
-            keys.append((kind, namespace, name))
+            keys.append(parse_subject_key(get_subject_key(event.happening)))
     return keys
 
 

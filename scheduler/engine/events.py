@@ -11,7 +11,7 @@ from typing import Any, Literal, Self, TypeAlias
 import msgspec
 
 from scheduler.engine.framework.cluster_event import ClusterEvent
-from scheduler.engine.objects import KubernetesObject, key_of
+from scheduler.engine.objects import KubernetesObject, ObjectKey, key_of
 from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
 from scheduler.engine.scenario import ScenarioStep
 
@@ -453,6 +453,12 @@ def get_subject_key(happening: EventPayload) -> str:
     ):
         return f"Pod/{happening.pod}"
     return ""
+
+
+def parse_subject_key(text: str) -> ObjectKey:
+    """Return the parts of a key that `get_subject_key` has given."""
+    kind, namespace, name = text.split("/", 2)
+    return kind, namespace, name
 
 
 def read_termination(patch: dict[str, Any] | None) -> tuple[str, str] | None:

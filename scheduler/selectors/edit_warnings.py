@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from scheduler import store
 from scheduler.analysis.caveats import Level, list_texts
+from scheduler.engine.events import parse_subject_key
 from scheduler.engine.formatting import capitalize
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
@@ -128,7 +129,7 @@ def _load_originals(cluster: Cluster, first_seq: int) -> _Originals:
     last_seq = Edit.objects.get(cluster=cluster.pk, first_seq=first_seq).last_seq
     writes = Event.objects.filter(cluster=cluster.pk, seq__range=(first_seq, last_seq), kind__in=_WRITES)
     names = writes.exclude(object_key__startswith="Pod/").values_list("object_key", flat=True)
-    keys = [(kind, namespace, name) for kind, namespace, name in (text.split("/", 2) for text in names)]
+    keys = list(map(parse_subject_key, names))
     if not keys:
         return {}
     with store.reading(cluster.pk, first_seq - 1) as state:

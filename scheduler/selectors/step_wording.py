@@ -24,6 +24,7 @@ from scheduler.engine.events import (
     Reconciled,
     ScenarioStepPlayed,
     get_subject_key,
+    parse_subject_key,
     read_termination,
 )
 from scheduler.engine.explain.causes import describe_cause
@@ -289,8 +290,7 @@ def _makes_ready(change: EventPayload) -> bool:
 
 
 def _read_key(change: EventPayload) -> ObjectKey:
-    kind, namespace, name = get_subject_key(change).split("/", 2)
-    return kind, namespace, name
+    return parse_subject_key(get_subject_key(change))
 
 
 def _join_clauses(clauses: Sequence[_Clause]) -> str:

@@ -4,13 +4,13 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from functools import reduce
 from operator import or_
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple
 
 from django.db.models import Q, QuerySet
 
 from scheduler import store
 from scheduler.engine.admission.requests import guess_plural
-from scheduler.engine.events import read_termination
+from scheduler.engine.events import parse_subject_key, read_termination
 from scheduler.engine.formatting import count, format_name, join_words
 from scheduler.engine.framework.cluster_event import FORCE_ACTIVATE
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind, merge_patch
@@ -97,9 +97,9 @@ def _describe_events(rows: QuerySet[Event]) -> Change:
     if not objects:
         return _describe_settings(rows)
     lead = next((row for row in objects if not row.object_key.startswith("PriorityClass/")), objects[0])
-    kind = _split_key(lead.object_key)[0]
-    alike = [row for row in objects if (row.kind, _split_key(row.object_key)[0]) == (lead.kind, kind)]
-    keys = tuple(_split_key(row.object_key) for row in alike[:_MAX_COMPARED])
+    kind = parse_subject_key(lead.object_key)[0]
+    alike = [row for row in objects if (row.kind, parse_subject_key(row.object_key)[0]) == (lead.kind, kind)]
+    keys = tuple(parse_subject_key(row.object_key) for row in alike[:_MAX_COMPARED])
     subject = format_name(keys[0]) if len(alike) == 1 else count(len(alike), kind, pluralize_kind(api_kind(kind)))
     action = _VERBS[lead.kind]
     if kind == "Pod" and lead.kind == "ObjectDeleted" and (nodes := _list_drained_nodes(rows)):
@@ -112,7 +112,7 @@ def _describe_events(rows: QuerySet[Event]) -> Change:
         if spec.get("unschedulable"):
             return Change("Drain", subject, keys, cordons=True)
         objects = alike  # a NoExecute taint has evicted the pods
-    if others := sum(_split_key(row.object_key)[0] not in _COMPANIONS for row in set(objects) - set(alike)):
+    if others := sum(parse_subject_key(row.object_key)[0] not in _COMPANIONS for row in set(objects) - set(alike)):
         return Change(action, f"{subject}, with {count(others, 'other change')}", keys)
     if lead.kind == "ObjectUpdated" and len(alike) <= _MAX_COMPARED:
         actions = {_describe_update(rows.get(seq=row.seq)) for row in alike}
@@ -123,9 +123,12 @@ def _describe_events(rows: QuerySet[Event]) -> Change:
 def _list_foreground_deletions(rows: QuerySet[Event]) -> list[Event]:
     """Return the workloads that stay Terminating after a command, if the events begin with one, as if deleted."""
     first = rows.only("kind", "object_key").first()
-    if first is None or first.kind != "ObjectPatched" or not get_kind(_split_key(first.object_key)[0]).is_workload:
+    if first is None or first.kind != "ObjectPatched":
         return []
-    patches = rows.filter(kind="ObjectPatched", object_key__startswith=f"{_split_key(first.object_key)[0]}/")
+    kind = parse_subject_key(first.object_key)[0]
+    if not get_kind(kind).is_workload:
+        return []
+    patches = rows.filter(kind="ObjectPatched", object_key__startswith=f"{kind}/")
     deleted = (row for row in patches if read_termination(row.payload["patch"]) == ("", ""))
     return [Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key) for row in deleted]
 
@@ -142,10 +145,6 @@ def _list_drained_nodes(rows: QuerySet[Event]) -> list[str]:
 
 def pluralize_kind(kind: str) -> str:
     return kind[:-1] + guess_plural("", kind)[len(kind) - 1 :]  # keeps the capitals
-
-
-def _split_key(text: str) -> ObjectKey:
-    return cast(ObjectKey, tuple(text.split("/", 2)))
 
 
 def _describe_settings(rows: QuerySet[Event]) -> Change:

@@ -9,12 +9,13 @@ from collections.abc import Iterator
 from django.db.models import Q, QuerySet
 
 from dashboard.kube.events.controllers import list_successes, name_controller
-from dashboard.kube.events.records import PastObjects, Record, Report, parse_key, read_latest, select_recent
+from dashboard.kube.events.records import PastObjects, Record, Report, read_latest, select_recent
 from dashboard.kube.moment import Moment
 from dashboard.kube.schema import format_micro_time
 from dashboard.kube.selection import Selection, dig
 from dashboard.kube.versions import Stage, Version
 from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
+from scheduler.engine.events import parse_subject_key
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uids import derive_uid
@@ -122,7 +123,7 @@ def _read_record(record: Record, subject: Manifest) -> Iterator[Report]:
     yield Report(*when, record.key, "Warning", "FailedScheduling", decision.get("message", ""), source, "Scheduling")
     for victim in decision.get("victims", ()):
         message = f"Preempted by pod {_read_uid(record.key, subject)} on node {decision['nominated_node']}"
-        yield Report(*when, parse_key(f"Pod/{victim}"), "Normal", "Preempted", message, source, "Preempting")
+        yield Report(*when, parse_subject_key(f"Pod/{victim}"), "Normal", "Preempted", message, source, "Preempting")
 
 
 def _read_uid(key: ObjectKey, subject: Manifest) -> str:

@@ -8,11 +8,11 @@ from collections.abc import Iterator
 
 from django.db.models import Q, QuerySet
 
-from dashboard.kube.events.records import PastObjects, Record, Report, parse_key, read_latest, select_after
+from dashboard.kube.events.records import PastObjects, Record, Report, read_latest, select_after
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
 from scheduler.engine.clock import to_rfc3339
-from scheduler.engine.events import read_termination
+from scheduler.engine.events import parse_subject_key, read_termination
 from scheduler.engine.objects import ObjectKey, get_kind, kind_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.pods import DELETION_CAUSE
@@ -64,7 +64,7 @@ class _Reconciles:
         place = bisect_left(self._rows, (record.seq,))
         if not place or self._rows[place - 1][1] != record.at_us:
             return None
-        return parse_key(self._rows[place - 1][2])
+        return parse_subject_key(self._rows[place - 1][2])
 
     def find_next(self, record: Record) -> Record | None:
         """Return the record as of the reconcile that saw it."""

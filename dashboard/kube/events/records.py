@@ -8,6 +8,7 @@ from django.db.models import Q, QuerySet
 
 from dashboard.kube.moment import Moment
 from scheduler import store
+from scheduler.engine.events import parse_subject_key
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Event
@@ -41,15 +42,12 @@ class Report(NamedTuple):
     action: str = ""
 
 
-def parse_key(text: str) -> ObjectKey:
-    kind, namespace, name = text.split("/", 2)
-    return kind, namespace, name
-
-
 def read_latest(rows: QuerySet[Event]) -> list[Record]:
     """Return the last `_MAX_RECORDS` of the rows, oldest first."""
     latest = rows.order_by("-seq").values_list(*_COLUMNS)[:_MAX_RECORDS]
-    return [Record(seq, at_us, kind, parse_key(key), payload) for seq, at_us, kind, key, payload in latest][::-1]
+    return [Record(seq, at_us, kind, parse_subject_key(key), payload) for seq, at_us, kind, key, payload in latest][
+        ::-1
+    ]
 
 
 def select_after(moment: Moment, seq: int) -> QuerySet[Event]:
