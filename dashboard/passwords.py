@@ -1,6 +1,20 @@
-"""Django's password validators with shorter help texts."""
+"""Django's password hasher and validators, adapted: the hasher holds no connection, and help texts are shorter."""
 
 from django.contrib.auth import password_validation as django
+from django.contrib.auth.hashers import PBKDF2PasswordHasher
+from django.db import connection, transaction
+
+
+class Hasher(PBKDF2PasswordHasher):
+    """Returns the database connection before hashing, so that a burst of logins cannot exhaust the pool.
+
+    The next query takes another. A transaction keeps its connection.
+    """
+
+    def encode(self, password: str, salt: str, iterations: int | None = None) -> str:
+        if transaction.get_autocommit():
+            connection.close()
+        return super().encode(password, salt, iterations)
 
 
 class Unlike(django.UserAttributeSimilarityValidator):
