@@ -5,7 +5,6 @@ import re
 from itertools import pairwise
 from urllib.parse import urlsplit
 
-from django.conf import global_settings
 from django.core.exceptions import ImproperlyConfigured
 
 from config.env import env_int, env_list, env_str
@@ -73,7 +72,6 @@ PODIUM_OIDC_SESSION_HOURS = env_int("PODIUM_OIDC_SESSION_HOURS", 12, 1, 24 * 365
 if PODIUM_OIDC_ISSUER:
     _check_oidc_settings()
 
-PASSWORD_HASHERS = ["dashboard.passwords.Hasher", *global_settings.PASSWORD_HASHERS[1:]]  # it replaces the first
 AUTH_PASSWORD_VALIDATORS = [
     {"NAME": "dashboard.passwords.Long", "OPTIONS": {"min_length": 10}},
     {"NAME": "dashboard.passwords.Unlike"},

@@ -2,6 +2,8 @@
 
 import secrets
 
+from django.conf import global_settings
+
 from config import installation
 from config.auth import *  # noqa: F403
 from config.env import (
@@ -149,6 +151,7 @@ TIME_ZONE = "UTC"
 USE_TZ = True
 LOGIN_URL = "login"
 LOGIN_REDIRECT_URL = LOGOUT_REDIRECT_URL = "home"
+PASSWORD_HASHERS = ["dashboard.passwords.Hasher", *global_settings.PASSWORD_HASHERS[1:]]  # it replaces the first
 
 STATIC_URL = f"{_url.path}/static/"
 STATIC_ROOT = DATA_DIR / "static"

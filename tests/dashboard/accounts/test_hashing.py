@@ -6,7 +6,7 @@ from django.contrib.auth.models import User
 from django.db import connection
 from django.urls import reverse
 
-from config.auth import PASSWORD_HASHERS
+from config.settings import PASSWORD_HASHERS
 from scheduler.models.access import LoginCounter
 
 pytestmark = pytest.mark.django_db(transaction=True)
