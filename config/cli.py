@@ -73,6 +73,7 @@ GROUPS = {
         "kubeconfig": "Print a kubeconfig for a simulated cluster",
         "token": "Create, list or revoke API tokens",
         "restrict": "Restrict a cluster to groups",
+        "hand-out": "Give each member of a group a private copy of a cluster",
     },
     "Run one part of the server": {
         "web": "Serve the dashboard",

@@ -32,6 +32,7 @@ from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
 from scheduler.services.autoscaling import change_autoscaling
+from scheduler.services.restrictions import check_cluster_name
 from scheduler.services.undo import undo_range
 
 SCENARIO_BYTES = 2 << 20
@@ -124,6 +125,7 @@ def _create_branch(request: HttpRequest, row: Cluster, faults: FormErrors) -> Ht
     if not may_create(request.user):
         raise PermissionDenied("Creating a branch requires permission to add clusters.")
     seq, name = _read_event_number(request, "seq"), request.POST.get("name", "").strip()
+    check_cluster_name(request.user, name)
     branch = services.cluster_branch(row.pk, seq, name, request.user.get_username())
     announce_branch(request, row.name, branch)
     return redirect("board", cluster=branch.name)

@@ -1,0 +1,185 @@
+"""`podium hand-out` gives each member of a group a private copy, and never replaces one unasked."""
+
+import re
+from io import StringIO
+
+import pytest
+from django.contrib.auth.models import AnonymousUser, Group, User
+from django.core.management import CommandError, call_command
+from django.test import Client
+from django.urls import reverse
+
+from scheduler.models import Cluster
+from scheduler.models.access import Ancestor, Restriction
+from scheduler.services import cluster_branch, handouts
+from scheduler.services.identities import sync_oidc_user
+from scheduler.services.restrictions import get_visible_clusters, restrict_cluster
+from scheduler.services.tokens import create_api_token
+from tests.dashboard.roles import ApiClient, create_user, log_in
+from tests.scheduler.builders import a_cluster
+
+pytestmark = pytest.mark.django_db
+
+
+@pytest.fixture(autouse=True)
+def lab():
+    return a_cluster(1, 1, 0, "lab", description="Find the fault")
+
+
+def hand_out(*arguments, cluster="lab", group="class"):
+    output = StringIO()
+    call_command("hand_out", cluster, "--group", group, *arguments, stdout=output, stderr=output)
+    return output.getvalue()
+
+
+def list_visible(username):
+    return list(get_visible_clusters(User.objects.get(username=username)).values_list("name", flat=True))
+
+
+def read_ids():
+    return dict(Cluster.objects.values_list("name", "pk"))
+
+
+def test_one_command_creates_accounts_that_can_use_only_their_own_copies(lab):
+    passwords = dict(re.findall(r"(\w+): new account, password (\w+)", hand_out("--add", "ann", "bob")))
+    ann, copy = User.objects.get(username="ann"), Cluster.objects.get(name="lab-ann")
+    assert Client().login(username="ann", password=passwords["ann"])
+    assert (copy.seq, copy.description, copy.parent) == (lab.seq, "Find the fault", None)
+    api, statuses = ApiClient(ann), {"lab-ann": 201, "lab-bob": 404, "lab": 404}
+    assert {name: api.send(f"/clusters/{name}/branches", {}).status_code for name in statuses} == statuses
+    assert list_visible("ann") == ["lab-ann", f"lab-ann-at-{lab.seq}"]
+    assert list_visible("bob") == ["lab-bob"]
+    kubectl = Client(headers={"Authorization": f"Bearer {create_api_token(ann, 'kubectl', cluster=copy)[1]}"})
+    assert [kubectl.get(f"/kube/{name}/live/api/v1/nodes", secure=True).status_code for name in statuses] == [
+        200,
+        401,
+        401,
+    ]
+
+
+def test_a_second_run_only_adds_what_is_missing():
+    hand_out("--add", "ann", "bob")
+    Cluster.objects.get(name="lab-bob").delete()
+    before, password = read_ids(), User.objects.get(username="ann").password
+    create_user("cy", "class", "operator")
+    User.objects.filter(pk=create_user("gone", "class").pk).update(is_active=False)
+    assert hand_out("--add", "ann") == "ann: kept lab-ann\nbob: created lab-bob\ncy: created lab-cy\n"
+    assert before.items() < read_ids().items()
+    assert User.objects.get(username="ann").password == password
+
+
+def test_only_the_copies_that_are_named_are_replaced():
+    hand_out("--add", "ann", "bob")
+    before = read_ids()
+    assert hand_out("--replace", "bob") == "ann: kept lab-ann\nbob: replaced lab-bob\n"
+    assert [name for name, number in read_ids().items() if number != before[name]] == ["lab-bob"]
+    assert hand_out("--replace-all") == "ann: replaced lab-ann\nbob: replaced lab-bob\n"
+
+
+def test_a_failure_keeps_the_old_copy_and_goes_on_to_the_others(monkeypatch):
+    hand_out("--add", "ann")
+    before, detach = read_ids(), handouts._detach
+
+    def fail_for_ann(branch, description):
+        if branch.name == "lab-ann":
+            raise handouts.Refused("No.")
+        detach(branch, description)
+
+    monkeypatch.setattr(handouts, "_detach", fail_for_ann)
+    with pytest.raises(CommandError, match="1 member"):
+        hand_out("--replace-all", "--add", "bob")
+    assert read_ids()["lab-ann"] == before["lab-ann"]
+    assert list_visible("bob") == ["lab-bob"]
+
+
+def test_every_user_name_gives_a_copy_of_its_own_and_the_same_one_again():
+    names = ["Zoë_B", "a.b@example.com", "a-b@example.com", "李", "王", "x" * 149 + "1", "x" * 149 + "2"]
+    hand_out("--add", *names)
+    copies = [list_visible(name) for name in names]
+    assert (copies[0], copies[2]) == (["lab-zoe-b"], ["lab-a-b-example-com"])
+    assert len({copy for (copy,) in copies}) == len(names)
+    assert hand_out().count(": kept ") == len(names)
+
+
+def test_a_cluster_that_has_the_name_is_neither_taken_over_nor_replaced():
+    other = a_cluster(1, 0, 0, "lab-ann")
+    output = hand_out("--add", "ann", "--replace-all")
+    assert re.search(r"ann: created lab-ann-\w{6}\nwarning: every operator can change or delete lab-ann\n", output)
+    assert read_ids()["lab-ann"] == other.pk
+    other.delete()
+    assert "kept" in hand_out()
+
+
+def test_a_new_account_of_the_same_name_does_not_get_the_old_copy():
+    hand_out("--add", "ann")
+    User.objects.get(username="ann").delete()
+    hand_out("--add", "ann")
+    (copy,) = list_visible("ann")
+    assert copy != "lab-ann"
+
+
+def test_a_branch_cannot_take_the_name_of_a_classmates_deleted_copy():
+    hand_out("--add", "ann", "bob")
+    Cluster.objects.get(name="lab-bob").delete()
+    form = {"form": "branch", "name": "lab-bob"}
+    answer = log_in(User.objects.get(username="ann")).post(reverse("branch", args=["lab-ann"]), form, follow=True)
+    assert "is not available" in answer.content.decode()
+    cluster_branch(read_ids()["lab-ann"], name="lab-bob")  # as on the command line
+    with pytest.raises(CommandError, match="1 member"):
+        hand_out()
+
+
+def test_a_copy_inherits_no_restriction_but_that_of_a_mirror_to_logged_in_users(lab):
+    Ancestor.objects.create(cluster=lab, name="prod", mirrored=True)
+    create_user("teacher", "staff")
+    for name in ("prod", "lab"):
+        restrict_cluster(name, ["staff"])
+    hand_out("--add", "ann")
+    assert (list_visible("ann"), list_visible("teacher")) == (["lab-ann"], ["lab"])
+    restrict_cluster("lab-ann", [])
+    assert not get_visible_clusters(AnonymousUser()).exists()
+
+
+def test_single_sign_on_protects_the_original_first_and_keeps_the_copy_at_the_next_login(settings):
+    settings.PODIUM_OIDC_ISSUER = "https://login.example.com"
+    settings.PODIUM_OIDC_GROUPS = [("students", "operator"), ("students", "class")]
+    claims = {"sub": "1", "preferred_username": "ann", "groups": ["students"]}
+    assert "no active members" in hand_out()
+    sync_oidc_user(claims)
+    assert list_visible("ann") == []
+    assert hand_out() == "ann: created lab-ann\n"
+    sync_oidc_user(claims)
+    assert list_visible("ann") == ["lab-ann"]
+    with pytest.raises(CommandError, match="Single sign-on sets the members"):
+        hand_out("--add", "bob")
+
+
+def test_an_existing_account_gets_no_role():
+    create_user("vic", "viewer")
+    assert "vic can only read lab-vic" in hand_out("--add", "vic")
+
+
+@pytest.mark.parametrize("admitted", ["class", "operator"])
+def test_a_restriction_that_admits_the_class_is_not_mistaken_for_protection(admitted):
+    create_user("ann", "class")
+    restrict_cluster("lab", [admitted])
+    with pytest.raises(CommandError, match="could change lab"):
+        hand_out()
+    assert list(read_ids()) == ["lab"]
+
+
+@pytest.mark.parametrize(
+    ("group", "arguments", "message"),
+    [
+        ("class", [], 'Group "class" not found'),
+        ("class", ["--add", "ann", "bob\r"], "cannot be a user's name"),
+        ("class", ["--add", "ann", "Ann"], "differ only in case"),
+        ("class", ["--add", "ann", "--replace", "bob"], '"bob" is not an active member'),
+        ("", ["--add", "ann"], "cannot be a group's name"),
+        ("admin", ["--add", "ann"], "is a role"),
+    ],
+)
+def test_bad_arguments_change_nothing(group, arguments, message):
+    with pytest.raises(CommandError, match=message):
+        hand_out(*arguments, group=group)
+    assert (User.objects.count(), Restriction.objects.count(), Group.objects.count()) == (0, 0, 3)
