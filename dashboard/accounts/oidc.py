@@ -1,4 +1,4 @@
-"""Logging in through an OpenID Connect provider: the authorization code flow with PKCE, by Authlib."""
+"""Logging in and out through an OpenID Connect provider: the authorization code flow with PKCE, by Authlib."""
 
 import logging
 from collections.abc import Iterator
@@ -17,22 +17,40 @@ from scheduler.services.claims import are_claims_complete, merge_claims
 TIMEOUT_SECONDS = 10
 LEEWAY_SECONDS = 60
 FAILED = "Single sign-on failed. Try again, or ask an administrator to check the server log."
+ID_TOKEN_KEY = "oidc_id_token"
 log = logging.getLogger(__name__)
 
 
-def redirect_to_provider(request: HttpRequest) -> HttpResponse:
-    """Return a redirect to the OIDC provider's login page. Raises `Refused` if the provider cannot be reached."""
+def redirect_to_provider(request: HttpRequest, *, must_prompt: bool = False) -> HttpResponse:
+    """Return a redirect to the OIDC provider's login page. Raises `Refused` if the provider cannot be reached.
+
+    With `must_prompt`, the provider is asked not to rely on its own session.
+    """
+    parameters = {"prompt": "login"} if must_prompt else {}
     path = reverse("oidc-callback")
     callback = urljoin(settings.PODIUM_URL, path) if settings.PODIUM_URL else request.build_absolute_uri(path)
     with _report_failures():
-        response: HttpResponse = _get_client().authorize_redirect(request, callback)
+        response: HttpResponse = _get_client().authorize_redirect(request, callback, **parameters)
     return response
+
+
+def fetch_logout_url(id_token: str) -> str:
+    """Return the address that ends the provider's session, or "" if it has none. Raises `Refused` if it is down.
+
+    The address names no way back, because a provider refuses one that is not registered.
+    """
+    _create_client.cache_clear()  # only a new request for the metadata shows that the provider is up
+    with _report_failures("logout"):
+        client = _get_client()
+        if not client.server_metadata.get("end_session_endpoint"):
+            return ""
+        return str(client.create_logout_url(id_token_hint=id_token, client_id=settings.PODIUM_OIDC_CLIENT_ID)["url"])
 
 
 def fetch_claims(request: HttpRequest) -> dict[str, Any]:
     """Exchange the authorization code, and return the claims of the verified ID token. Raises `Refused`.
 
-    If the token lacks the user name or the groups, the userinfo endpoint is asked for them.
+    The session keeps the token for the logout. If it lacks the user name or the groups, the userinfo endpoint is asked for them.
     """
     with _report_failures():
         client = _get_client()
@@ -46,6 +64,7 @@ def fetch_claims(request: HttpRequest) -> dict[str, Any]:
         claims = dict(token["userinfo"])  # Authlib's key for the claims of a verified ID token
         if not are_claims_complete(claims) and client.server_metadata.get("userinfo_endpoint"):
             claims = merge_claims(claims, _fetch_userinfo(client, token))
+    request.session[ID_TOKEN_KEY] = token["id_token"]
     return claims
 
 
@@ -63,14 +82,14 @@ def _fetch_userinfo(client: Any, token: dict[str, Any]) -> dict[str, Any]:
 
 
 @contextmanager
-def _report_failures() -> Iterator[None]:
+def _report_failures(action: str = "login") -> Iterator[None]:
     """Log any exception and raise `Refused` instead, as network, protocol and signature errors share no base class."""
     if not settings.PODIUM_OIDC_ISSUER:
         raise Refused("Single sign-on is not configured.")
     try:
         yield
     except Exception as error:
-        log.warning("OIDC login failed with %s: %r", type(error).__name__, str(error))
+        log.warning("OIDC %s failed with %s: %r", action, type(error).__name__, str(error))
         raise Refused(FAILED) from error
 
 

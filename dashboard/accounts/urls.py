@@ -1,6 +1,5 @@
 """URLs of the accounts feature."""
 
-from django.contrib.auth import views as auth
 from django.urls import path
 
 from dashboard.accounts import views
@@ -12,5 +11,5 @@ urlpatterns = [
     path("login/oidc/callback/", views.finish_oidc_login, name="oidc-callback"),
     path("tokens/", views.manage_tokens, name="tokens"),
     path("tokens/<int:number>/revoke/", views.revoke_token, name="token-revoke"),
-    path("logout/", auth.LogoutView.as_view(), name="logout"),
+    path("logout/", views.logout, name="logout"),
 ]

@@ -1,4 +1,4 @@
-"""Logging in with a password, a link or OIDC, and managing one's API tokens."""
+"""Logging in with a password, a link or OIDC, logging out, and managing one's API tokens."""
 
 from datetime import timedelta
 from typing import Any
@@ -7,8 +7,8 @@ from django.conf import settings
 from django.contrib import auth, messages
 from django.contrib.auth.decorators import login_not_required, login_required
 from django.contrib.auth.models import User
-from django.contrib.auth.views import LoginView
-from django.http import Http404, HttpRequest, HttpResponse
+from django.contrib.auth.views import LoginView, LogoutView
+from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET, require_http_methods, require_POST
@@ -30,6 +30,8 @@ from scheduler.services.tokens import create_api_token, revoke_tokens
 
 INVALID_LINK = "This login link has expired or was already used. Enter your password, or restart Podium for a new link."
 NEXT_KEY = "oidc_next"
+_PROVIDER_DOWN = "You are logged out of Podium. Single sign-on did not answer, so you may still be logged in there."
+_LOGGED_OUT_COOKIE = "podium_logged_out"  # from a logout to the next single sign-on, which must then prompt
 
 
 class PasswordLoginView(LoginView):
@@ -74,7 +76,7 @@ def start_oidc_login(request: HttpRequest) -> HttpResponse:
     that lead to another origin.
     """
     try:
-        response = oidc.redirect_to_provider(request)
+        response = oidc.redirect_to_provider(request, must_prompt=_LOGGED_OUT_COOKIE in request.COOKIES)
     except Refused as error:
         messages.error(request, str(error))
         return redirect("login")
@@ -94,7 +96,46 @@ def finish_oidc_login(request: HttpRequest) -> HttpResponse:
     address = request.session.pop(NEXT_KEY, "")
     auth.login(request, user)
     request.session.set_expiry(timedelta(hours=settings.PODIUM_OIDC_SESSION_HOURS))
-    return redirect(address or "home")
+    response = redirect(address or "home")
+    if _LOGGED_OUT_COOKIE in request.COOKIES:
+        response.delete_cookie(_LOGGED_OUT_COOKIE, settings.SESSION_COOKIE_PATH)
+    return response
+
+
+@login_not_required  # the provider's session can outlast ours
+@never_cache
+def logout(request: HttpRequest) -> HttpResponseBase:
+    """Log out of Podium, and then of the OIDC provider unless the user has only a password."""
+    is_local = request.user.is_authenticated and not hasattr(request.user, "oidc_identity")
+    if request.method != "POST" or is_local or not settings.PODIUM_OIDC_ISSUER:
+        return LogoutView.as_view()(request)
+    id_token = request.session.get(oidc.ID_TOKEN_KEY, "")
+    auth.logout(request)
+    response = _leave_provider(request, id_token)
+    response.set_cookie(
+        _LOGGED_OUT_COOKIE,
+        "1",
+        max_age=timedelta(days=365),
+        path=settings.SESSION_COOKIE_PATH,
+        secure=settings.SESSION_COOKIE_SECURE,
+        httponly=True,
+        samesite="Lax",
+    )
+    return response
+
+
+def _leave_provider(request: HttpRequest, id_token: str) -> HttpResponse:
+    """A page forwards the browser, as the Content-Security-Policy blocks a form's redirect to another origin."""
+    try:
+        address = oidc.fetch_logout_url(id_token)
+    except Refused:
+        messages.warning(request, _PROVIDER_DOWN)
+        return redirect("login")
+    if not address:
+        return redirect("home")
+    response = show(request, "accounts/logged_out.html", "", address=address)
+    response["Refresh"] = f"0; url={address}"
+    return response
 
 
 @never_cache

@@ -28,6 +28,15 @@ def sync_oidc_user(claims: dict[str, Any], warn: Callable[[str], None] = lambda 
     Only issuer and subject identify a user. Names and addresses can often be chosen freely, so they never match an
     existing account. `warn` gets a message for a user who is admitted although their groups cannot be read.
     """
+    try:
+        return _sync_user(claims, warn)
+    except Refused as error:
+        groups = find_claim(claims, settings.PODIUM_OIDC_GROUPS_CLAIM)
+        log.warning("Refused the login of OIDC subject %r with the groups %r: %s", claims["sub"], groups, error)
+        raise
+
+
+def _sync_user(claims: dict[str, Any], warn: Callable[[str], None]) -> User:
     mapping: list[tuple[str, str]] = settings.PODIUM_OIDC_GROUPS
     identity = {"issuer": settings.PODIUM_OIDC_ISSUER, "subject": str(claims["sub"])}
     known = OidcIdentity.objects.filter(**identity).select_related("user").first()

@@ -22,12 +22,12 @@ class Provider(HTTPServer):
         self.issuer = f"http://127.0.0.1:{self.server_port}"
         self.key = self.signing_key = RSAKey.generate_key(2048, {"kid": "1"})
         self.claims, self.userinfo, self.grants = {}, {}, {}
-        self.userinfo_status = 200
+        self.userinfo_status, self.metadata = 200, {}
 
     def describe(self):
         endpoints = {f"{name}_endpoint": f"{self.issuer}/{name}" for name in ("authorization", "token", "userinfo")}
         algorithms = {"id_token_signing_alg_values_supported": ["RS256"]}
-        return {"issuer": self.issuer, "jwks_uri": f"{self.issuer}/keys", **endpoints, **algorithms}
+        return {"issuer": self.issuer, "jwks_uri": f"{self.issuer}/keys", **endpoints, **algorithms, **self.metadata}
 
     def authorize(self, query):
         code = secrets.token_hex()

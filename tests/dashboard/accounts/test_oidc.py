@@ -3,6 +3,7 @@
 import re
 import runpy
 import threading
+from urllib.parse import parse_qs, urlsplit
 
 import pytest
 import requests
@@ -13,7 +14,7 @@ from joserfc.jwk import RSAKey
 
 from dashboard.accounts import oidc
 from tests.dashboard.oidc_provider import CLIENT_ID, SECRET, Provider
-from tests.dashboard.roles import ApiClient, create_user
+from tests.dashboard.roles import ApiClient, create_user, log_in
 
 pytestmark = pytest.mark.django_db
 
@@ -180,6 +181,58 @@ def test_a_user_with_any_name_gets_an_account_of_their_own(browser, authorize, c
     user = User.objects.exclude(username="admin").get()
     assert re.fullmatch(expected, user.username)
     assert browser.session["_auth_user_id"] == str(user.pk)
+
+
+@pytest.mark.parametrize(("claims", "reason"), [({"groups": ["other"]}, "not in a group"), ({}, "another account")])
+def test_the_log_says_whose_login_was_refused_and_why(browser, authorize, caplog, claims, reason):
+    create_user("ann")
+    browser.get(authorize(browser, **claims))
+    assert re.search(
+        f"subject '1' with the groups {re.escape(str(claims.get('groups', ['sre'])))}.*{reason}", caplog.text
+    )
+
+
+def is_prompted(client):
+    return "prompt=login" in client.get("/login/oidc/")["Location"]
+
+
+def test_logging_out_forwards_to_the_provider_without_a_way_back(browser, authorize, provider, monkeypatch):
+    browser.get(authorize(browser))
+    monkeypatch.setattr(provider, "metadata", {"end_session_endpoint": f"{provider.issuer}/end?tenant=1"})
+    assert 'action="/logout/"' in browser.get("/admin/").text
+    assert browser.get("/logout/").status_code == 405
+    address = urlsplit(browser.post("/logout/")["Refresh"].removeprefix("0; url="))
+    assert (address.path, set(parse_qs(address.query))) == ("/end", {"tenant", "client_id", "id_token_hint"})
+    assert browser.get("/tokens/").status_code == 302
+
+
+@pytest.mark.parametrize("has_expired", [False, True])
+def test_the_first_login_after_a_logout_prompts(browser, authorize, has_expired):
+    assert not is_prompted(browser)
+    browser.get(authorize(browser))
+    if has_expired:
+        browser.session.flush()
+    assert browser.post("/logout/").url == "/"
+    assert is_prompted(browser)
+    assert is_prompted(browser)  # an abandoned attempt changes nothing
+    browser.get(authorize(browser))
+    assert not browser.cookies.pop("podium_logged_out").value
+    assert not is_prompted(browser)
+
+
+def test_logging_out_works_while_the_provider_fails(browser, authorize, provider, monkeypatch):
+    browser.get(authorize(browser))
+    with monkeypatch.context() as patch:
+        patch.setattr(provider, "describe", lambda: 1 / 0)  # the connection is dropped
+        assert "may still be logged in" in browser.post("/logout/", follow=True).text
+    assert browser.get("/tokens/").status_code == 302
+    assert is_prompted(browser)
+
+
+def test_a_user_with_a_password_leaves_the_provider_alone(authorize):
+    client = log_in(create_user("local"))
+    assert client.post("/logout/").url == "/"
+    assert not is_prompted(client)
 
 
 def test_a_user_name_never_takes_over_an_account(browser, authorize):

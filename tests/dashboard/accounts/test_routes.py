@@ -41,11 +41,11 @@ pytestmark = pytest.mark.django_db
 SECRET = "classified"  # part of the name of everything that is restricted
 LIVE = "livecluster"  # likewise for the mirror
 PUBLIC = {
-    *("login", "login-link", "oidc-login", "oidc-callback", "healthz"),
+    *("login", "login-link", "oidc-login", "oidc-callback", "logout", "healthz"),
     *("api-v1:api-root", "api-v1:openapi", "api-v1:reference"),
 }
 ANY_USER_WRITES = {
-    *("login", "logout", "tokens", "token-revoke", "admin:login", "admin:logout", "admin:password_change"),
+    *("login", "tokens", "token-revoke", "admin:login", "admin:logout", "admin:password_change"),
     *("what-if-start", "what-if-cancel", "api-v1:start-what-if", "api-v1:cancel-what-if"),
     *("what-if-rerun", "what-if-delete", "api-v1:delete-what-if", "kubectl"),
 }
