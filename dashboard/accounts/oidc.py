@@ -50,7 +50,8 @@ def fetch_logout_url(id_token: str) -> str:
 def fetch_claims(request: HttpRequest) -> dict[str, Any]:
     """Exchange the authorization code, and return the claims of the verified ID token. Raises `Refused`.
 
-    The session keeps the token for the logout. If it lacks the user name or the groups, the userinfo endpoint is asked for them.
+    If the token lacks the user name or the groups, the userinfo endpoint is asked for them. The session keeps the token
+    for the logout.
     """
     with _report_failures():
         client = _get_client()
