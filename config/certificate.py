@@ -1,4 +1,4 @@
-"""The self-signed certificate of the TLS port, kept in one private file together with its key."""
+"""The certificates in a kubeconfig: a proxy's authority, or the TLS port's own, which shares a file with its key."""
 
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
@@ -14,6 +14,12 @@ from config.private_files import write_private_file
 
 _LIFETIME = timedelta(days=3650)  # every kubeconfig holds the certificate, and stops working with it
 _CLOCK_SKEW = timedelta(days=1)
+
+
+def read_certificates(file: Path) -> str:
+    """Return a PEM file's certificates, without any key that it also holds. Raises `OSError` and `ValueError`."""
+    certificates = x509.load_pem_x509_certificates(file.read_bytes())
+    return "".join(certificate.public_bytes(Encoding.PEM).decode() for certificate in certificates)
 
 
 def find_certificate(file: Path, host: str, needed_for: timedelta) -> str:

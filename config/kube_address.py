@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 from django.conf import settings
 
 from config.env import bracket_ipv6, env_bool
+from config.hosts import is_loopback
 from config.private_files import PRIVATE, lock_file, write_private_file
 from scheduler.engine.errors import PodiumError
 
@@ -21,7 +22,7 @@ _RENEWAL = timedelta(days=365)
 
 
 class _KubeServer(NamedTuple):
-    """`url` is what precedes `/kube/`. `certificate` is PEM, or "" behind a proxy."""
+    """`url` is what precedes `/kube/`. `certificate` is PEM, or "" if kubectl's own authorities apply."""
 
     url: str
     certificate: str
@@ -30,7 +31,7 @@ class _KubeServer(NamedTuple):
 def locate_kube_server() -> _KubeServer:
     """Return the server for a kubeconfig, also before `podium up` has ever run. Raises `PodiumError`."""
     if settings.PODIUM_URL.startswith("https:"):
-        return _KubeServer(settings.PODIUM_URL, "")
+        return _KubeServer(settings.PODIUM_URL, _read_proxy_authority())
     if settings.PODIUM_URL:
         raise PodiumError("kubectl sends its token only over TLS, so PODIUM_URL must begin with https://.")
     if env_bool(WITHOUT_TLS):
@@ -42,6 +43,11 @@ def locate_kube_server() -> _KubeServer:
     if not server.certificate:  # a running server keeps its own, so only a start may replace it
         raise PodiumError("The certificate or address for kubectl is missing or has expired. Restart `podium up`.")
     return server
+
+
+def is_kube_server_local() -> bool:
+    """Return whether a kubeconfig names a loopback address, which is of no use on another machine."""
+    return not settings.PODIUM_URL and is_loopback(_get_named_host())
 
 
 def find_remembered_port() -> int:
@@ -120,9 +126,26 @@ def _read_url() -> str:
     return text if match and 0 < int(match[1]) <= 65535 else ""
 
 
-def _format_url(port: int) -> str:
+def _read_proxy_authority() -> str:
+    from config.certificate import read_certificates
+
+    if not settings.PODIUM_PROXY_CA_FILE:
+        return ""
+    try:
+        return read_certificates(Path(settings.PODIUM_PROXY_CA_FILE))
+    except OSError as error:
+        raise PodiumError(f"Cannot read PODIUM_PROXY_CA_FILE: {error.strerror}.") from None
+    except ValueError:
+        raise PodiumError("PODIUM_PROXY_CA_FILE must hold certificates in PEM format.") from None
+
+
+def _get_named_host() -> str:
     host = get_tls_host()
-    return f"https://{_LOOPBACK if host in ('0.0.0.0', '::') else bracket_ipv6(host)}:{port}"
+    return _LOOPBACK if host in ("0.0.0.0", "::") else host
+
+
+def _format_url(port: int) -> str:
+    return f"https://{bracket_ipv6(_get_named_host())}:{port}"
 
 
 def _pick_port() -> int:

@@ -41,6 +41,7 @@ PODIUM_TLS_PORT = env_int("PODIUM_TLS_PORT", None, 1, 65535)
 _url = env_public_url("PODIUM_URL")
 PODIUM_URL = _url.geturl()
 PODIUM_TRUSTED_PROXIES = env_list("PODIUM_TRUSTED_PROXIES")  # their X-Forwarded-For and -Proto headers are believed
+PODIUM_PROXY_CA_FILE = env_str("PODIUM_PROXY_CA_FILE")  # a path; kubeconfigs embed its certificates
 FORCE_SCRIPT_NAME = _url.path or None
 _hosts = [*names_of(HOST), *(names_of(_url.hostname) if _url.hostname else ()), *env_list("ALLOWED_HOSTS")]
 ALLOWED_HOSTS = list(dict.fromkeys(["localhost", "127.0.0.1", "[::1]", *map(bracket_ipv6, _hosts)]))

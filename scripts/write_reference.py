@@ -37,6 +37,7 @@ _SETTINGS = {
         "127.0.0.1 and remembers it. With `PODIUM_URL`, kubectl uses that URL instead",
         "PODIUM_URL": "The URL that browsers use [behind a proxy](../operate/deploy.md#behind-a-proxy)",
         "PODIUM_TRUSTED_PROXIES": "Addresses or networks whose `X-Forwarded-For` and `X-Forwarded-Proto` are believed",
+        "PODIUM_PROXY_CA_FILE": "A PEM file with the private authority of `PODIUM_URL`, for kubeconfigs",
         "ALLOWED_HOSTS": "More host names to answer to",
         "CSRF_TRUSTED_ORIGINS": "More origins to accept",
         "HTTPS_ONLY": "Send cookies over HTTPS only. On by default if `PODIUM_URL` has `https`",

@@ -3,6 +3,7 @@ image: ""
 imagePullSecrets: []
 
 # The URL at which browsers reach Podium. Required. Point your Ingress or Gateway at the Service, port 80.
+# kubectl needs https://, and a proxy that neither buffers its watches nor ends quiet ones.
 url: ""
 # Addresses or networks of the proxies in front of Podium.
 trustedProxies: []
@@ -14,7 +15,7 @@ secretName: podium
 # Other settings, such as PODIUM_MAX_UPLOAD_MIB: 200. Lists and maps are accepted.
 # ALLOWED_HOSTS adds to the chart's names.
 env: {}
-# For example, a CA certificate for the database.
+# For example, a CA certificate for the database, or for PODIUM_PROXY_CA_FILE.
 volumes: []
 volumeMounts: []
 

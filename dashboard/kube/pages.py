@@ -2,12 +2,15 @@
 
 from typing import cast
 
+from django.conf import settings
 from django.contrib import messages
 from django.contrib.auth.models import User
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.views.decorators.http import require_http_methods
 
+from config.hosts import hostname, is_loopback
 from config.installation import PROGRAM
+from config.kube_address import is_kube_server_local
 from dashboard.common.views import cluster_or_404, show
 from scheduler.engine.errors import PodiumError
 from scheduler.services.kubeconfigs import create_kubeconfig
@@ -26,4 +29,14 @@ def show_kubectl(request: HttpRequest, cluster: str) -> HttpResponseBase:
         else:
             headers = {"Content-Disposition": f'attachment; filename="{row.name}.json"', "Cache-Control": "no-store"}
             return HttpResponse(text, content_type="application/json", headers=headers)
-    return show(request, "clusters/kubectl.html", "kubectl", row, days=DEFAULT_DAYS, program=PROGRAM)
+    is_remote = not is_loopback(hostname(request.get_host()))
+    return show(
+        request,
+        "clusters/kubectl.html",
+        "kubectl",
+        row,
+        days=DEFAULT_DAYS,
+        program=PROGRAM,
+        is_shared=is_remote or bool(settings.PODIUM_URL) or not is_loopback(settings.HOST),
+        is_unreachable=is_remote and is_kube_server_local(),
+    )

@@ -177,9 +177,15 @@ def test_lists_and_large_numbers_are_written_as_podium_reads_them(render):
     assert container["envFrom"] == [{"secretRef": {"name": "20260101"}}]
 
 
-def test_the_image_listens_on_ipv6_and_lets_group_0_write_its_data():
+@pytest.mark.parametrize(("url", "note"), [("https://a/", "must not buffer"), ("http://a/", "kubectl cannot use")])
+def test_the_notes_say_what_kubectl_needs(control_plane, url, note):
+    assert note in control_plane.shell(f"helm install notes '{CHART}' --dry-run=client --set image=podium,url={url}")
+
+
+def test_the_image_listens_on_ipv6_exposes_its_tls_port_and_lets_group_0_write_its_data():
     dockerfile = (ROOT / "Dockerfile").read_text()
     assert re.search(r"^ENV .* HOST=:: ", dockerfile, re.MULTILINE)
+    assert re.search(r"PODIUM_TLS_PORT=(\d+)$.*^EXPOSE 8000 \1$", dockerfile, re.MULTILINE | re.DOTALL)
     assert "-g 0 -m 770 /data" in dockerfile
 
 

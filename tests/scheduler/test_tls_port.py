@@ -109,6 +109,18 @@ def test_behind_a_proxy_there_is_no_port_and_https_is_needed(settings, home):
     assert (start(), list(home.iterdir())) == ((None, []), [])
 
 
+def test_a_proxys_authority_is_given_out_without_its_key(settings, home):
+    pem = locate_kube_server().certificate
+    settings.PODIUM_URL, settings.PODIUM_PROXY_CA_FILE = "https://tools.test", str(home / "ca.pem")
+    with pytest.raises(PodiumError, match="PODIUM_PROXY_CA_FILE: No such file"):
+        locate_kube_server()
+    (home / "ca.pem").write_text("")
+    with pytest.raises(PodiumError, match="PEM format"):
+        locate_kube_server()
+    (home / "ca.pem").write_text(get_certificate_file().read_text() * 2)
+    assert locate_kube_server() == ("https://tools.test", pem * 2)
+
+
 def test_a_web_process_without_the_port_offers_no_address(monkeypatch):
     monkeypatch.setenv(WITHOUT_TLS, "true")
     with pytest.raises(PodiumError, match="podium up"):

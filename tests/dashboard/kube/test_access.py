@@ -157,6 +157,25 @@ def test_the_command_and_the_page_give_three_contexts(cluster, capsys, settings,
     assert [token.state for token in ApiToken.objects.all()] == ["active", "revoked"]
 
 
+@pytest.mark.parametrize(
+    ("host", "changes", "has_command", "has_warning"),
+    [
+        ("localhost", {}, True, False),
+        ("localhost", {"HOST": "::", "PODIUM_TLS_PORT": 8443}, False, False),  # the image
+        ("lab.test", {"HOST": "::", "PODIUM_TLS_PORT": 8443}, False, True),
+        ("lab.test", {"HOST": "lab.test"}, False, True),
+        ("lab.test", {"HOST": "lab.test", "PODIUM_TLS_PORT": 8443}, False, False),
+        ("lab.test", {"PODIUM_URL": "https://lab.test"}, False, False),
+    ],
+)
+def test_the_page_offers_only_what_works_for_its_reader(cluster, settings, host, changes, has_command, has_warning):
+    for name, value in {"ALLOWED_HOSTS": [host], **changes}.items():
+        setattr(settings, name, value)
+    text = log_in(create_user("vera")).get("/c/lab/kubectl/", headers={"Host": host}).text
+    assert text.index("Download lab.json") < text.index("export KUBECONFIG")
+    assert ("kubeconfig lab" in text, "works only on" in text) == (has_command, has_warning)
+
+
 def test_the_admin_lists_all_tokens_whichever_cluster_is_current(kube, admin_client, admin_user):
     tokens.create_api_token(admin_user, "for-scripts")
     index = admin_client.get("/admin/?cluster=lab").text
