@@ -52,6 +52,8 @@ class Command(PodiumCommand):
             if password := add_member(group, name):
                 self.print_line(f"{name}: new account, password {password}")
         results = [self._hand_out(original, user, replace_all or user.username in replace) for user in members]
+        if skipped := list(User.objects.filter(groups__name=group, is_active=False).values_list("username", flat=True)):
+            self.stderr.write(f"warning: skipped deactivated members: {list_some(sorted(skipped))}")
         if not results:
             self.stderr.write(f'warning: "{group}" has no active members yet')
         if shared := list(get_visible_clusters(None).values_list("name", flat=True)):

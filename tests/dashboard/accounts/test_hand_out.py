@@ -63,7 +63,12 @@ def test_a_second_run_only_adds_what_is_missing():
     before, password = read_ids(), User.objects.get(username="ann").password
     create_user("cy", "class", "operator")
     User.objects.filter(pk=create_user("gone", "class").pk).update(is_active=False)
-    assert hand_out("--add", "ann") == "ann: kept lab-ann\nbob: created lab-bob\ncy: created lab-cy\n"
+    assert hand_out("--add", "ann").splitlines() == [
+        "ann: kept lab-ann",
+        "bob: created lab-bob",
+        "cy: created lab-cy",
+        "warning: skipped deactivated members: gone",
+    ]
     assert before.items() < read_ids().items()
     assert User.objects.get(username="ann").password == password
 
