@@ -25,6 +25,7 @@ from scheduler.what_if.admission.nodes import block_eviction, judge_drain
 from scheduler.what_if.assessment import Assessment, TaskResult, explain_shortfall
 from scheduler.what_if.autoscalers import judge_no_node, judge_surge
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.durations import describe_duration
 from scheduler.what_if.headings import count_failing, describe_downtime, name_blockers, name_nodes, summarize_failure
 from scheduler.what_if.nodes import add_copies, get_node, select_nodes, set_cordon
 from scheduler.what_if.pictures import mark_nodes
@@ -85,7 +86,8 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     result.nodes_affected = names
     result.nodes_added, result.nodes_removed = result.nodes_added + len(added), [*result.nodes_removed, *removed]
     _mark_drained(result, run.after, names)
-    result.summary = _summarize(result, question)
+    duration = describe_duration(assessment) if result.verdict == "ok" else ""
+    result.summary = join_sentences(_summarize(result, question), duration)
     return outcome
 
 

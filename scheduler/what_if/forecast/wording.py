@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from scheduler.analysis.evidence import STARTUP_US
 from scheduler.analysis.own_schedulers import get_scheduler_name, name_schedulers
 from scheduler.analysis.workloads import list_pending_pods
 from scheduler.engine.clock import SECOND_US
@@ -20,6 +21,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.autoscalers import KIND as AUTOSCALER_KIND
 from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.what_if.durations import is_slowed_by_readiness
 from scheduler.what_if.edit_outcome import EditOutcome, find_own_row, judge_outcome, list_caveat_texts
 from scheduler.what_if.forecast.clauses import list_clauses, quote_node
 from scheduler.what_if.forecast.differences import Effect, Fate
@@ -115,7 +117,7 @@ class _Wording:
 
     def write_details(self) -> str:
         caveats = list_caveat_texts(self._result)
-        clauses = [*self._describe_waits(), *self._lesser[:3], *self._describe_context()]
+        clauses = [*self._describe_duration(), *self._describe_waits(), *self._lesser[:3], *self._describe_context()]
         return join_sentences(
             *describe_causes(self._pair, self._tense),
             *(caveats[1:] if self._is_only_doubt else caveats),
@@ -129,7 +131,7 @@ class _Wording:
         if self._result.verdict == "unknown":
             subjects = {effect.owner for effect in self._effects if effect in self._told or effect.fate in _HARMS}
             return "" if self._is_only_doubt else explain_doubt(self._pair, subjects)
-        clauses = (*self._describe_autoscalers(), *self._describe_waits(), *self._lesser)
+        clauses = (*self._describe_autoscalers(), *self._describe_duration(), *self._describe_waits(), *self._lesser)
         return next(filter(None, map(make_clause, clauses)), "")
 
     def _choose_lead(self) -> tuple[str, list[Effect]]:
@@ -179,6 +181,21 @@ class _Wording:
         if down := [row.key for row in merge_by_owner(self._result.workloads) if row.down_seconds is not None]:
             names = list_objects(down, 1 if down[2:] else 2)
             yield f"{names} {self._tense.inflect('be', len(down))} down for a while"
+
+    def _describe_duration(self) -> Iterator[str]:
+        """Yield how long minReadySeconds delays the last pod that the edited workload loses or gains."""
+        run, assessment = self._pair.edited, self._pair.assessment
+        if self._fails or len(assessment.required) != 1 or run.end_us - run.start_us <= STARTUP_US:
+            return
+        (key,) = assessment.required
+        times = {event.seq: event.at_us for event in run.events}
+        changes = [(times[seq], run.source.pod(name)) for name, seq in run.deleted_seq.items()]
+        changes += [(run.bound_us[pod.key], pod) for pod in run.list_placed()]
+        own = (at_us for at_us, pod in changes if pod and assessment.find_controller(pod) == key)
+        duration_us = max(own, default=0) - run.start_us
+        if is_slowed_by_readiness(run.after, key, duration_us):
+            verb = "took" if self._tense is Tense.PAST else "would take"
+            yield f"that {verb} about {age(duration_us)}, because of minReadySeconds"
 
     def _describe_waits(self) -> Iterator[str]:
         """Yield how long new pods wait for a node, which the end of the run does not show."""

@@ -14,6 +14,7 @@ from scheduler.engine.objects import api_kind, select_kinds
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.durations import describe_duration
 from scheduler.what_if.headings import count_failing, describe_downtime, name_workloads, summarize_failure
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.dips import DIP_CODES, Dips
@@ -64,7 +65,8 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
     if baseline.is_autoscaled and scalable:
         text = "The room for more replicas is that on the nodes at the end, without further ones."
         result.add_caveats(Caveat.assumption("room-on-present-nodes", text))
-    result.summary = _summarize(assessment, result)
+    duration = describe_duration(assessment) if result.verdict == "ok" else ""
+    result.summary = join_sentences(_summarize(assessment, result), duration)
     outcome.assessment = assessment if result.verdict == "fails" else None
     return outcome
 
