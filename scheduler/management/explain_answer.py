@@ -25,7 +25,6 @@ with defer_imports(globals()):
     from scheduler.management.placement_text import format_workload_placement
 
 if TYPE_CHECKING:
-    from scheduler.fixes.search import Search
     from scheduler.fixes.together import FirstFix
     from scheduler.management.explain_fixes import Fixes
 
@@ -42,7 +41,10 @@ class Block(NamedTuple):
 
 @dataclass
 class ExplainAnswer:
-    """`node` adds every step on that node. `context` is the kubeconfig context for commands."""
+    """`node` adds every step on that node. `context` is the kubeconfig context for commands.
+
+    With fixes, the evidence is shown only if `verbose`.
+    """
 
     explainer: Explainer
     node: str
@@ -51,7 +53,10 @@ class ExplainAnswer:
     shows_diffs: bool = True
     verbose: bool = False
     _earlier: "tuple[FirstFix, ...]" = field(default=(), init=False)
-    _searches: "dict[str, Search | None]" = field(default_factory=dict, init=False)
+
+    @property
+    def _is_brief(self) -> bool:
+        return self.wants_fixes and not self.verbose
 
     def list_blocks(self, explained: Iterator[Explained]) -> list[Block]:
         """Return each Pending pod's cause first, and then the workloads."""
@@ -62,12 +67,17 @@ class ExplainAnswer:
             return [Block([*lines, *events], [absent.key])]
         overview = format_workloads(explainer.workloads, with_causes=not explainer.pods)[1:]
         if explainer.placement:
-            overview += format_workload_placement(explainer.placement, with_replica=not explainer.pods)
+            overview += format_workload_placement(
+                explainer.placement, with_replica=not explainer.pods, with_scores=not self._is_brief
+            )
             if explainer.placement.is_notable and not (self.wants_fixes or explainer.pods):
                 overview.append("Run with --fixes to try changes that place the pods differently.")
         if replica := self.get_placed_replica():
-            overview += self._format_fixes(replica)
-        return [*self._merge_replicas(explained), *([Block(overview, [])] if overview else [])]
+            overview += self._format_fixes(replica, self.get_fixes(replica))
+        blocks = [*self._merge_replicas(explained), *([Block(overview, [])] if overview else [])]
+        if blocks and self._is_brief and (explainer.pods or replica):
+            blocks[-1].lines.extend(["", "--verbose adds the evidence and every change."])
+        return blocks
 
     def get_fixes(self, one: Explained) -> "Fixes | None":
         if not self.wants_fixes:
@@ -91,30 +101,33 @@ class ExplainAnswer:
             else None
         )
 
-    def _format_advice(self, explained: Explained) -> list[str]:
-        """Return the first fixes, as `diagnose` gives them."""
+    def _format_advice(self, explained: Explained, fixes: "Fixes | None") -> list[str]:
+        """Return the first fixes, as `diagnose` gives them. Unless `verbose`, their details follow them at once."""
         pod, diagnosis = explained.pod, explained.diagnosis
         if not diagnosis or not diagnosis.outcome.is_pending or explained.placement or explained.forbidden:
             return []
         owner = find_top_owner(explained.simulation or self.explainer.simulation, get_key("Pod", pod))
         lines: list[str] = []
         for finding in audit_problems([Problem(owner, 0, 1, diagnosis, 1, (pod.key,))]).findings:
-            remedies = self._search_remedies(finding, pod.key) if self.wants_fixes else finding.cause.remedies
+            remedies = self._search_remedies(finding, fixes) if self.wants_fixes else finding.cause.remedies
             for label, text, remedy in islice(list_advice(finding, remedies, is_searched=self.wants_fixes), 2):
-                own = remedy.commands if remedy and not remedy.fix else ()  # those of a searched fix follow below
+                own = remedy.commands if remedy and not remedy.fix else ()
                 if own and remedy and remedy.deletes_data and not self.verbose:
                     own, text = (), f"{text} {WITHHELD}"
                 lines += format_sentences([f"{label}: {text}"], "")
                 lines += indent_lines(chain_commands([add_context(line, self.context) for line in own]), "  ")
+                if fixes and remedy and remedy.fix and self._is_brief:
+                    lines += fixes.format_advised(pod.key, remedy.fix.id, text, diffs=self.shows_diffs)
         return lines
 
-    def _search_remedies(self, finding: Finding, pod: str) -> list[Remedy]:
+    def _search_remedies(self, finding: Finding, fixes: "Fixes | None") -> list[Remedy]:
         """Return the finding's remedies. The first works after those of the pods that were explained before."""
         from scheduler.diagnosis.suggestions import advise_on, find_search  # slow to import
 
         finding = replace(finding, earlier=self._earlier)
         remedies, self._earlier = advise_on(self.explainer.finder, finding)
-        self._searches[pod] = find_search(self.explainer.finder, finding)
+        if fixes and (search := find_search(self.explainer.finder, finding)):
+            fixes.reuse_search(search)
         return remedies
 
     def get_placed_replica(self) -> Explained | None:
@@ -122,12 +135,8 @@ class ExplainAnswer:
         replica = self.explainer.placement.replica if self.wants_fixes and self.explainer.placement else None
         return self.explainer.explain_placed(replica.pod) if replica and not self.explainer.pods else None
 
-    def _format_fixes(self, explained: Explained) -> list[str]:
-        if (fixes := self.get_fixes(explained)) is None:
-            return []
-        if search := self._searches.get(explained.pod.key):
-            fixes.reuse_search(search)
-        return fixes.format_lines(explained.pod.key, diffs=self.shows_diffs, verbose=self.verbose)
+    def _format_fixes(self, explained: Explained, fixes: "Fixes | None") -> list[str]:
+        return fixes.format_lines(explained.pod.key, diffs=self.shows_diffs, verbose=self.verbose) if fixes else []
 
     def _merge_replicas(self, explained: Iterator[Explained]) -> Iterator[Block]:
         """Yield one explanation for the pods of a controller whose explanations differ only in the pod's name."""
@@ -138,8 +147,10 @@ class ExplainAnswer:
             owners = list_owners(found.simulation or self.explainer.simulation, key)[1:]
             alike = (*(owners or [key]), re.sub(rf"{re.escape(pod.key)}(?![\w-])", "", "\n".join(lines)))
             if alike not in groups:
-                lines = format_explanation(found, self.node, concise=True, advice=self._format_advice(found))
-                groups[alike] = Block([*lines, *self._format_fixes(found)], [], found.diagnosis)
+                fixes = self.get_fixes(found)
+                advice = self._format_advice(found, fixes)
+                lines = format_explanation(found, self.node, concise=True, advice=advice, is_brief=self._is_brief)
+                groups[alike] = Block([*lines, *self._format_fixes(found, fixes)], [], found.diagnosis)
             groups[alike].pods.append(pod.key)
         for block in groups.values():
             first, *others = block.pods

@@ -12,12 +12,14 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.placement import find_placement_fixes
 from scheduler.fixes.ranking import ranked
 from scheduler.fixes.report import Change, describe_note, describe_result, encode_fix, list_changes
-from scheduler.fixes.risk_levels import deletes_data
+from scheduler.fixes.risk_levels import deletes_data, list_drawbacks
 from scheduler.fixes.search import Search, Tried
 from scheduler.fixes.trial import build_lookup
 from scheduler.manifests.diff import LEFT_OUT, diff_change, report_change
 from scheduler.reports.advice import WITHHELD
 from scheduler.reports.text import Added, Removed, chain_commands, indent_lines, section
+
+_MAX_DETAILED = 2
 
 
 class Fixes:
@@ -31,6 +33,7 @@ class Fixes:
         self.simulation, self.context, self.awaits_node = simulation, context, awaits_node
         self._doubt = doubt
         self._searches: dict[str, Search] = {}
+        self._advised: set[str] = set()
 
     def reuse_search(self, search: Search) -> None:
         """List a pod's fixes from the search that its advice came from, so that both agree."""
@@ -68,10 +71,21 @@ class Fixes:
     def _list_changes(self, tried: Tried) -> Iterator[Change]:
         return list_changes(tried.result.plan.changes, build_lookup(self.simulation))
 
+    def format_advised(self, key: str, fix_id: str, advice: str, *, diffs: bool) -> list[str]:
+        """Return the details of a fix that its line of `advice` lacks. `format_lines` then leaves that fix out."""
+        try:
+            tried = next((tried for tried in self.of(key)[1] if tried.fix.id == fix_id), None)
+        except (Refused, PluginError):
+            return []
+        if tried is None:
+            return []
+        self._advised.add(fix_id)
+        return indent_lines(self._list_details(tried, diffs, verbose=False, said=advice), "  ")
+
     def format_lines(self, key: str, *, diffs: bool = True, verbose: bool = True) -> list[str]:
         if self._is_placed(key):
             fixes = self._find_for_placed(key)
-            rows = self._rows(fixes, diffs, verbose) if fixes else ["  No change to suggest."]
+            rows = self._rows(fixes, diffs, verbose) if fixes else ["  No change to suggest for this workload alone."]
             return section("To place it differently", rows)
         try:
             search, found = self.of(key)
@@ -83,20 +97,30 @@ class Fixes:
             if search.silent and not fits:
                 none = f"  No suggested fixes: {_describe_unsupported(search)}."
             return section("Suggested fixes", [none])
-        return section(
-            f"Suggested fixes ({_heading(found)})", [*self._rows(found, diffs, verbose), *_untried(search, found)]
-        )
+        title = "Other fixes" if self._advised else "Suggested fixes"
+        return section(f"{title} ({_heading(found)})", [*self._rows(found, diffs, verbose), *_untried(search, found)])
 
     def _rows(self, found: list[Tried], diffs: bool, verbose: bool) -> Iterator[str]:
-        width = max(len(tried.result.outcome) for tried in found)
-        for tried in found:
-            yield f"  {tried.result.outcome:{width}}  {strip_markup(tried.fix.title)}"
-            lines = [strip_markup(text) for text in (describe_result(tried), describe_note(tried)) if text]
-            lines += self._list_instructions(tried, diffs, verbose) if tried.result.outcome != "no help" else ()
-            yield from indent_lines(lines, " " * (width + 4))
+        """Without `verbose`, only the best fixes have details, and changes that fail are listed only if all do."""
+        if not verbose and found[0].result.fits:
+            found = [tried for tried in found if tried.result.outcome != "no help"]
+        found = [tried for tried in found if tried.fix.id not in self._advised]
+        width = max((len(tried.result.outcome) for tried in found), default=0)
+        for place, tried in enumerate(found):
+            row = f"  {tried.result.outcome:{width}}  {strip_markup(tried.fix.title)}"
+            if verbose or not tried.result.fits or (place < _MAX_DETAILED and not self._advised):
+                yield row
+                yield from indent_lines(self._list_details(tried, diffs, verbose=verbose), " " * (width + 4))
+            else:
+                kind = "a workaround, " if list_drawbacks(tried.risks) else ""
+                yield f"{row} ({kind}risk: {tried.risk.name.lower()})"
 
-    def _list_instructions(self, tried: Tried, diffs: bool, verbose: bool) -> Iterator[str]:
-        risks = [risk.text for risk in tried.risks]
+    def _list_details(self, tried: Tried, diffs: bool, *, verbose: bool, said: str = "") -> Iterator[str]:
+        """Without `verbose`, the YAML is shown only if no command makes the same change."""
+        yield from (strip_markup(text) for text in (describe_result(tried), describe_note(tried)) if text)
+        if tried.result.outcome == "no help":
+            return
+        risks = [risk.text for risk in tried.risks if risk.text not in said]
         yield strip_markup(" ".join([f"Risk: {tried.risk.name.lower()}.", *risks[:1]]))
         yield from (f"      {strip_markup(risk)}" for risk in risks[1:])
         if tried.commands and deletes_data(tried.risks) and not verbose:
@@ -106,7 +130,7 @@ class Fixes:
             yield from indent_lines(chain_commands([add_context(line, self.context) for line in tried.commands]), "  ")
         elif manual := tried.result.plan.manual:
             yield f"No commands. {strip_markup(manual)}"
-        for change in self._list_changes(tried) if diffs else ():
+        for change in self._list_changes(tried) if diffs and (verbose or not tried.commands) else ():
             kind, _, name = change.key
             if kind != "Node" and (diff := diff_change(change, masked=True)):
                 yield f"YAML of {kind} {name}:"

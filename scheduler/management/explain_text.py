@@ -4,11 +4,12 @@ scores.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import RootCause
+from scheduler.analysis.evidence import quote
 from scheduler.analysis.own_schedulers import describe_other_scheduler, is_own_pod
 from scheduler.analysis.withdrawn_pods import is_withdrawn
 from scheduler.diagnosis.pods import Diagnosis
@@ -23,7 +24,7 @@ from scheduler.management.explaining import Explained
 from scheduler.management.score_text import format_scores
 from scheduler.reports.diagnosis_text import format_details
 from scheduler.reports.tables import align_columns
-from scheduler.reports.text import format_names, format_sentences, section
+from scheduler.reports.text import format_names, format_plain, format_sentences, section
 
 with defer_imports(globals()):
     from scheduler.analysis.autoscaling.outlook import Outlook
@@ -35,12 +36,12 @@ MAX_VICTIMS_SHOWN = 5
 
 
 def format_explanation(
-    explained: Explained, node: str = "", *, concise: bool = False, advice: Sequence[str] = ()
+    explained: Explained, node: str = "", *, concise: bool = False, advice: Sequence[str] = (), is_brief: bool = False
 ) -> list[str]:
     """Return the lines that explain one pod: its cause, the lines of `advice`, and then the evidence.
 
     With `node`, include every filter and score step on that node. With `concise`, the scheduler's message is not
-    repeated if the cluster reported the same.
+    repeated if the cluster reported the same. `is_brief` leaves out the tables that give the cause again, node by node.
     """
     pod, cycle, diagnosis = explained.pod, explained.cycle, explained.diagnosis
     if placement := explained.placement:
@@ -49,7 +50,10 @@ def format_explanation(
         title = "Replayed" if is_alone else "Replayed with its replicas"
         replays = section(title, [line for replay in explained.replays for line in format_replay(replay)])
         wait = format_sentences([explained.wait] if explained.wait else [], "")
-        return [*format_placement(placement, [*_describe_trouble(explained), *wait, *replays]), *steps]
+        return [
+            *format_placement(placement, [*_describe_trouble(explained), *wait, *replays], with_scores=not is_brief),
+            *steps,
+        ]
     skipped = [*_describe_skipped_pod(explained)] if not pod.node_name else []
     if is_withdrawn(pod):
         skipped.append(f"{pod.key} stands in for a pod that the Adaptive strategy withdrew.")
@@ -66,20 +70,30 @@ def format_explanation(
         title = "" if cause.has(Trait.CONFLICT) else f"{cause.title}."  # that would be another pod's conflict
         lead = format_sentences([join_sentences(f"{pod.key} is Pending.", title)], "")
         reason = cause.detail
-        details = [*simulation, *_list_details(diagnosis, cause, simulated=False)]
+        result = _describe_result(explained).partition(". ")[2] if is_simulated else ""
+        simulation = skipped if result and result in format_plain(cause.text) else simulation
+        details = [*simulation, *_list_details(diagnosis, cause, simulated=False, said=simulation)]
     else:
         lead, details = simulation, _list_details(diagnosis, None, simulated=False) if diagnosis else []
-    details = [*details, explained.retry] if explained.retry else details
+    details = [*details, explained.retry] if explained.retry and not is_brief else details
     lines = [*lead, *format_sentences([reason] if reason else [], ""), *advice, *([""] if details else []), *details]
     if cycle is None or not is_simulated:
         return lines
+    steps = format_node_steps(cycle, node) if node else []
+    if is_brief:
+        outlook = diagnosis.outlook if diagnosis else None
+        doubts = (*outlook.doubts, *outlook.notes) if outlook else ()
+        rest = format_sentences(_omit_said(doubts, lines), "")
+        is_reported = diagnosis and any(report.message.startswith("0/") for report in diagnosis.reported)
+        if cycle.decision and cycle.decision.message and not is_reported:
+            rest.append(f"Scheduler message: {cycle.decision.message}")
+        return [*lines, *([""] if rest and not details else []), *rest, *_preemption(cycle), *steps]
     lines += _format_outlook(diagnosis.outlook) if diagnosis and diagnosis.outlook else []
     if explained.conflict and not (diagnosis and diagnosis.is_contradicted):
         lines += _format_conflict(explained.conflict)
     if cycle.decision is not None and (message := cycle.decision.message):
         is_repeated = concise and diagnosis and any(report.message == message for report in diagnosis.reported)
         lines += ["", "The simulation gives the reported message." if is_repeated else f"Scheduler message: {message}"]
-    steps = format_node_steps(cycle, node) if node else []
     return [*lines, *_search(cycle), *_reasons(cycle), *_preemption(cycle), *format_scores(cycle), *steps]
 
 
@@ -102,16 +116,24 @@ def _describe_result(explained: Explained) -> str:
     return f"{pod} is SchedulingGated: {why} ({explained.held.plugin})."
 
 
-def _list_details(diagnosis: Diagnosis, lead: RootCause | None, *, simulated: bool) -> list[str]:
+def _list_details(
+    diagnosis: Diagnosis, lead: RootCause | None, *, simulated: bool, said: Sequence[str] = ()
+) -> list[str]:
     """Return the diagnosis. Of the `lead` cause, which stands above it, only its chain and other remedies remain."""
     others = tuple(cause for cause in diagnosis.root_causes if not lead or cause.identity != lead.identity)
-    lines = format_details(replace(diagnosis, root_causes=others), simulated=simulated)
-    path = [f"Chain: {join_sentences(*(link.text for link in lead.path))}"] if lead and lead.path else []
+    links = _omit_said((link.text for link in lead.path), [format_plain(lead.text), *said]) if lead else []
+    reported = tuple(report for report in diagnosis.reported if not any(quote(report) in link for link in links))
+    lines = format_details(replace(diagnosis, root_causes=others, reported=reported), simulated=simulated)
+    path = [f"Chain: {join_sentences(*links)}"] if links else []
     remedies = [
         join_sentences(f"Remedy: {remedy.title}.", f"Risk: {remedy.risk}.", *remedy.risks)
         for remedy in (lead.remedies[1:] if lead else ())
     ]
     return [*format_sentences([*path, *remedies], ""), *lines]
+
+
+def _omit_said(texts: Iterable[str], lines: Sequence[str]) -> list[str]:
+    return [text for text in texts if not any(format_plain(text) in line for line in lines)]
 
 
 def _describe_trouble(explained: Explained) -> list[str]:

@@ -13,18 +13,20 @@ from scheduler.reports.text import format_sentences, section
 _MAX_MARKS = 12
 
 
-def format_placement(placement: PodPlacement, details: Iterable[str] = ()) -> list[str]:
+def format_placement(placement: PodPlacement, details: Iterable[str] = (), *, with_scores: bool = True) -> list[str]:
     """Return the lines that explain a pod's node. `details` are the lines of its diagnosis."""
     lines = [*format_sentences([placement.headline], ""), *details]
     lines += section(f"Rules that bear on {placement.pod.node_name}", format_sentences(placement.allowed))
     lines += section("If it were scheduled again now", format_sentences(placement.now))
     lines += section("Preferences that are not met", format_sentences(placement.preferences))
     if placement.cycle is not None:
-        lines += [*format_scores(placement.cycle, placement.pod.node_name), "", CAVEAT]
+        lines += [*(format_scores(placement.cycle, placement.pod.node_name) if with_scores else ()), "", CAVEAT]
     return lines
 
 
-def format_workload_placement(placement: WorkloadPlacement, *, with_replica: bool) -> list[str]:
+def format_workload_placement(
+    placement: WorkloadPlacement, *, with_replica: bool, with_scores: bool = True
+) -> list[str]:
     left_out = [
         line
         for exclusion in placement.left_out
@@ -38,7 +40,7 @@ def format_workload_placement(placement: WorkloadPlacement, *, with_replica: boo
     lead = [*replays, *hints] if placement.is_notable else [*hints, *replays]
     lines = [*section("Placement", [*lead, *format_sentences(placement.texts)]), *section("Nodes left out", left_out)]
     if with_replica and placement.replica and (not replays or sum(placement.pods_by_node.values()) == 1):
-        return [*lines, "", *format_placement(placement.replica)]
+        return [*lines, "", *format_placement(placement.replica, with_scores=with_scores)]
     return [*lines, "", REPLAY_CAVEAT] if replays and with_replica else lines
 
 

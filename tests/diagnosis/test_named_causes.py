@@ -121,7 +121,7 @@ def tie_replica(api_version=KRUISE, **fields):
     ],
 )
 def test_an_advanced_stateful_set_can_skip_a_tied_replica(capsys, tmp_path, objects, patch):
-    text = run(capsys, "explain", "db-0", "--fixes", *written(tmp_path, objects)).out
+    text = run(capsys, "explain", "db-0", "--fixes", "--verbose", *written(tmp_path, objects)).out
     assert "Uncordon" in text
     assert patch in text if patch else "reserveOrdinals" not in text
 

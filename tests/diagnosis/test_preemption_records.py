@@ -46,7 +46,7 @@ def test_a_simulated_binding_does_not_outdate_a_failure(capsys, tmp_path):
 )
 def test_only_a_whole_stored_pod_shows_that_its_priority_is_unset(explain, spec, is_unset):
     critical = pod(priorityClassName="system-node-critical", **spec)
-    text = explain([node(), assigned("low", cpu="4"), critical, FAILURE], "web", "--fixes")
+    text = explain([node(), assigned("low", cpu="4"), critical, FAILURE], "web", "--fixes", "--verbose")
     assert ("The pod has priority 0" in text) == ("No fix was simulated" in text) == is_unset
     assert ("fits only by preemption" in text) == ("Would preempt" in text) != is_unset
     assert text.count("is retried") == 1

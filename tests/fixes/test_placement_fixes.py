@@ -87,7 +87,7 @@ def test_a_united_deployment_is_replayed_and_spread_by_subset(capsys, tmp_path, 
 
 def test_pods_that_need_no_change_say_so(capsys, tmp_path):
     files = write_dump(tmp_path, [node(), pod("x", nodeName="a")])
-    assert run(capsys, "explain", "x", "--fixes", *files).out.endswith("No change to suggest.\n")
+    assert "No change to suggest for this workload alone." in run(capsys, "explain", "x", "--fixes", *files).out
 
 
 def diagnose(capsys, tmp_path, manifests, code):

@@ -8,7 +8,7 @@ from tests.scheduler.test_explain_command import NODES, a_pod
 
 
 def explained(capsys, tmp_path, *objects, json_of=""):
-    more = ["-o", "json", "--pod", json_of] if json_of else []
+    more = ["-o", "json", "--pod", json_of] if json_of else ["--verbose"]
     return run(capsys, "explain", *written(tmp_path, [*NODES, *objects]), "--fixes", *more)
 
 
@@ -36,7 +36,7 @@ def test_the_table_tells_each_change_with_what_came_of_it(capsys, tmp_path):
 
 def test_none_found_is_said(capsys, tmp_path):
     ran = run(capsys, "explain", *written(tmp_path, [a_pod("big")]), "--fixes")
-    assert ran.out.endswith("  No suggested fixes.\n")
+    assert "  No suggested fixes." in ran.out.splitlines()
 
 
 def test_json_has_the_change_itself(capsys, tmp_path):

@@ -93,7 +93,7 @@ def test_only_commands_are_wider_than_the_terminal_and_a_pipe_is_plain_and_unwra
 
 
 def test_verdicts_and_diffs_are_coloured_unless_colour_is_off(run, monkeypatch):
-    coloured = run("explain", "--fixes")
+    coloured = run("explain", "--fixes", "--verbose")
     assert "\x1b[32mfits\x1b[0m" in coloured
     assert re.search(r"\x1b\[31m +- +cpu: '9'", coloured)
     assert not COLOUR.search(run("explain", "--no-color"))
