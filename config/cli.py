@@ -31,7 +31,7 @@ _ANALYSIS = "Analyse a live cluster or files (no server or database)"
 # These run without a database or a data directory.
 OFFLINE_GROUPS = {
     _ANALYSIS: {
-        "diagnose": "List what is wrong in a cluster, by root cause",
+        "diagnose": "List the problems that Podium finds in a cluster, by cause",
         "explain": "Show why a pod is pending, where it would go, or why it is on its node",
         "simulate": "Schedule all pending pods",
         "what-if": "Try a release, an outage, a drain, other nodes or another profile",

@@ -23,7 +23,7 @@ Source: TypeAlias = Literal["reported", "simulated"]
 RiskLevel: TypeAlias = Literal["low", "medium", "high", "destructive"]
 NO_SUBJECT: ObjectKey = ("", "", "")
 _JOINT = re.compile(r"(?:[.:]|, so)(?:[ .]+|$)")
-_WAIT = "Wait: no change is needed. If it has not cleared in a few minutes, diagnose again."
+_WAIT = "Wait: the input does not show that this is stuck. Diagnose again in a few minutes."
 
 
 class Progress(StrEnum):

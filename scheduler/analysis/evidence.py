@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import cached_property
-from itertools import islice
+from itertools import islice, pairwise
 from typing import Any, TypeVar, cast
 
 from msgspec import to_builtins
@@ -11,7 +11,13 @@ from msgspec import to_builtins
 from scheduler.analysis.causes import Link, RootCause, format_key
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import Report, ReportIndex, list_conditions
-from scheduler.analysis.workloads import SERVING_KINDS, WorkloadSummary, find_top_owner, summarize_workloads
+from scheduler.analysis.workloads import (
+    SERVING_KINDS,
+    WORKLOAD_KINDS,
+    WorkloadSummary,
+    list_owners,
+    summarize_workloads,
+)
 from scheduler.engine.clock import SECOND_US, format_second, parse_time
 from scheduler.engine.explain.unknown import is_described
 from scheduler.engine.formatting import age, strip_controls
@@ -137,7 +143,20 @@ class Evidence:
         return cast(Node | None, self.state.cluster.get("Node", "", name))
 
     def find_owner(self, pod: Pod) -> ObjectKey:
-        return find_top_owner(self.state, get_key("Pod", pod))
+        """Return the name under which a pod is reported: its top-level owner, or what lies below its owning pod."""
+        return self._split_owners(pod)[0]
+
+    def find_owning_pod(self, pod: Pod) -> ObjectKey | None:
+        """Return the pod that defines this one, as a driver its executors. An operator above both stands for both."""
+        return self._split_owners(pod)[1]
+
+    def _split_owners(self, pod: Pod) -> tuple[ObjectKey, ObjectKey | None]:
+        owners = list_owners(self.state, get_key("Pod", pod))
+        if owners[-1][0] == "Pod" or owners[-1][0] in WORKLOAD_KINDS:
+            for owned, owner in pairwise(owners):
+                if owner[0] == "Pod":
+                    return owned, owner
+        return owners[-1], None
 
     @cached_property
     def workloads(self) -> dict[ObjectKey, WorkloadSummary]:

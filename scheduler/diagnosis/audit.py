@@ -7,12 +7,13 @@ from typing import cast
 import msgspec
 
 from scheduler.analysis.cause_codes import Trait
-from scheduler.analysis.causes import Progress, RootCause
+from scheduler.analysis.causes import Progress, RootCause, format_key
 from scheduler.analysis.evidence import Evidence
 from scheduler.analysis.health import NO_STANDING
 from scheduler.analysis.workloads import WorkloadSummary, list_owners
 from scheduler.diagnosis.containers import awaits_resize, trace_assigned, trace_pod_resize
 from scheduler.diagnosis.creation import (
+    describe_held_name,
     trace_cron_job,
     trace_failed_job,
     trace_inaction,
@@ -27,13 +28,17 @@ from scheduler.diagnosis.notes import list_notes
 from scheduler.diagnosis.objects import may_fall_short, trace_object
 from scheduler.diagnosis.problems import Problem, ProblemFinder
 from scheduler.diagnosis.rollouts import describe_rollout_wait, list_held_rollouts, trace_revision
-from scheduler.diagnosis.scope import count_checked, list_lacking
+from scheduler.diagnosis.scope import count_checked, describe_all_clear, list_lacking
+from scheduler.engine.deferred import defer_imports
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import has_failed, is_active
 from scheduler.engine.objects.uniteddeployment import get_subset_name
+
+with defer_imports(globals()):
+    from scheduler.diagnosis.surplus import trace_surplus
 
 
 def audit_cluster(
@@ -51,6 +56,7 @@ def audit_cluster(
         item if evidence.shows_replicas(item.subject) else replace(item, ready=0, desired=0, standing=NO_STANDING)
         for item in symptoms
     ]
+    symptoms = [_mention_owning_pod(evidence, symptom) for symptom in symptoms]
     expanded = {summary.key for summary in finder.expandable}
     symptoms += _list_workload_symptoms(
         evidence,
@@ -75,7 +81,8 @@ def audit_cluster(
     is_cut_short = any(problem.is_unfinished for problem in problems) and finder.run.is_exhausted
     checked, lacking = count_checked(evidence, namespace), list_lacking(evidence, state)
     cut_short = join_sentences("The simulation was cut short.", finder.run.describe_rest()) if is_cut_short else ""
-    return Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short)
+    audit = Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short)
+    return audit if audit.has_problems else replace(audit, all_clear=describe_all_clear(evidence, audit, namespace))
 
 
 def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:
@@ -84,8 +91,11 @@ def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:
     if symptom and symptom.group and not problem.pods and (summary := evidence.workloads.get(problem.workload)):
         awaited = (pod for pod in summary.pending if get_subset_name(pod) == symptom.cause.variant)
         pod = next(awaited, None)  # the pod that missing replicas wait for
-    if symptom is None or pod is None:
-        return symptom
+    if symptom is None:
+        return None
+    if pod is None:
+        summary = evidence.workloads.get(problem.workload)
+        return replace(symptom, consequence=describe_held_name(evidence, summary)) if summary else symptom
     group = symptom.group
     if group and not symptom.cause.variant:  # the specs of subsets differ, even if they share a cause
         group = symptom.cause.title, symptom.cause.obstacle or _identify_spec(pod)
@@ -95,6 +105,18 @@ def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:
     consequence = "" if symptom.cause.has(Trait.OLD_TEMPLATE) else describe_rollout_wait(evidence, pod)
     is_minor = not pod.node_name and (symptom.subject[0] == "Pod" or (pod.spec.priority or 0) < 0)
     return replace(symptom, group=group, reports=reports, is_minor=is_minor, consequence=consequence)
+
+
+def _mention_owning_pod(evidence: Evidence, symptom: Symptom) -> Symptom:
+    """Say where a pod that another pod owns is defined. Those of one owner share a finding, as replicas do."""
+    pod = evidence.state.pod(symptom.pods[0]) if symptom.pods else None
+    if pod is None or (owner := evidence.find_owning_pod(pod)) is None:
+        return symptom
+    cause = symptom.cause
+    if cause.subject == symptom.subject and not cause.origin:
+        cause = replace(cause, origin=owner)
+    consequence = f"Any change belongs where its owner, {format_key(owner)}, defines it."
+    return replace(symptom, cause=cause, is_owned=True, consequence=consequence if cause.progress.is_problem else "")
 
 
 def _identify_spec(pod: Pod) -> Hashable:
@@ -159,6 +181,8 @@ def _list_workload_symptoms(
             or next(filter(None, outdated), None)
         )
         cause = cause or (trace_unreported(summary) if key in expanded else None) or trace_cron_job(evidence, summary)
+        if cause is None and len(summary.pods) > summary.desired:
+            cause = trace_surplus(evidence, summary)
         if cause and key in expanded:
             yield Symptom(key, cause, summary.ready)
         elif cause:

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import islice
+from itertools import chain, islice
 from typing import cast
 
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
@@ -25,7 +25,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.jobs import JOB_CONTROLLER
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.deferred import defer_imports, defer_pattern
 from scheduler.engine.formatting import age, count, list_names
 from scheduler.engine.framework.failures import Party
 from scheduler.engine.objects import ObjectKey, Pod, Service, Workload
@@ -61,6 +61,7 @@ _ADVICE: dict[str, str] = {
     "Namespace": "Give the pod template the securityContext that the message asks for. Only if it needs the "
     "privileges, relax the namespace's policy.",
 }
+_EXISTING_POD = defer_pattern(r'pods "([^"]+)" already exists')
 _RUN_ADVICE = "Run the simulation, to see whether the missing pods fit."
 _UNREACHABLE_WEBHOOK = (
     "Check the webhook's pods, its certificate, and that the control plane may connect to its port. If its add-on was "
@@ -76,6 +77,8 @@ def trace_missing(
         return trace_suspension(evidence, summary)
     if taken := _trace_taken_name(evidence, summary) or _trace_reused_name(evidence, summary):
         return taken
+    if (namesake := _find_leaving_namesake(evidence, summary)) and (cause := evidence.follow(get_key("Pod", namesake))):
+        return cause.prepend(Link(f"Its next pod needs the name of the Terminating `{namesake.key}`."))
     if obstacle and obstacle.code == "ordered" and not reported:
         waiting = (get_key("Pod", pod) for pod in summary.pods if not is_ready(evidence.state, pod))
         return evidence.follow_problem(waiting)
@@ -149,6 +152,29 @@ def _trace_reused_name(evidence: Evidence, summary: WorkloadSummary) -> RootCaus
     )
 
 
+def _find_leaving_namesake(evidence: Evidence, summary: WorkloadSummary) -> Pod | None:
+    """Return a Terminating pod whose name a missing replica needs, by a refusal or because it reuses its claims."""
+    refusals = (_EXISTING_POD.search(report.message) for report in evidence.reports.list_creation_failures(summary))
+    named = (evidence.state.pod(f"{summary.key[1]}/{refusal[1]}") for refusal in refusals if refusal)
+    reused = (pod for pod in evidence.inactive.get(summary.key, ()) if passes_on_claims(evidence.state, pod))
+    return next((pod for pod in chain(named, reused) if pod and pod.is_terminating), None)
+
+
+def describe_held_name(evidence: Evidence, summary: WorkloadSummary) -> str:
+    """Say that a missing replica waits for the name of a Terminating pod, or return ""."""
+    if (pod := _find_leaving_namesake(evidence, summary)) is None:
+        return ""
+    if not passes_on_claims(evidence.state, pod):
+        return f"{format_key(summary.key)} needs the name of the Terminating `{pod.name}`, so that pod must end first."
+    owner = summary.members.get(controller_of(pod) or summary.key)
+    is_beta = isinstance(owner, Workload) and owner.api_version.endswith("/v1beta1")
+    setting = "enablePVCReuse: false" if is_beta else "disablePVCReuse"
+    return (
+        f"The replacement of the Terminating `{pod.name}` reuses its claim and so its name: that pod must end first. "
+        f"With `{setting}`, replacements get new, empty claims and do not wait."
+    )
+
+
 def _describe_taken_name(key: ObjectKey, workload: Workload, pod: Pod) -> RootCause:
     subject, owner = get_key("Pod", pod), get_controller(pod)
     link = Link(f"{format_key(subject)} has the name of its replica, but is not controlled by it.", subject=subject)
@@ -171,6 +197,8 @@ def _describe_taken_name(key: ObjectKey, workload: Workload, pod: Pod) -> RootCa
 
 def _advise_on_refusal(evidence: Evidence, key: ObjectKey, message: str) -> str:
     """Return advice that names the fields of the workload's pod template which the message mentions."""
+    if "already exists" in message:
+        return "If the object that has the name still exists, delete it or let its deletion finish."
     if fields := list_refused_fields(message):
         return f"Correct {list_names(fields)} in the pod template."
     workload = evidence.state.cluster.get(*key)

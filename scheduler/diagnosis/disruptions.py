@@ -36,6 +36,7 @@ class _Disruption(NamedTuple):
     """The removal of the pod `pod`. `how` follows the word "was", and `detail` is a sentence or "".
 
     `preemptor` is the key of the pod that it made room for, if that is known. `node` is set if a scheduler did it.
+    `uid` tells apart the pods of a StatefulSet, which reuses their names.
     """
 
     pod: str
@@ -45,6 +46,7 @@ class _Disruption(NamedTuple):
     report: Report
     preemptor: str = ""
     node: str = ""
+    uid: str = ""
 
 
 class AbsentPod(NamedTuple):
@@ -64,7 +66,7 @@ def explain_absent_pod(evidence: Evidence, name: str) -> AbsentPod | None:
     """Explain the pod `namespace/name` from its Events of any age. Return None if it has none."""
     if not (events := evidence.reports.list_by_name(_parse_key(name))):
         return None
-    owner = _find_owner(evidence, name)
+    owner = find_named_owner(evidence, name)
     removal = next((item for item in _group_disruptions(evidence).get(owner, ()) if item.pod == name), None)
     if removal is None:
         text = f"Pod `{name}` is not in the input. An Event about it says {quote(events[-1])}"
@@ -102,7 +104,7 @@ def _describe_protected(evidence: Evidence, disruption: _Disruption) -> str:
     state = evidence.state
     if (preemptor := state.pod(disruption.preemptor)) is None:
         return ""
-    summary = evidence.workloads.get(_find_owner(evidence, disruption.pod))
+    summary = evidence.workloads.get(find_named_owner(evidence, disruption.pod))
     limit = min(pod.priority for pod in (preemptor, *(summary.pods if summary else ())))
     elsewhere = (pod for pod in state.pods.values() if pod.node_name and pod.node_name != disruption.node)
     lower = (pod for pod in elsewhere if pod.priority < limit and is_active(pod))
@@ -123,9 +125,7 @@ def describe_wait(evidence: Evidence, pod: Pod) -> str:
     if not evidence.reports.is_bound_by_cluster(pod):
         return ""
     created_us, bound_us = get_created_us(pod), find_binding_us(pod)
-    preemptions = (disruption for disruption in list_preemptions(evidence) if disruption.preemptor == pod.key)
-    # An earlier preemption was for another pod of the same name.
-    victims = sorted(item.pod for item in preemptions if (item.report.at_us or 0) >= (created_us or 0))
+    victims = sorted(victim.pod for victim in list_victims(evidence, pod))
     has_failed_attempt = any(event.reason == "FailedScheduling" for event in evidence.reports.list_events("Pod", pod))
     if not (victims or has_failed_attempt):
         return ""
@@ -142,7 +142,7 @@ def trace_displacement(evidence: Evidence, pod: Pod, conflict: Conflict) -> Root
     chain = _follow_preemptions(evidence, preemption)
     links = tuple(Link(f"Pod `{step.pod}` was {step.how}.") for step in chain)
     if first := chain[-1].preemptor:
-        subject = _find_owner(evidence, first)
+        subject = find_named_owner(evidence, first)
         title = f"{format_key(subject)} began preemptions that leave pods Pending"
         source = _describe_priority(evidence, first)
     else:
@@ -173,7 +173,7 @@ def _list_replaced(evidence: Evidence, name: str, before_us: int | None = None) 
     if (created_us := get_created_us(pod) if pod else before_us) is None:
         return
     latest_us = min(created_us + _CLOCK_SLACK_US, before_us or evidence.now_us)
-    for disruption in _group_disruptions(evidence).get(_find_owner(evidence, name), ()):
+    for disruption in _group_disruptions(evidence).get(find_named_owner(evidence, name), ()):
         if disruption.is_preemption and created_us - STARTUP_US <= (disruption.report.at_us or 0) <= latest_us:
             yield disruption
 
@@ -193,7 +193,7 @@ def _follow_preemptions(evidence: Evidence, last: _Disruption) -> list[_Disrupti
 def _find_origin(evidence: Evidence, disruption: _Disruption) -> ObjectKey | None:
     """Return the workload that began the preemptions which led to this one, if it is known."""
     first = _follow_preemptions(evidence, disruption)[-1].preemptor
-    return _find_owner(evidence, first) if first else None
+    return find_named_owner(evidence, first) if first else None
 
 
 def _describe_preemptor(evidence: Evidence, disruption: _Disruption) -> str:
@@ -230,7 +230,7 @@ def list_disruption_notes(evidence: Evidence) -> Iterator[RootCause]:
     origins = {owner: _find_origin(evidence, items[0]) for owner, items in recent.items()}
     victims = Counter(origins.values())
     for owner, found in recent.items():
-        latest, pods = found[0], list(dict.fromkeys(one.pod for one in found))
+        latest, pods = found[0], {(disruption.pod, disruption.uid) for disruption in found}
         noun = "preemption" if latest.is_preemption else "eviction"
         lost = f"lost {count(len(pods), 'pod')} to {noun}"
         if len({one.is_preemption for one in found}) > 1:
@@ -265,6 +265,12 @@ def list_preemptions(evidence: Evidence) -> list[_Disruption]:
     return evidence.remember("preemptions", lambda: [item for group in groups for item in group if item.node])
 
 
+def list_victims(evidence: Evidence, pod: Pod) -> list[_Disruption]:
+    """Return the preemptions that were made for this pod, and not for an earlier one of the same name."""
+    own = (preemption for preemption in list_preemptions(evidence) if preemption.preemptor == pod.key)
+    return [preemption for preemption in own if (preemption.report.at_us or 0) >= (get_created_us(pod) or 0)]
+
+
 def _list_recent(evidence: Evidence, owner: ObjectKey) -> list[_Disruption]:
     disruptions = _group_disruptions(evidence).get(owner, ())
     return [disruption for disruption in disruptions if evidence.is_recent(disruption.report.at_us, _RECENT_US)]
@@ -283,7 +289,7 @@ def _group_disruptions(evidence: Evidence) -> dict[ObjectKey, list[_Disruption]]
             if about.kind != "Pod" or (pod and has_failed(pod)):
                 continue
             if disruption := _read_event(evidence, event, key):
-                groups[_find_owner(evidence, disruption.pod)].append(disruption)
+                groups[find_named_owner(evidence, disruption.pod)].append(disruption._replace(uid=about.uid or ""))
         return groups
 
     return evidence.remember("disruptions", group)
@@ -320,7 +326,8 @@ def _parse_key(name: str) -> ObjectKey:
     return "Pod", namespace, pod_name
 
 
-def _find_owner(evidence: Evidence, name: str) -> ObjectKey:
+def find_named_owner(evidence: Evidence, name: str) -> ObjectKey:
+    """Return the workload of the pod `namespace/name`, which may be gone."""
     pod = evidence.state.pod(name)
     return evidence.find_owner(pod) if pod else _guess_owner(evidence, _parse_key(name))
 

@@ -22,7 +22,6 @@ from scheduler.engine.formatting import (
     capitalize,
     count,
     join_sentences,
-    join_words,
     list_names,
     list_some,
     strip_markup,
@@ -70,7 +69,8 @@ class Symptom:
     For a workload, `ready` and `desired` count replicas, and `affected` the pods in `state`, such as "Pending". `pods`
     names those that exist. `problem` is the workload's row, if it has one. Symptoms with the same `group`, or without
     one the same cause, are one finding. `reports` are those of the custom resources that own it. A minor symptom is
-    a Pending pod that has no controller or a negative priority. `consequence` is a sentence on what else waits for it.
+    a Pending pod that has no controller or a negative priority. `consequence` is a sentence on what else waits for it,
+    or where to change it. A pod that `is_owned` by another pod is its own subject, but not bare.
     """
 
     subject: ObjectKey
@@ -86,6 +86,7 @@ class Symptom:
     is_minor: bool = False
     consequence: str = ""
     standing: Standing = NO_STANDING
+    is_owned: bool = False
 
     @property
     def health(self) -> Health:
@@ -210,7 +211,8 @@ class Finding:
 
     def describe_briefly(self) -> str:
         """Return the cause, and what it affects beyond the objects that `heading` names."""
-        return join_sentences(self._describe_cause(), self.symptoms[0].consequence)
+        consequence = next(filter(None, (symptom.consequence for symptom in self.symptoms)), "")
+        return join_sentences(self._describe_cause(), consequence)
 
     def _describe_cause(self) -> str:
         cause = self.cause
@@ -301,6 +303,7 @@ class Finding:
             details += [("Nearest", node.text) for node in found.conflict.nearest]
         others = (cause for cause in found.root_causes if cause.identity != self.cause.identity)
         details += [("Also", " ".join(filter(None, (cause.text, cause.advice)))) for cause in others]
+        details += [("Also", text) for text in filter(None, (other.consequence for other in self.symptoms))][:1]
         details += [("Warning", warning) for warning in found.warnings]
         return [(label, text) for label, text in dict.fromkeys(details) if text not in shown]
 
@@ -497,6 +500,7 @@ class Audit:
     `checked` counts the objects of each checked kind. `lacking` names what the input does not have, and `is_incomplete`
     is true if that includes objects that every answer depends on. `edit_warnings` say what edits may yet break.
     `cut_short` says what the dry run left undecided, which also makes the audit incomplete.
+    `all_clear` says what is in order, if there is no problem.
     """
 
     NEVER_CHECKED: ClassVar[str] = "logs, Services and networking, Secrets and ConfigMaps, the cloud provider"
@@ -508,6 +512,7 @@ class Audit:
     is_incomplete: bool = False
     edit_warnings: list[str] = field(default_factory=list)
     cut_short: str = ""
+    all_clear: str = ""
 
     @property
     def has_pending(self) -> bool:
@@ -536,7 +541,7 @@ class Audit:
 
     def describe_problems(self) -> str:
         """Return a sentence that counts the problems and their extent."""
-        bare = sum(symptom.subject[0] == "Pod" for symptom in _list_unplaced(self.findings))
+        bare = sum(symptom.subject[0] == "Pod" and not symptom.is_owned for symptom in _list_unplaced(self.findings))
         return f"{': '.join(filter(None, (count(self.problem_count, 'problem'), self.extent.describe(bare))))}."
 
     def describe_rest(self) -> str:
@@ -570,8 +575,7 @@ class Audit:
         elif any(finding.status is Status.WAITING for finding in self.findings):
             headline = "Nothing that was checked is stuck so far."
         else:
-            counts = [count(self.checked[noun], noun) for noun in ("node", "workload", "pod") if self.checked.get(noun)]
-            headline = f"No problems found in {join_words(counts) or 'what was checked'}."
+            headline = self.all_clear or "Nothing that was checked is stuck."
         return join_sentences(headline, self.describe_rest() if with_rest else "")
 
 

@@ -17,21 +17,21 @@ from scheduler.engine.values.requests import node_allocatable
 from scheduler.fixes.kept_nodes import suggest_removal_remedy
 from scheduler.fixes.kubectl import format_kubectl
 
-_FULL, _EMPTY = 0.7, 0.2
+FULL, _EMPTY = 0.7, 0.2
 _MAX_EMPTY_NODES = 10
 
 
 def trace_imbalance(evidence: Evidence) -> RootCause | None:
     """Return a note if a Deployment runs on a nearly full node, and also selects a nearly empty, untainted one."""
     nodes = [node for node in list_nodes(evidence.state) if get_readiness(node) == "True"]
-    shares = _measure_nodes(evidence)
-    full = {node.name for node in nodes if shares[node.name] >= _FULL}
+    shares = measure_nodes(evidence)
+    full = {node.name for node in nodes if shares[node.name] >= FULL}
     empty = [node for node in nodes if shares[node.name] <= _EMPTY and not (node.taints or node.spec.unschedulable)]
     movable = next(_list_movable(evidence, full, empty[:_MAX_EMPTY_NODES]), None) if full and empty else None
     if movable is None:
         return None
     text = (
-        f"Pods request at least {_FULL:.0%} of the CPU or memory of {list_names(sorted(full))}, but at most "
+        f"Pods request at least {FULL:.0%} of the CPU or memory of {list_names(sorted(full))}, but at most "
         f"{_EMPTY:.0%} of {list_names([node.name for node in empty])}. The scheduler places a pod once, and never "
         "moves it to a node that is added or freed later."
     )
@@ -63,7 +63,7 @@ def list_kept_nodes(evidence: Evidence) -> Iterator[RootCause]:
     nodes = [node for node in list_nodes(evidence.state) if not is_control_plane(node)]
     if len(nodes) < 2 or not (rules := RemovalRules(evidence.state)).owners:
         return
-    shares = _measure_nodes(evidence)
+    shares = measure_nodes(evidence)
     owned = sorted((node for node in nodes if node.name in rules.owners), key=lambda node: shares[node.name])
     for node in owned[: min(len(nodes) - 1, _MAX_EMPTY_NODES)]:
         is_idle = shares[node.name] < THRESHOLD and not evidence.is_recent(get_created_us(node), OPERATION_US)
@@ -85,7 +85,7 @@ def list_kept_nodes(evidence: Evidence) -> Iterator[RootCause]:
             )
 
 
-def _measure_nodes(evidence: Evidence) -> dict[str, float]:
+def measure_nodes(evidence: Evidence) -> dict[str, float]:
     nodes = list_nodes(evidence.state)
     return evidence.remember("shares", lambda: {node.name: _measure_requests(evidence, node) for node in nodes})
 

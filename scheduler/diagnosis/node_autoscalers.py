@@ -225,10 +225,10 @@ def _trace_addition(evidence: Evidence, pod: Pod, outlook: Outlook, refusal: Rep
     elif outlook.doubts:
         title, text = f"Whether {subject} can add a node is unknown", join_sentences(*outlook.doubts)
     else:
-        advice = f"Wait: no change is needed if the cloud has capacity. If no node appears soon, read {name}'s log."
+        doubt = "Whether the cloud can supply the node was not checked."
         return RootCause(
             link.text,
-            advice if is_from_cluster(pod) else "No change is needed if the cloud has capacity.",
+            f"{doubt} If none appears soon, read {name}'s log." if is_from_cluster(pod) else doubt,
             code="scale-up",
             subject=row.key,
             title=f"{name} would add a node in {subject}",

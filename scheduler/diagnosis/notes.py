@@ -21,6 +21,7 @@ from scheduler.analysis.placement.workloads import explain_workload_placement
 from scheduler.analysis.spread import count_by_domain, measure_skew
 from scheduler.analysis.subsets import list_parts, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
+from scheduler.diagnosis.crowding import trace_crowding
 from scheduler.diagnosis.disruptions import list_disruption_notes
 from scheduler.diagnosis.idle_nodes import list_kept_nodes, trace_imbalance
 from scheduler.engine.controllers.daemons import eligible_nodes
@@ -50,7 +51,7 @@ def list_notes(evidence: Evidence) -> Iterator[RootCause]:
         list_kept_nodes(evidence),
         _list_placement_notes(evidence),
         _list_subset_notes(evidence),
-        filter(None, [trace_imbalance(evidence)]),
+        filter(None, [trace_imbalance(evidence) or trace_crowding(evidence)]),
         _list_cron_job_notes(evidence),
         _list_drain_notes(evidence),
     )

@@ -31,11 +31,12 @@ from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.explain.pending.diagnosis import find_failures, list_capacities, union_rows
-from scheduler.engine.formatting import join_words, list_names
+from scheduler.engine.formatting import join_sentences, join_words, list_names
 from scheduler.engine.framework.failures import Distance
-from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
+from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS, describe_node_selector
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.taint_sources import identify_taint
+from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Container, Node, ObjectKey, Pod, PodSpec, ResourceRequirements, Workload
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.pods import is_daemon
@@ -70,7 +71,7 @@ def trace_unschedulable(evidence: Evidence, cycle: Cycle, conflict: Conflict | N
             yield cause.prepend(Link(text, "simulated"))
     else:
         yield from root_causes.trace_rollout(state, pod)
-    yield from _trace_template(evidence, pod)
+    yield from _trace_template(evidence, pod, conflict)
     for capacity in list_capacities(cycle) if len(cycle.snapshot) else ():
         if is_extended_resource(capacity.resource) and not capacity.allocatable.any():
             yield _trace_resource(evidence, capacity.resource, conflict)
@@ -127,7 +128,7 @@ def _trace_nodes(evidence: Evidence, cycle: Cycle) -> Iterator[RootCause]:
         yield cause.prepend(Link(text, "simulated"))
 
 
-def _trace_template(evidence: Evidence, pod: Pod) -> Iterator[RootCause]:
+def _trace_template(evidence: Evidence, pod: Pod, conflict: Conflict | None) -> Iterator[RootCause]:
     """Yield the cause if the pod differs from its controller's template, and would fit as the template has it."""
     state, key = evidence.state, controller_of(pod)
     workload = state.cluster.get(*key) if key else None
@@ -146,7 +147,7 @@ def _trace_template(evidence: Evidence, pod: Pod) -> Iterator[RootCause]:
     if stale:
         yield stale
     elif not key[0].endswith(("StatefulSet", "DaemonSet")) or not count_outdated(key, workload):
-        yield _trace_mutation(evidence, pod, differences)
+        yield _trace_mutation(evidence, pod, differences, conflict.text if conflict else "")
 
 
 def _apply_template(pod: Pod, written: PodSpec, *, is_whole: bool) -> Pod:
@@ -176,15 +177,24 @@ def _apply_template(pod: Pod, written: PodSpec, *, is_whole: bool) -> Pod:
     return structs.replace(pod, spec=spec)
 
 
-def _list_differences(pod: Pod, plain: Pod) -> list[str]:
-    """Name the parts of a pod that differ much from `plain`. A small sidecar is not to blame for a full cluster."""
-    written = pod_requests(plain)
-    found = [f"{name} request" for name, amount in pod_requests(pod).items() if amount > _MUCH * written.get(name, 0)]
-    found += ["nodeSelector"] if (pod.spec.node_selector or {}) != (plain.spec.node_selector or {}) else []
-    return found + (["node affinity"] if pod.spec.affinity != plain.spec.affinity else [])
+def _list_differences(pod: Pod, plain: Pod) -> dict[str, str]:
+    """Return the parts of a pod that differ much from `plain`, each with what it selects, or "" for a request.
+
+    A small sidecar is not to blame for a full cluster.
+    """
+    written, selector = pod_requests(plain), plain.spec.node_selector or {}
+    raised = (name for name, amount in pod_requests(pod).items() if amount > _MUCH * written.get(name, 0))
+    differences = {f"{name} request": "" for name in raised}
+    if added := sorted((pod.spec.node_selector or {}).items() - selector.items()):
+        differences["nodeSelector"] = list_names(f"{name}={value}" for name, value in added)
+    if pod.spec.affinity != plain.spec.affinity:
+        required = RequiredNodeAffinity.of(pod).affinity
+        differences["node affinity"] = describe_node_selector(required) if required else ""
+    return differences
 
 
-def _trace_mutation(evidence: Evidence, pod: Pod, differences: list[str]) -> RootCause:
+def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], obstacle: str) -> RootCause:
+    """`obstacle` says why no node suits the changed pod. Workloads that get the same selection share a finding."""
     owner, annotations = evidence.find_owner(pod), pod.annotations
     namespace = evidence.state.cluster.get("Namespace", "", pod.namespace)
     subject, source, advice = owner, "a mutating webhook or admission plugin", "Change it where it is added."
@@ -199,11 +209,23 @@ def _trace_mutation(evidence: Evidence, pod: Pod, differences: list[str]) -> Roo
     elif LIMIT_RANGER in annotations and (ranges := evidence.state.list_namespace("LimitRange", pod.namespace)):
         subject, source = get_key("LimitRange", ranges[0]), f"the defaults of LimitRange `{ranges[0].name}`"
         advice = "Set smaller requests in the pod template, or lower the defaults and delete the pod."
-    text = f"It would fit as its template has it. Its {join_words(differences)} came from {source}."
-    title = f"Admission changes the pods of {format_key(owner)} so that they do not fit"
+    added = join_words([f"{part} {value}".rstrip() for part, value in differences.items()])
+    is_named = all(value in obstacle for value in differences.values())
+    parts = join_words(list(differences)) if is_named else added
+    text = join_sentences(f"It would fit as its template has it. Its {parts} came from {source}.", obstacle)
+    is_selection = all(differences.values())
+    pods = "pods" if is_selection or subject != owner else f"the pods of {format_key(owner)}"
+    title = f"Admission changes {pods} so that they do not fit"
     allows_search = subject[0] != "Namespace"  # admission refuses a selector that conflicts with the namespace's
     return RootCause(
-        text, advice, code="mutated", subject=subject, title=title, source="simulated", allows_search=allows_search
+        text,
+        advice,
+        code="mutated",
+        subject=subject,
+        title=title,
+        source="simulated",
+        allows_search=allows_search,
+        origin=("Admission", "", added) if is_selection and subject == owner else None,
     )
 
 
@@ -309,6 +331,24 @@ def trace_untried(evidence: Evidence, pod: Pod) -> RootCause | None:
         path=(link,),
         since_us=since_us,
         allows_search=not is_default,
+    )
+
+
+def trace_invalid_profile(evidence: Evidence, pod: Pod, untried: RootCause | None) -> RootCause | None:
+    """Return the cause for a pod that no scheduler has tried, if its profile is in an invalid configuration."""
+    name = get_scheduler_name(pod)
+    error = evidence.state.settings.get_coverage().find_profile_error(name)
+    if not error or (untried and not untried.progress.is_problem):
+        return None
+    return RootCause(
+        error,
+        "Correct the configuration, then restart that scheduler.",
+        code="no-scheduler",
+        subject=("Scheduler", "", name),
+        title=f"The scheduler `{name}` cannot start with its configuration",
+        source="simulated",
+        path=untried.path if untried else (),
+        allows_search=False,
     )
 
 

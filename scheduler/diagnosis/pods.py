@@ -26,7 +26,7 @@ from scheduler.analysis.reported import (
 )
 from scheduler.analysis.subsets import split_by_subset
 from scheduler.analysis.withdrawn_pods import list_withdrawn_pods, restore_withdrawn_pod, would_fit
-from scheduler.analysis.workloads import Obstacle, WorkloadSummary, find_obstacle
+from scheduler.analysis.workloads import Obstacle, WorkloadSummary, find_obstacle, find_top_owner
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cluster.pod_groups import get_group, has_group
 from scheduler.engine.cluster.pod_info import PodInfo
@@ -72,11 +72,13 @@ with defer_imports(globals()):
         trace_device_binding,
         trace_device_claim,
         trace_gates,
+        trace_invalid_profile,
         trace_refusal,
         trace_report,
         trace_unschedulable,
         trace_untried,
     )
+    from scheduler.diagnosis.preemption_loops import trace_preemption_loop
     from scheduler.diagnosis.priorities import trace_unset_priority
     from scheduler.diagnosis.provider_nodes import mention_made_node, qualify_outlook
     from scheduler.diagnosis.retries import is_report_outdated, trace_outdated_report, trace_queue, trace_starvation
@@ -352,7 +354,7 @@ class Diagnoser:
         """Turn the diagnosis of a reserved pod that has a substitute into a note."""
         if diagnosis.outcome is not Outcome.UNSCHEDULABLE or not is_reserved(pod) or pod.is_terminating:
             return diagnosis
-        summary = self.evidence.workloads[self.evidence.find_owner(pod)]
+        summary = self.evidence.workloads[find_top_owner(self.state, get_key("Pod", pod))]
         reserved = self.evidence.remember(("reserved", summary.key), lambda: {other.key for other in summary.reserved})
         if pod.key not in reserved:
             return diagnosis
@@ -395,9 +397,28 @@ class Diagnoser:
             reason = "Reported Unschedulable: the input has no nodes"
             unknown = Diagnosis(Outcome.UNKNOWN, reason, reported=found.reported, lacks_nodes=True)
             return replace(unknown, root_causes=causes, cause=causes[0])
-        if failure and not self._is_later:
-            found = self._compare(pod, found, failure)
-        return self._add_cause(pod, found, failure)
+        if not failure or self._is_later:
+            return self._add_cause(pod, found, failure)
+        return self._check_preemptions(pod, self._add_cause(pod, self._compare(pod, found, failure), failure))
+
+    def _check_preemptions(self, pod: Pod, diagnosis: Diagnosis) -> Diagnosis:
+        """Replace the diagnosis of a pod that seems about to get a node, if its preemptions have come to nothing."""
+        cause = diagnosis.cause
+        is_stuck = diagnosis.outcome is Outcome.UNSCHEDULABLE and cause and cause.progress.is_problem
+        if is_stuck or diagnosis.awaits_node or pod.node_name or not diagnosis.reported:
+            return diagnosis
+        free_nodes = frozenset[str]() if diagnosis.needs_preemption else diagnosis.nodes
+        if (loop := trace_preemption_loop(self.evidence, pod, free_nodes)) is None:
+            return diagnosis
+        return replace(
+            diagnosis,
+            outcome=Outcome.DISPUTED,
+            reason="Preempts again and again",
+            disagreement="In the simulation, no other pod takes the room that a preemption frees.",
+            is_contradicted=True,
+            root_causes=(loop,),
+            cause=loop,
+        )
 
     def _diagnose_ended(self, pod: Pod) -> Diagnosis:
         if pod.is_terminating:
@@ -449,6 +470,9 @@ class Diagnoser:
             causes.append(displacement)
         is_held = any(cause.has(Trait.HOLDS_POD) for cause in causes)
         untried = None if failure or find_condition(pod, "PodScheduled") else trace_untried(evidence, pod)
+        is_unanswered = not failure and (untried is not None or not has_matching_profile(self.state, pod))
+        if is_unanswered and not pod.node_name:
+            untried = trace_invalid_profile(evidence, pod, untried) or untried
         if untried and untried.progress.is_problem and not is_held:  # a pod that waits for a claim gets no report
             untried = trace_starvation(evidence, pod, untried) or untried
             causes.insert(len(causes) if outcome is Outcome.UNSCHEDULABLE else 0, untried)

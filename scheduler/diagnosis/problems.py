@@ -29,6 +29,7 @@ from scheduler.analysis.workloads import (
     find_top_owner,
     list_pending_pods,
     reports_failure,
+    summarize_workload,
     summarize_workloads,
 )
 from scheduler.diagnosis.creation import trace_inaction, trace_rejection
@@ -166,9 +167,15 @@ class ProblemFinder:
 
     @cached_property
     def _preempted(self) -> dict[str, str]:
-        """The preemptor of each victim, unless it is a pod that a real workload has yet to create."""
+        """The preemptor of each victim, unless a real workload has yet to create it, or the cluster disputes it."""
         is_foreseen = self._motion and self._motion.changing and not self.expandable
-        return {key: by for key, by in self.run.preempted.items() if not is_foreseen or by in self.simulation.pods}
+
+        def is_certain(preemptor: str) -> bool:
+            if (pod := self.simulation.pod(preemptor)) is None:
+                return not is_foreseen
+            return not ((alone := self._diagnose_alone(pod)) and alone.is_contradicted)
+
+        return {key: by for key, by in self.run.preempted.items() if is_certain(by)}
 
     def _diagnose_alone(self, pod: Pod) -> Diagnosis | None:
         """Diagnose a pod of the input as if no other were pending. None if it is not there, or nothing is wrong."""
@@ -251,12 +258,17 @@ class ProblemFinder:
     def _diagnose_workload(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> Iterator[Problem]:
         ready, standing = summary.ready, summary.standing
         summary = expanded or summary
-        groups: dict[Hashable, tuple[Diagnosis, list[str]]] = {}
+        groups: dict[tuple[ObjectKey | None, str, Hashable], tuple[Diagnosis, list[str]]] = {}
         for pod in summary.pods:
             if found := self._diagnose_pod(pod):
                 cause = found.cause.identity if found.cause and not found.cause.has(Trait.CONFLICT) else None
-                groups.setdefault((found.reason, cause or get_subset_name(pod)), (found, []))[1].append(pod.key)
-        for found, pods in groups.values():
+                owned = self.evidence.find_owner(pod) if self.evidence.find_owning_pod(pod) else None
+                groups.setdefault((owned, found.reason, cause or get_subset_name(pod)), (found, []))[1].append(pod.key)
+        for (owned, _, _), (found, pods) in groups.items():
+            if owned:
+                part = summarize_workload(self.simulation, owned)
+                yield Problem(owned, part.ready, part.desired, found, len(pods), tuple(pods), standing=part.standing)
+                continue
             found = replace(found, reported=(*found.reported, *list_stalled_rollouts(summary)))
             yield Problem(summary.key, ready, summary.desired, found, len(pods), tuple(pods), standing=standing)
         for part in divide_missing(summary):

@@ -76,7 +76,7 @@ def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
     ordinal = pod.name.rpartition("-")[2]
     if not (current and own) or own == current or not ordinal.isdecimal() or int(ordinal) < _get_partition(workload):
         return None
-    siblings = evidence.workloads[evidence.find_owner(pod)].pods
+    siblings = evidence.workloads[find_top_owner(evidence.state, key)].pods
     if any(other.labels.get(REVISION_HASH) == current and not is_ready(evidence.state, other) for other in siblings):
         return None  # the current template fails too
     is_on_delete = (workload.spec.update_strategy or {}).get("type") == "OnDelete"

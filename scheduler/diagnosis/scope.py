@@ -5,10 +5,13 @@ from collections.abc import Iterator
 from scheduler.analysis.coverage import describe_custom_gaps, list_unchecked_kinds
 from scheduler.analysis.evidence import Evidence
 from scheduler.analysis.workloads import find_object, is_workload
+from scheduler.diagnosis.findings import Audit
+from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.explain.unknown import is_described
-from scheduler.engine.formatting import count, join_words
+from scheduler.engine.formatting import capitalize, count, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.kinds import KINDS, get_kind
+from scheduler.engine.objects.pods import is_active, is_unassigned
 from scheduler.engine.simulation.simulation import Simulation
 
 _COUNTED = {
@@ -42,6 +45,28 @@ def count_checked(evidence: Evidence, namespace: str) -> dict[str, int]:
         | counts
         | {"custom resource": count_keys(iter(evidence.custom_resources))}
     )
+
+
+def describe_all_clear(evidence: Evidence, audit: Audit, namespace: str) -> str:
+    """Say what is true of all pods and workloads in a diagnosis without problems, or return "" if nothing is."""
+    summaries = [summary for summary in evidence.workloads.values() if not namespace or namespace in summary.namespaces]
+    fitting = {row.workload for row in audit.problems if row.diagnosis.outcome is Outcome.SCHEDULABLE}
+    noted = {symptom.subject for finding in audit.findings for symptom in finding.symptoms}
+    short = {summary.key for summary in summaries if summary.ready < summary.desired or summary.pending} - fitting
+    if not short <= noted:
+        return ""
+    pods = "pod" if all(map(is_active, evidence.state.cluster.select("Pod", is_unassigned))) else "active pod"
+    workloads = [summary for summary in summaries if is_workload(summary.key)]
+    if fitting:
+        claim = f"every {pods} has a node or fits on one"
+    elif not any(summary.pods for summary in summaries):
+        claim = "no pod runs or waits for a node"
+    elif workloads and all(summary.is_desired_known for summary in workloads):
+        claim = f"every {pods} has a node, and every workload its replicas"
+    else:
+        claim = f"every {pods} has a node"
+    scope = [f"in namespace {namespace}"] * bool(namespace) + ["apart from the notes"] * bool(short)
+    return capitalize(f"{', '.join([*scope, claim])}.")
 
 
 def list_lacking(evidence: Evidence, state: Simulation) -> list[str]:

@@ -16,6 +16,7 @@ from scheduler.engine.formatting import list_names
 from scheduler.engine.framework.fixes.change import Aim, get_aim
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.fixes.fewer_replicas import FEWER_REPLICAS
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.placement import find_placement_fixes
 from scheduler.fixes.ranking import order_remedies
@@ -42,6 +43,7 @@ def find_best_fix(finder: ProblemFinder, finding: Finding) -> Tried | None:
 def find_main_fixes(finder: ProblemFinder, finding: Finding, *, wants_two: bool = True) -> list[Tried]:
     """Return the best fix, and one of another kind. Without `wants_two`, only a node's recovery gets a second.
 
+    Fewer replicas are followed by a change that keeps them all.
     If nothing schedules the pods of all the finding's workloads, the fixes are for the first, and their titles say so.
     """
     if (search := find_search(finder, finding)) is None:
@@ -50,6 +52,8 @@ def find_main_fixes(finder: ProblemFinder, finding: Finding, *, wants_two: bool 
     if fixes and (wants_two or is_recovery(fixes[0].fix)):
         with suppress(Refused, PluginError):
             fixes += filter(None, [search.find_alternative(fixes[0])])
+            if fixes[1:] and fixes[1].fix.kind == FEWER_REPLICAS:
+                fixes += filter(None, [search.find_alternative(fixes[0], without=FEWER_REPLICAS)])
     return [_relate_to_finding(finder, finding, tried) for tried in fixes]
 
 

@@ -17,6 +17,7 @@ NOT_CHECKED = "not-checked"
 REDACTED_CODE = "redacted"
 MISSPELT_KIND = "misspelt-kind"
 
+_UNUSED_CONFIGURATION, _FALLBACK = "configuration-unused", " Using the default profile instead"
 _COMPLETE = ("read", "not-served")
 _LIST_MESSAGES: dict[ListStatus, str] = {
     "not-served": "The API server does not serve these resources as v1 (404). Results may differ without them.",
@@ -64,6 +65,13 @@ class MinorNotice(Notice):
 
 def build_omission(code: str, message: str) -> Notice:
     return Notice(message, code=code, is_omission=True)
+
+
+def build_fallback(reason: str, invalid_profiles: Iterable[str] = ()) -> Notice:
+    """Return the warning for a scheduler configuration that is not used."""
+    names = tuple(invalid_profiles)
+    message = f"{reason}{_FALLBACK}{' of its own' if names else ''}."
+    return Notice(message, len(names), names, _UNUSED_CONFIGURATION, is_omission=True)
 
 
 def describe_unchecked(kinds: Iterable[Kind], reason: str) -> list[Notice]:
@@ -158,6 +166,12 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     @property
     def is_redacted(self) -> bool:
         return any(notice.code == REDACTED_CODE for notice in self.notices)
+
+    def find_profile_error(self, scheduler_name: str) -> str:
+        """Return the error of the input's scheduler configuration that has this profile, or ""."""
+        unused = (notice for notice in self.notices if notice.code == _UNUSED_CONFIGURATION)
+        messages = (notice.message for notice in unused if scheduler_name in notice.objects)
+        return next(messages, "").rpartition(_FALLBACK)[0]
 
     def is_complete(self, kind: Kind) -> bool:
         """Return whether the input is known to hold every object of this kind."""

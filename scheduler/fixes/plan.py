@@ -13,7 +13,7 @@ import msgspec
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.withdrawn_pods import is_withdrawn, restore_withdrawn_pod
-from scheduler.analysis.workloads import find_top_owner, get_workload, summarize_workload
+from scheduler.analysis.workloads import find_top_owner, get_workload, list_owners, summarize_workload
 from scheduler.engine.cluster.affinity_terms import get_valid_terms
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.controllers.volumes import BOUND_BY_CONTROLLER, CLAIM, PROVISIONER, VOLUME
@@ -258,6 +258,8 @@ class _Planner:
         return self._explain_unknown_owner(edit.key) if kind == "Deployment" else ""
 
     def _explain_unknown_owner(self, key: ObjectKey) -> str:
+        if owning_pod := next((owner for owner in list_owners(self.state, key)[1:] if owner[0] == "Pod"), None):
+            return f"Make the change where its owner, pod `{owning_pod[2]}`, defines it."
         top = find_top_owner(self.state, key)
         if top == key or (key[0] == "Job" and top[0] == "CronJob" and self.state.cluster.get(*top)):
             return ""

@@ -144,6 +144,8 @@ def describe_note(one: Tried) -> str:
 
 
 def _describe_placement(result: Result) -> str:
+    if not result.node:
+        return "none of its pods would stay Pending"
     parts = [f"would be scheduled to `{result.node}`"]
     if result.feasible > 1:
         parts = [f"{parts[0]}, one of {count(result.feasible, 'feasible node')}"]

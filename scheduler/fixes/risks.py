@@ -62,6 +62,9 @@ _BY_KIND = {
     "no-claim": DataLeftBehind(Level.DESTRUCTIVE, "The pod's data is no longer persistent."),
     "restore-volume": DataLeftBehind(Level.HIGH, "Anything written after the backup or snapshot is lost."),
     "reserve-ordinal": DataLeftBehind(Level.MEDIUM, "The new replica lacks the data, which the old claims keep."),
+    "fewer-replicas": Drawback(
+        Level.LOW, "It gives up the replicas that have no node. Whatever else sets their number must change too."
+    ),
     "own-pods": Risk(Level.MEDIUM, "The pods that it no longer counts can share a domain with it."),
     "volume-free": Risk(Level.HIGH, "The pod can read and overwrite the data on the volume."),
     "former-volume": Risk(Level.MEDIUM, "The pod starts with the old data, which may have been given up on purpose."),
@@ -110,7 +113,7 @@ def _assess_steps(state: Simulation, fix: Fix, result: Result) -> Iterator[Risk]
         if isinstance(step, Patch):
             for one in step.puts:
                 if one.path == ("spec", "replicas"):
-                    yield from _assess_replicas(state, step.key, one.value)
+                    yield from _assess_replicas(state, step.key, one.value, result)
                 elif kind == "Node" and one.path[:-1] == ("metadata", "labels"):
                     yield from _assess_label(state, step.key, str(one.path[-1]), one.value)
                 elif kind == CLAIM and one.path == ("spec", "accessModes"):
@@ -139,9 +142,11 @@ def _assess_steps(state: Simulation, fix: Fix, result: Result) -> Iterator[Risk]
                 yield Risk(Level.HIGH if pod.node_name else Level.LOW, text)
 
 
-def _assess_replicas(state: Simulation, key: ObjectKey, replicas: int) -> Iterator[Risk]:
+def _assess_replicas(state: Simulation, key: ObjectKey, replicas: int, result: Result) -> Iterator[Risk]:
     before, autoscaler = summarize_workload(state, key).desired, find_autoscaler(state, key)
-    if replicas <= before:
+    if replicas < before and not result.restarted and replicas == summarize_workload(state, key).bound:
+        effect = "can scale it up again"
+    elif replicas <= before:
         yield Risk(Level.DESTRUCTIVE, f"Scales {key[0]} `{key[2]}` down to {count(replicas, 'replica')}.")
         effect = "can scale it up again" if replicas else "stops scaling it, unless KEDA restores it"
     else:

@@ -36,6 +36,7 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.candidates import MAX_CANDIDATES, candidates, in_order, suggest_enqueue_fixes
 from scheduler.fixes.execution import get_daemon_node
+from scheduler.fixes.fewer_replicas import suggest_fewer_replicas
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.near_misses import NearMisses
 from scheduler.fixes.new_nodes import suggest_growing_nodes
@@ -130,6 +131,7 @@ class Search:
             found += suggest_right_sizing(self._prepared, NearMisses.of(self.cycle), self.others)
             found += suggest_subset_fixes(self._prepared, self.pod)
             found += suggest_more_partners(self._prepared, self.cycle)
+            found += suggest_fewer_replicas(self._prepared, self.cycle)
             found += suggest_reserved_ordinal(self._prepared, self.cycle)
         scaling = {fix.id: fix for fix in self._scaling_fixes}
         if scaling:  # nobody adds an autoscaler's nodes by hand
@@ -202,10 +204,11 @@ class Search:
         """Return the first `limit` of the ranked fixes that work. Candidates that cannot beat them are not tested."""
         return self._find_best_among(lambda fix: True, limit)
 
-    def find_alternative(self, best: Tried) -> Tried | None:
+    def find_alternative(self, best: Tried, without: str = "") -> Tried | None:
         """Return the fix to show beside `best`: one for the cluster if that changes the workload, and the reverse.
 
         It is no last resort, unless `best` needs a node to come back. Replacing a lost or unused volume is preferred.
+        Its kind is not `without`.
         """
         if best.fix.kind not in _EMPTY_VOLUME_KINDS and (
             resets := self._find_best_among(lambda fix: fix.kind in _EMPTY_VOLUME_KINDS)
@@ -215,11 +218,13 @@ class Search:
 
         def complements(fix: Fix, risks: Sequence[Risk] = ()) -> bool:
             is_sound = get_tier(fix, risks) < Tier.LAST_RESORT and len(fix.parts) <= _MAX_SECOND_PARTS
-            return is_sound and self.changes_workload(fix) != is_own
+            return is_sound and fix.kind != without and self.changes_workload(fix) != is_own
 
         if (others := self._find_best_among(complements)) and complements(others[0].fix, others[0].risks):
             return others[0]
-        others = self._find_best_among(lambda fix: not is_recovery(fix)) if is_recovery(best.fix) else []
+        others = (
+            self._find_best_among(lambda fix: not is_recovery(fix)) if is_recovery(best.fix) and not without else []
+        )
         return next(iter(others), None)
 
     def changes_workload(self, fix: Fix) -> bool:

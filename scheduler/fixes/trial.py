@@ -86,7 +86,8 @@ class Replicas:
 class Result:
     """The result of testing a fix in a dry run.
 
-    `node` is the pod's node, chosen from `feasible` nodes. `message` is the scheduler's message or the fix's error if
+    `node` is the pod's node, chosen from `feasible` nodes, or "" if its workload no longer wants it.
+    `message` is the scheduler's message or the fix's error if
     the pod was not scheduled. `ahead` counts the pods queued before it if there were too many and it was tried out of
     turn.
 
@@ -469,7 +470,8 @@ class _RolloutTrial(_Trial):
         own_first = sorted(summary.pods, key=lambda pod: get_subset_name(pod) != get_subset_name(self.pod))
         bound = [pod.key for pod in own_first if pod.key in run.bound and node in ("", pod.node_name)]
         is_failing = bool(find_failing(state, summary.key))
-        fits = bool(bound) and not pending and not is_failing and bool(node or not summary.missing)
+        is_unwanted = self.key not in state.pods and whole.desired == whole.bound < self._count_wanted_before()
+        fits = bool(bound or is_unwanted) and not pending and not is_failing and bool(node or not summary.missing)
         if pending or self.key not in bound:
             self.key = (pending[::-1] or bound or [self.key])[0]
         is_cut_short = run.is_exhausted or self.ending.is_out_of_time
@@ -492,6 +494,9 @@ class _RolloutTrial(_Trial):
         result = replace(result, nodes=tuple(sorted(pod.node_name for pod in summary.pods if pod.node_name)))
         result = replace(result, subset_nodes=tuple(sorted(pod.node_name for pod in peers if pod.node_name)))
         return replace(result, ahead=self.skipped, replicas=replicas if self.workload else None, left=tuple(pending))
+
+    def _count_wanted_before(self) -> int:
+        return summarize_workload(self.run.before, self.workload).desired if self.workload else 1
 
     def _list_waiting_others(self) -> Iterator[str]:
         """Yield the pods of `others` that have no node, or whose replacements have none."""

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable
 from copy import deepcopy
+from itertools import starmap
 from typing import Any
 
 from scheduler.engine.config import DEFAULT_DOCUMENT, DEFAULT_SCHEDULER_NAME, InvalidConfiguration
@@ -12,8 +13,8 @@ from scheduler.engine.config.policy import POLICY, is_policy
 from scheduler.engine.config.scheduler_names import add_default_profile
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
-from scheduler.engine.notices import Notice, build_omission
-from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
+from scheduler.engine.notices import Notice, build_fallback
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavior
@@ -24,6 +25,7 @@ from scheduler.manifests.yaml_reader import read_yaml
 _KIND_FIELD = re.compile(rf"""kind"?: *["']?({KIND}|{POLICY}\b)""")
 _AKS = ("aks.azure.com", "SchedulerConfiguration")
 _OPENSHIFT = ("config.openshift.io", "Scheduler")
+_MAX_PROFILES, _MAX_NAME = 10, 253
 _TALOS = "KubeSchedulerConfig"
 _TALOS_SCHEDULER_KEYS = {"config", "env", "extraArgs", "extraVolumes", "image", "resources"}
 _TALOS_CLUSTER_KEYS = {"allowSchedulingOnControlPlanes", "apiServer", "controllerManager", "etcd", "proxy", "scheduler"}
@@ -170,20 +172,36 @@ def select_configuration(found: dict[str, Any]) -> tuple[dict[str, Any], list[No
         return {}, []
     if (place := find_only_place(found)) is None:
         places = ", ".join(list(found)[:3])
-        return {}, [_build_fallback(f"Found {len(found)} scheduler configurations ({places}).")]
-    try:
-        document, warnings = adapt_document(found[place])
-        profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)
-        for profile in profiles:
-            if problem := get_enabled_plugins(profile).fault:
-                raise Invalid(str(problem))
-    except Invalid as error:
-        return {}, [_build_fallback(f"Invalid scheduler configuration at {place}: {error}.")]
+        errors = filter(None, starmap(_check_configuration, found.items()))
+        return {}, [build_fallback(f"Found {len(found)} scheduler configurations ({places})."), *errors]
+    if error := _check_configuration(place, found[place]):
+        return {}, [error]
+    document, warnings = adapt_document(found[place])
     document, additions = add_default_profile(document)
     remove_extender_credentials(document)
     warnings += additions
     warnings += list_extender_notices(Profiles.from_configuration(document, NEWEST_BEHAVIOR))
     return document, [Notice(f"Using the scheduler configuration at {place}.", code="configuration-found"), *warnings]
+
+
+def _check_configuration(place: str, document: Any) -> Notice | None:
+    """Return the warning if the configuration is invalid. It names the profiles if kube-scheduler refuses it too."""
+    try:
+        for profile in Profiles.from_configuration(adapt_document(document)[0], NEWEST_BEHAVIOR):
+            if problem := get_enabled_plugins(profile).fault:
+                raise Invalid(str(problem))
+    except Invalid as error:
+        is_refused = isinstance(error, InvalidConfiguration) and error.stage in ("load", "validate")
+        is_current = document.get("apiVersion") == DEFAULT_DOCUMENT["apiVersion"]  # older ones had other defaults
+        names = _list_profile_names(document) if is_refused and is_current else []
+        return build_fallback(f"Invalid scheduler configuration at {place}: {error}.", names)
+    return None
+
+
+def _list_profile_names(document: Any) -> list[str]:
+    profiles = read_field(document.get("profiles"), list[Manifest], []) or [{}]
+    names = (read_field(profile.get("schedulerName"), str, "") or DEFAULT_SCHEDULER_NAME for profile in profiles)
+    return [name[:_MAX_NAME] for name in dict.fromkeys(names)][:_MAX_PROFILES]
 
 
 def find_only_place(found: dict[str, Any]) -> str | None:
@@ -214,10 +232,6 @@ def _are_equivalent(first: Any, second: Any) -> bool:
         return any(list_effects(first, behavior) == list_effects(second, behavior) for behavior in behaviors)
     except Invalid:
         return False
-
-
-def _build_fallback(reason: str) -> Notice:
-    return build_omission("configuration-unused", f"{reason} Using the default profile instead.")
 
 
 def list_extender_notices(profiles: Profiles) -> list[Notice]:

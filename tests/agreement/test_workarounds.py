@@ -14,7 +14,9 @@ WEB = deployment("web", 3, **apart("web"))
 def test_both_commands_class_a_preferred_anti_affinity_alike(capsys, tmp_path):
     files = written(tmp_path, [*NODES, WEB])
     (finding,) = json.loads(run(capsys, "diagnose", *files, "--fixes", "-o", "json").out)["findings"]
-    diagnosed = {"prefer" in fix["title"]: bool(fix["drawbacks"]) for fix in (finding["fix"], *finding["alternatives"])}
+    fewer, preferred = finding["alternatives"]
+    assert (fewer["kind"], bool(fewer["drawbacks"])) == ("fewer-replicas", True)
+    diagnosed = {"prefer" in fix["title"]: bool(fix["drawbacks"]) for fix in (finding["fix"], preferred)}
     result = ask(NODES, "apply", [WEB], fixes=True)
     assert {"prefer" in fix.title: fix.is_workaround for fix in result.fixes} == diagnosed == {False: False, True: True}
     fix, workaround = result.fixes

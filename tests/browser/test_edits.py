@@ -32,7 +32,7 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     page.get_by_role("button", name="Cordon").click()
     expect(page.locator(FORECAST)).to_have_text("No pod would be affected.")
     visitor.open("/c/prod/problems/")
-    expect(heading).to_contain_text("No problems")
+    expect(heading).to_contain_text("Every pod has a node")
     expect(page.locator(".problem", has_text="cordoned by edit 1")).to_be_visible()
     expect(page.locator("#problems-verdict")).to_contain_text("Simulated, with your 1 edit.")
 
@@ -57,7 +57,7 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     click_and_load(header.get_by_role("button", name="Reset"))
     header.get_by_text("2 edits").click()
     click_and_load(header.get_by_role("button", name="Reset to snapshot"))
-    expect(heading).to_contain_text("No problems")
+    expect(heading).to_contain_text("Every pod has a node")
     expect(header.locator(".edit-chip")).to_contain_text("No edits")
     assert elsewhere(read_state, cluster) == imported
 

@@ -823,7 +823,7 @@ def test_all_clear_states_its_limits(diagnose, capsys, tmp_path):
     assert any("Runner" in text for text in report["not_in_input"])
     exit_code, report = diagnose([N1], "--fail-on", "problems")
     assert (exit_code, report["is_incomplete"]) == (3, True)
-    assert "No problems" not in report["summary"]
+    assert "very pod has" not in report["summary"]
 
 
 def test_age_counts_from_the_time_of_a_dump(capsys, tmp_path):

@@ -215,7 +215,7 @@ CASES = {
         [node(), node("b", cpu="100m"), workload(**spread()), workload(image="app:2", **spread())],
         "own-revision",
     ),
-    "anti-affinity": ([node(), workload(replicas=2, affinity=APART)], "prefer-apart+rollout"),
+    "anti-affinity": ([node(), workload(replicas=2, affinity=APART)], "prefer-apart+rollout fewer-replicas"),
     "anti-affinity on two nodes": (
         [node(), node("b"), workload(replicas=3, affinity=APART)],
         "add-node prefer-apart+rollout",

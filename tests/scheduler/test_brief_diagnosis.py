@@ -89,7 +89,7 @@ def test_a_healthy_cluster_takes_four_lines_without_the_notes_that_change_nothin
     system = edit(pod("proxy", "a"), metadata={"namespace": "kube-system"})
     objects = [node("a"), system, edit(pod("done", "a"), status={"phase": "Succeeded"})]
     ran = call("diagnose", objects)
-    assert (ran.err, ran.out.splitlines()[0]) == ("", "No problems found in 1 node and 2 pods.")
+    assert (ran.err, ran.out.splitlines()[0]) == ("", "Every pod has a node.")
     assert len(ran.out.splitlines()) == 2
     assert "Finished pods" in call("diagnose", objects, "--show-notes").err
 

@@ -34,7 +34,7 @@ _ZONE_LABELS = (ZONE, "failure-domain.beta.kubernetes.io/zone")
 _MAX_GROUPS = 10
 
 
-def _find_packing_plugin(profile: Profile) -> str:
+def find_packing_plugin(profile: Profile) -> str:
     """Return the profile's score plugin that prefers full nodes, or ""."""
     strategy = profile.args(NodeResourcesFit.name).get("scoringStrategy") or {}
     shape = (strategy.get("requestedToCapacityRatio") or {}).get("shape") or [{}]
@@ -74,12 +74,12 @@ class Pattern:
 
     @cached_property
     def packing_plugin(self) -> str:
-        return _find_packing_plugin(self.cycle.profile)
+        return find_packing_plugin(self.cycle.profile)
 
     @cached_property
     def unused_packing_profile(self) -> str:
         """The name of a profile that packs, if theirs does not."""
-        packing = (profile.scheduler_name for profile in self.state.profiles if _find_packing_plugin(profile))
+        packing = (profile.scheduler_name for profile in self.state.profiles if find_packing_plugin(profile))
         return "" if self.packing_plugin else next(packing, "")
 
     @cached_property

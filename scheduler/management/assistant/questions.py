@@ -50,7 +50,7 @@ class Finding(BaseModel):
 
 
 def diagnose(cluster: LoadedCluster, asked: DiagnoseArguments, progress: Progress) -> Answer:
-    """List what is wrong in the cluster, worst first, each with its root cause and a fix. Start here.
+    """List the problems that Podium finds, worst first, with their causes and fixes. Start here.
 
     It checks workloads, pods, nodes, volumes, quotas and autoscalers. It reads no logs.
     """
@@ -74,13 +74,13 @@ class ExplainArguments(Arguments):
     namespace: str = Field("", max_length=400, description="Default: the context's.")
     node: str = Field("", max_length=400, description="Add every filter and score on this node.")
     fixes: bool = Field(False, description="Add simulated fixes, with kubectl commands.")
-    verbose: bool = Field(False, description="Add the commands that delete data.")
+    verbose: bool = Field(False, description="With fixes, add the evidence, and every change with its commands.")
 
 
 class Explanation(BaseModel):
     pod: str
     pods: int = Field(description="How many pods share this explanation.")
-    outcome: str = Field("", description="Empty if no problem was found.")
+    outcome: str = Field("", description="Empty if the pod is not Pending and reports no failure.")
     reason: str = ""
 
 

@@ -18,13 +18,14 @@ from pydantic import BaseModel, ValidationError
 
 from config import __version__
 from scheduler.engine.errors import Invalid, PodiumError, Refused
-from scheduler.engine.formatting import strip_controls
+from scheduler.engine.formatting import join_sentences, strip_controls
 from scheduler.management.assistant import changes, objects, questions
 from scheduler.management.assistant.answers import Answer, Arguments, Page, Row, split_pages
 from scheduler.management.assistant.cluster import ClusterSource, LoadedCluster
 from scheduler.management.offline import Unreadable
 from scheduler.management.output import clean_error
 from scheduler.manifests.reading import Progress
+from scheduler.reports.advice import RELIABILITY
 from scheduler.reports.markdown import format_code_block
 
 _log = logging.getLogger(__name__)
@@ -41,16 +42,17 @@ _INSTRUCTIONS = (
 
 
 class _Tool(NamedTuple):
-    """A function, whose docstring is the tool's description, with the types of its arguments and its page."""
+    """A function, with the types of its arguments and its page. Its docstring and `reliability` describe the tool."""
 
     answer: Callable[[LoadedCluster, Any, Progress], Answer]
     arguments: type[Arguments]
     page: type[BaseModel]
+    reliability: str = ""
 
 
 _TOOLS = {
-    "diagnose": _Tool(questions.diagnose, questions.DiagnoseArguments, Page[questions.Finding]),
-    "explain": _Tool(questions.explain, questions.ExplainArguments, Page[questions.Explanation]),
+    "diagnose": _Tool(questions.diagnose, questions.DiagnoseArguments, Page[questions.Finding], RELIABILITY),
+    "explain": _Tool(questions.explain, questions.ExplainArguments, Page[questions.Explanation], RELIABILITY),
     "what_if": _Tool(questions.what_if, questions.WhatIfArguments, Page[questions.Workload]),
     "get_objects": _Tool(objects.get_objects, objects.ObjectsArguments, Page[objects.FoundObject]),
     "try_changes": _Tool(changes.try_changes, changes.ChangesArguments, Page[questions.Workload]),
@@ -155,7 +157,7 @@ async def _list_tools(*_: object) -> types.ListToolsResult:
     tools = [
         types.Tool(
             name=name,
-            description=inspect.getdoc(tool.answer),
+            description=join_sentences(inspect.getdoc(tool.answer) or "", tool.reliability),
             input_schema=tool.arguments.model_json_schema(),
             output_schema=tool.page.model_json_schema(),
             annotations=hints,

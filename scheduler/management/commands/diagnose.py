@@ -23,11 +23,12 @@ from scheduler.management.output import USAGE_ERROR, format_json
 from scheduler.management.progress import show_progress
 from scheduler.manifests.anonymize import NOTE
 from scheduler.reports import configuration_text
+from scheduler.reports.advice import RELIABILITY
 from scheduler.reports.diagnosis_text import WORST
 
 
 class Command(OfflineCommand):
-    help = "Check every workload, pod, node and claim, and list the root causes of what is wrong."
+    help = f"Check workloads, pods, nodes and claims, and list the causes that it finds. {RELIABILITY}"
     is_terse = True
     reads_messages = True
     lesson = """\

@@ -21,13 +21,14 @@ from scheduler.management.output import format_json
 from scheduler.management.progress import show_progress
 from scheduler.management.targets import parse_target
 from scheduler.management.workload_text import describe_workload
+from scheduler.reports.advice import RELIABILITY
 from scheduler.reports.text import Rule
 
 WIDTH, WRONG_USE = 80, 2
 
 
 class Command(OfflineCommand):
-    help = "Explain why a pod is pending, where it would go, or why it runs where it does. Needs no database."
+    help = f"Explain why a pod is pending, where it would go, or why it runs where it does. {RELIABILITY}"
     is_terse = True
     reads_messages = True
     lesson = """\
@@ -65,7 +66,11 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
             "--fixes", action="store_true",
             help="also suggest simulated fixes with kubectl commands, the best first",
         )  # fmt: skip
-        parser.add_argument("--verbose", action="store_true", help="also print the commands that delete data")
+        parser.add_argument(
+            "--verbose",
+            action="store_true",
+            help="with --fixes, add the evidence, and every change with its commands",
+        )
         parser.add_argument("--node", metavar="NAME", default="", help="also every step on this node (table only)")
         add_autoscaler_options(parser)
 

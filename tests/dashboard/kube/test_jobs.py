@@ -117,7 +117,7 @@ def test_completed_pods_stay_hold_no_room_and_are_no_problem(kube, admin_client)
     pods = kube.get(f"{PODS}?fieldSelector=status.phase=Succeeded")["items"]
     assert [pod["status"]["containerStatuses"][0]["state"]["terminated"]["exitCode"] for pod in pods] == [0] * 3
     assert list_conditions(kube) == [(name, "CompletionsReached") for name in ("SuccessCriteriaMet", "Complete")]
-    assert "No problems found" in admin_client.get("/c/lab/problems/").text
+    assert "No pod runs or waits for a node." in admin_client.get("/c/lab/problems/").text
     node = pods[0]["spec"]["nodeName"]
     require_success(kube.send("DELETE", f"api/v1/nodes/{node}"))
     assert forecast_last(kube.cluster).outcome.heading == "No pod would be affected."
