@@ -26,6 +26,7 @@ from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.state.owners import MANAGED
 from scheduler.fixes.effects import Effects
+from scheduler.fixes.fewer_replicas import FEWER_REPLICAS
 from scheduler.fixes.kubectl import describe_ownership, write_commands
 from scheduler.fixes.patches import change_template, find_differences
 from scheduler.fixes.plan import Plan
@@ -126,6 +127,8 @@ class _Proposer:
             return False
         if self._lost and fix.kind == "adaptive":
             return False  # `propose_failover` offers it
+        if fix.kind == FEWER_REPLICAS:
+            return False  # it accepts the shortfall that the question is about
         return all(
             self._can_supply(edit)
             if isinstance(edit, Clone)
