@@ -53,6 +53,7 @@ def describe_all_clear(evidence: Evidence, audit: Audit, namespace: str) -> str:
     fitting = {row.workload for row in audit.problems if row.diagnosis.outcome is Outcome.SCHEDULABLE}
     noted = {symptom.subject for finding in audit.findings for symptom in finding.symptoms}
     short = {summary.key for summary in summaries if summary.ready < summary.desired or summary.pending} - fitting
+    short.update(row.workload for row in audit.problems if row.diagnosis.outcome is not Outcome.SCHEDULABLE)
     if not short <= noted:
         return ""
     pods = "pod" if all(map(is_active, evidence.state.cluster.select("Pod", is_unassigned))) else "active pod"
