@@ -16,7 +16,8 @@ from dashboard.peers import is_own_connection
 from dashboard.staticfiles import PLOTLY_STYLE_HASH
 from scheduler.models import Cluster
 from scheduler.services.access import may_view_sensitive
-from scheduler.services.restrictions import DemoVisitor, may_view_cluster
+from scheduler.services.restrictions import DemoVisitor, is_cluster_hidden
+from scheduler.store import keep_summaries
 from scheduler.store.visibility import limit_values
 
 SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
@@ -58,7 +59,7 @@ class AccessMiddleware:
         self.get_response = get_response
 
     def __call__(self, request: HttpRequest) -> HttpResponse:
-        with limit_values(lambda: may_view_sensitive(request.user)):  # the API sets the user later
+        with keep_summaries(), limit_values(lambda: may_view_sensitive(request.user)):  # the API sets the user later
             response = self.get_response(request)
         for name, value in SECURITY_HEADERS.items():
             response.headers.setdefault(name, value)
@@ -77,9 +78,13 @@ class AccessMiddleware:
         if not getattr(view, "login_required", True):
             return None
         if request.user.is_authenticated or (request.method in SAFE_METHODS and may_read(request)):
-            if "cluster" not in kwargs or may_view_cluster(request.user, kwargs["cluster"]):
+            if "cluster" not in kwargs:
                 return None
-            exists = isinstance(request.user, DemoVisitor) or Cluster.objects.filter(name=kwargs["cluster"]).exists()
+            cluster = Cluster.objects.select_related("mirror").filter(name=kwargs["cluster"]).first()
+            if cluster is not None and not is_cluster_hidden(request.user, cluster.pk):
+                vars(request)["viewed_cluster"] = cluster  # for `get_viewed_cluster`
+                return None
+            exists = isinstance(request.user, DemoVisitor) or cluster is not None
             if request.user.is_authenticated or not exists:
                 raise Http404(f"Cluster `{kwargs['cluster']}` not found.")
         if wants_json(request):

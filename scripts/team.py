@@ -1,4 +1,4 @@
-"""A team's deployment on loopback, for check_team.py and measure_load.py.
+"""A team's deployment on loopback, for check_team.py, measure_load.py and measure_class.py.
 
 nginx with TLS serves two web processes under a sub-path. They, two workers and a runner each have their own data
 directory, and share PostgreSQL and Redis with TLS. The first web process and the first worker go through PgBouncer.
@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -33,7 +33,7 @@ events {{ worker_connections 4096; }}
 http {{
     access_log off;
     client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-    upstream podium {{ server 127.0.0.1:{web-1} max_fails=0; server 127.0.0.1:{web-2} max_fails=0; }}
+    upstream podium {{ {upstream} }}
     server {{
         listen 127.0.0.1:{nginx} ssl;
         ssl_certificate cert.pem; ssl_certificate_key key.pem;
@@ -108,9 +108,10 @@ class Team:
             "PORT": str(self.ports.get(name, 1)),
         }
 
-    def prepare(self) -> None:
+    def prepare(self, parts: Sequence[str] = PARTS) -> None:
         self.directory.chmod(0o755)
-        (self.directory / "nginx.conf").write_text(NGINX.format_map(self.ports))
+        servers = [f"server 127.0.0.1:{self.ports[name]} max_fails=0;" for name in parts if name.startswith("web")]
+        (self.directory / "nginx.conf").write_text(NGINX.format(upstream=" ".join(servers), **self.ports))
         (self.directory / "pgbouncer.ini").write_text(PGBOUNCER.format_map(self.ports))
         (self.directory / "postgres").mkdir()
         if self.database_user:
@@ -188,12 +189,12 @@ class Team:
 
 
 @contextmanager
-def run_team() -> Iterator[Team]:
+def run_team(parts: Sequence[str] = PARTS) -> Iterator[Team]:
     """Start everything, and set Django up in this process as one more member."""
     with tempfile.TemporaryDirectory(prefix="podium-team-") as directory:
         team = Team(Path(directory))
         try:
-            team.prepare()
+            team.prepare(parts)
             team.start(*SERVERS)
             os.environ |= team.get_environment("script")
             import django
@@ -205,7 +206,7 @@ def run_team() -> Iterator[Team]:
 
             migrate()
             User.objects.create_superuser("admin", password=team.password)
-            team.start(*PARTS)
+            team.start(*parts)
             yield team
         except BaseException:
             for name in set(PARTS) & set(team.processes):

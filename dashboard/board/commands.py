@@ -87,7 +87,7 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
     if order.command == "branch" and not may_create(request.user):
         return refuse("Creating a branch requires permission to add clusters.", 403)
     try:
-        row = Cluster.objects.only("pk").get(name=cluster)
+        row = getattr(request, "viewed_cluster", None) or Cluster.objects.get(name=cluster)
         done = carry_out(row.pk, order, request.user.get_username())
         if order.command == "branch":
             announce_branch(request, cluster, Cluster.objects.get(name=done["cluster"]))

@@ -15,12 +15,13 @@ from uvicorn.protocols.utils import ClientDisconnected
 
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
-from dashboard.board.poller import Status, Viewer, get_poller
+from dashboard.board.poller import Status, Viewer, get_poller, read_on_thread
 from dashboard.board.presenters.delta import load_unscored_view
 from scheduler.models import Cluster
 from scheduler.services.restrictions import DemoVisitor
 
 POLL_SECONDS = 2.0  # polling interval, in case a notification is lost or there is no broker
+_LIVE_REST_SECONDS = 0.5  # between the updates of a run that a kubectl write has started
 MESSAGE_LIMIT = 1_000  # bytes; a browser only ever sends acknowledgements
 BAD_MESSAGE, GONE, STALLED = 4400, 4404, 4408
 FORBIDDEN, FAILED = 4403, 4500
@@ -63,7 +64,7 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         await self.channel_layer.group_add(self.group, self.channel_name)
         self.joined_at = self.changed_at = monotonic()  # read after joining: nothing falls between
         try:
-            self.seen = (await self._read_status(self.joined_at)).heads[self.cluster_id]
+            self.seen = (await self._read_status(self.joined_at, self.cluster_id)).heads[self.cluster_id]
         except (Cluster.DoesNotExist, PermissionDenied):
             await self.close()
             return
@@ -136,7 +137,7 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     async def _send_turns(self, feed: Feed) -> None:
         while True:
             await feed.turn()
-            await self._send_turn(feed, await self._read_status(self.changed_at))
+            await self._send_turn(feed, await self._read_status(self.changed_at, self.cluster_id))
 
     async def _poll_changes(self, feed: Feed) -> None:
         """Poll for new events and run state changes, in case their notification was lost."""
@@ -145,6 +146,8 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             status = await self._read_status(max(self.joined_at, monotonic() - POLL_SECONDS / 2))
             if feed.progress:  # notifications arrive, and news of the step's Pop would discard these scores
                 continue
+            if status.read_at <= self.changed_at:  # a notification has brought a later one
+                continue
             seen = status.heads[self.cluster_id]
             if self.seen[0] > feed.newest or seen[1:] != self.seen[1:]:
                 feed.news(seen[0])
@@ -152,12 +155,13 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
 
     async def _send_turn(self, feed: Feed, status: Status) -> None:
         if span := feed.take_news():
-            self._introduced = 0
+            self._introduced, self.seen = 0, status.heads[self.cluster_id]
+            feed.rest(_LIVE_REST_SECONDS if self.cluster_id in status.live else 0)
             await self.send(await status.build_news(self.cluster_id, *span))
         elif progress := feed.take_progress():
             if progress["cycle"] != self._introduced:
                 self._introduced = progress["cycle"]
-                if view := await database_sync_to_async(load_unscored_view)(self.cluster_id, self._introduced):
+                if view := await read_on_thread(load_unscored_view, self.cluster_id, self._introduced):
                     progress = {**progress, "view": view}
             await self._send_json(progress)
         else:
@@ -166,11 +170,11 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     async def _send_json(self, message: dict[str, Any]) -> None:
         await self.send(json.dumps(message, separators=(",", ":")))
 
-    async def _read_status(self, after: float) -> Status:
+    async def _read_status(self, after: float, cluster_id: int | None = None) -> Status:
         """Return a status read after the monotonic time `after`. Raise if the cluster is
         deleted or access is denied.
         """
-        status = await get_poller().read(after)
+        status = await get_poller().read(after, cluster_id)
         if self.viewer not in status.allowed:
             raise PermissionDenied
         if self.cluster_id not in status.heads:

@@ -30,7 +30,7 @@ class Feed:
         self.seq = self.newest = seq
         self.progress: dict[str, Any] | None = None
         self.touched = False
-        self._progress_due = 0.0
+        self._progress_due = self._news_due = 0.0
         self._clock = clock
         self._tokens, self._filled = float(BURST), clock()
         self._wake = asyncio.Event()
@@ -38,8 +38,10 @@ class Feed:
         self._acknowledged.set()
 
     def news(self, seq: int) -> None:
+        if seq <= self.newest:  # only the run state has changed
+            self._news_due = 0.0
         self.newest = max(self.newest, seq)
-        self.touched = True  # seq stays the same where only the run state changed
+        self.touched = True
         self._wake.set()
 
     def add_progress(self, progress: dict[str, Any]) -> None:
@@ -83,16 +85,20 @@ class Feed:
         self._progress_due = self._clock() + PROGRESS_EVERY
         return progress
 
+    def rest(self, seconds: float) -> None:
+        """Hold back new events for so long. A change of the run state, such as a pause, is sent at once."""
+        self._news_due = self._clock() + seconds
+
     def skip(self) -> None:
         """Stop waiting for an acknowledgement, because no frame was sent."""
         self._acknowledged.set()
 
     async def _something_due(self) -> None:
-        """Wait until an update is due. State changes are due immediately, and cycle progress after a short delay."""
+        """Wait until an update is due. State changes are due after any rest, and cycle progress after a short delay."""
         while True:
             await self._wake.wait()
-            left = self._progress_due - self._clock()
-            if self.touched or self.progress is None or left <= 0:
+            left = (self._news_due if self.touched else self._progress_due) - self._clock()
+            if left <= 0 or (not self.touched and self.progress is None):
                 return
             self._wake.clear()
             with suppress(TimeoutError):

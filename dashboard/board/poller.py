@@ -2,10 +2,11 @@
 
 import asyncio
 from collections import Counter, defaultdict
-from collections.abc import Collection, Hashable
+from collections.abc import Callable, Collection, Hashable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from time import monotonic
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 from weakref import WeakKeyDictionary
 
 from channels.db import database_sync_to_async
@@ -17,7 +18,18 @@ from django.utils.crypto import constant_time_compare
 
 from dashboard.board.presenters.delta import encode_update
 from scheduler.models import Cluster
-from scheduler.services.restrictions import DemoVisitor, get_hidden_clusters
+from scheduler.services.restrictions import DemoVisitor, is_cluster_hidden
+from scheduler.store import keep_summaries
+
+_THREADS = ThreadPoolExecutor(4, "board")  # so that one cluster's slow update holds up no other board
+_Result = TypeVar("_Result")
+
+
+async def read_on_thread(read: Callable[..., _Result], *arguments: Any) -> _Result:
+    """Call a function that reads the database, as a request would."""
+    with keep_summaries():
+        result: _Result = await database_sync_to_async(read, thread_sensitive=False, executor=_THREADS)(*arguments)
+    return result
 
 
 class Viewer(NamedTuple):
@@ -32,44 +44,52 @@ class Status:
     """The result of one database poll.
 
     `heads` holds each cluster's latest event and run state. `allowed` holds the viewers that
-    may still see their cluster.
+    may still see their cluster, and `live` the clusters that are in a live run.
     """
 
     heads: dict[int, tuple[Any, ...]]
     allowed: set[Viewer]
+    live: set[int] = field(default_factory=set)
+    read_at: float = float("-inf")  # when the poll began, by `monotonic()`
     _news: dict[tuple[int, int, int], "asyncio.Task[str]"] = field(default_factory=dict)
 
     async def build_news(self, cluster_id: int, from_seq: int, seq: int) -> str:
         key = (cluster_id, from_seq, seq)
         if key not in self._news:
-            self._news[key] = asyncio.create_task(database_sync_to_async(encode_update)(*key))
+            self._news[key] = asyncio.create_task(read_on_thread(encode_update, *key))
         return await asyncio.shield(self._news[key])
 
 
 class Poller:
-    """Shares each database poll among all WebSockets, so that the number of queries does not grow with the sockets."""
+    """Shares each database poll among WebSockets, so that the number of queries does not grow with the sockets."""
 
     def __init__(self) -> None:
         self._viewers: Counter[Viewer] = Counter()
-        self._lock = asyncio.Lock()
-        self._status, self._read_at = Status({}, set()), float("-inf")
+        self._locks: defaultdict[int | None, asyncio.Lock] = defaultdict(asyncio.Lock)
+        self._latest: dict[int | None, Status] = {}
 
     def add(self, viewer: Viewer) -> None:
         self._viewers[viewer] += 1
 
     def remove(self, viewer: Viewer) -> None:
         self._viewers -= Counter([viewer])
+        if all(other.cluster_id != viewer.cluster_id for other in self._viewers):
+            self._latest.pop(viewer.cluster_id, None)
+            self._locks.pop(viewer.cluster_id, None)
 
-    async def read(self, after: float) -> Status:
-        """Return a status read after the `monotonic()` time `after`, querying the database only if the last is
-        too old.
+    async def read(self, after: float, cluster_id: int | None = None) -> Status:
+        """Return a status read after the `monotonic()` time `after`, of one cluster at least or else of all.
+
+        The database is queried only if the last one is too old.
         """
-        async with self._lock:
-            if self._read_at <= after:
+        async with self._locks[cluster_id]:
+            status = self._latest.get(cluster_id)
+            if status is None or status.read_at <= after:
+                viewers = [viewer for viewer in self._viewers if cluster_id in (None, viewer.cluster_id)]
                 started = monotonic()
-                self._status = await database_sync_to_async(read_status)(list(self._viewers))
-                self._read_at = started
-            return self._status
+                status = self._latest[cluster_id] = await read_on_thread(read_status, viewers)
+                status.read_at = started
+            return status
 
 
 _pollers: WeakKeyDictionary[asyncio.AbstractEventLoop, Poller] = WeakKeyDictionary()
@@ -84,20 +104,21 @@ def read_status(viewers: Collection[Viewer]) -> Status:
     rows = clusters.values_list("pk", "seq", "wanted", "wanted_reason", "speed", "steps_per_second", "is_live")
     heads = {row[0]: row[1:] for row in rows}
     users = _load_users({viewer.session_key for viewer in viewers} - {""})
-    rights = _summarize_rights(users.values())
-    hidden: dict[Hashable, set[int]] = {}
+    rights = _summarize_rights(users.values()) if len(users) > len(heads) else {}
+    hidden: dict[Hashable, bool] = {}
     allowed = set()
     for viewer in viewers:
         user = users.get(viewer.session_key)
         if user is None and not viewer.may_be_anonymous:
             continue
-        key = rights[user.pk] if user else viewer.is_demo_visitor
+        reader = user or (DemoVisitor() if viewer.is_demo_visitor else AnonymousUser())
+        key = viewer.cluster_id, type(reader), rights.get(reader.pk or 0, reader.pk)
         if key not in hidden:
-            reader = user or (DemoVisitor() if viewer.is_demo_visitor else AnonymousUser())
-            hidden[key] = set(get_hidden_clusters(reader).values_list("pk", flat=True))
-        if viewer.cluster_id not in hidden[key]:
+            hidden[key] = is_cluster_hidden(reader, viewer.cluster_id)
+        if not hidden[key]:
             allowed.add(viewer)
-    return Status(heads, allowed)
+    live = {pk for pk, (_, wanted, *_, is_live) in heads.items() if is_live and wanted == Cluster.Wanted.RUNNING}
+    return Status(heads, allowed, live)
 
 
 def _load_users(session_keys: set[str]) -> dict[str, User]:

@@ -2,11 +2,13 @@
 
 from dataclasses import dataclass
 
+from scheduler import store
 from scheduler.engine.formatting import count
-from scheduler.models import Cluster, Event
+from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog
 from scheduler.services.forecasts import Forecast, has_reached_end, is_forecastable, list_edits_since, peek_forecast
+from scheduler.services.history import is_in_lineage
 from scheduler.services.requeued_pods import format_requeued_pods
 
 
@@ -20,6 +22,7 @@ class ForecastBar:
     forecast: Forecast | None
     failure: str = ""
     played_steps: int = 0
+    is_new: bool = False  # whether this request has asked for the forecast
 
     @property
     def has_ended(self) -> bool:
@@ -61,12 +64,19 @@ def build_forecast_bar(cluster: Cluster, log: EditLog, since: int = 0) -> Foreca
     """Return the forecast for the log's last edit, or for all from event `since` on. Nothing is simulated."""
     if log.last is None:
         return None
-    edits = list_edits_since(cluster, since or _find_forecast_start(log), log.state_seq)
+    edits = _list_whole_edits(cluster, log, since or _find_forecast_start(log))
     if all(edit.is_inert for edit in edits) or not all(is_forecastable(cluster, edit) for edit in edits):
         return None
-    now_us = Event.objects.values_list("at_us", flat=True).get(cluster=cluster.pk, seq=log.state_seq)
+    now_us = store.read_time(cluster.pk, log.state_seq) or 0
     is_saved = edits[-1].forecast is not None  # until then the page asks, as only a writer's request saves it
     return ForecastBar(log, edits, now_us, peek_forecast(cluster, edits) if is_saved else None)
+
+
+def _list_whole_edits(cluster: Cluster, log: EditLog, since: int) -> list[Edit]:
+    if not log.rows or since < log.rows[0].first_seq:
+        return list_edits_since(cluster, since, log.state_seq)
+    lineage = store.lineage(cluster.pk, log.state_seq)
+    return [row for row in log.rows if row.first_seq >= since and is_in_lineage(lineage, row.recorded_seq)]
 
 
 def _find_forecast_start(log: EditLog) -> int:

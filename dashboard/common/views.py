@@ -28,8 +28,8 @@ from scheduler.admin.navigation import remember_cluster
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import sync_clock
-from scheduler.selectors.edits import EditLog, load_edits
-from scheduler.selectors.past import as_of
+from scheduler.selectors.edits import EditLog, load_edits, read_edits
+from scheduler.selectors.past import as_of, is_past
 from scheduler.services.access import may_create, may_write
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.restrictions import get_visible_clusters
@@ -46,7 +46,7 @@ def cluster_view(view: View) -> View:
     @require_safe
     @wraps(view)
     def with_cluster(request: HttpRequest, cluster: str, **kwargs: Any) -> HttpResponseBase:
-        return view(request, sync_clock(cluster_or_404(cluster)), **kwargs)
+        return view(request, sync_clock(get_viewed_cluster(request, cluster)), **kwargs)
 
     return with_cluster
 
@@ -76,6 +76,23 @@ def cluster_or_404(name: str) -> Cluster:
     return correct_run_state(row)
 
 
+def get_viewed_cluster(request: HttpRequest, name: str) -> Cluster:
+    """Return the cluster of the request's address, as it was when the user's access to it was checked."""
+    cluster: Cluster | None = getattr(request, "viewed_cluster", None)
+    if cluster is None or cluster.name != name:
+        return cluster_or_404(name)
+    return correct_run_state(cluster)
+
+
+def get_edit_log(request: HttpRequest, cluster: Cluster, seq: int) -> EditLog:
+    """Return the edits at event `seq`. A request reads them once, so it must not call this before it writes."""
+    logs: dict[tuple[int, int], EditLog] = vars(request).setdefault("edit_logs", {})
+    if (cluster.pk, seq) not in logs:
+        is_current = request.method == "GET" and not is_past(cluster)
+        logs[cluster.pk, seq] = read_edits(cluster, seq) if is_current else load_edits(cluster.pk, seq)
+    return logs[cluster.pk, seq]
+
+
 def describe_last_seen(cluster: Cluster, object_key: str) -> str:
     """Return a sentence on when a missing object was deleted or last seen, or "" if it is not in the event log.
 
@@ -96,11 +113,11 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
     if cluster is not None:
         sync_clock(cluster)
         can_edit = can_edit and (at is None or at >= get_snapshot_seq(cluster))
-    log = SimpleLazyObject(lambda: cluster and load_edits(cluster.pk, at or cluster.seq))
+    log = SimpleLazyObject(lambda: cluster and get_edit_log(request, cluster, at or cluster.seq))
     context = {
         "page": page,
         "cluster": cluster,
-        "clusters": list(get_visible_clusters(request.user).values_list("name", flat=True)) if cluster else [],
+        "clusters": SimpleLazyObject(lambda: _list_cluster_names(request) if cluster else []),
         "can_write": can_edit and at is None,
         "can_edit": can_edit,
         "head_seq": cluster and getattr(cluster, "head_seq", cluster.seq),
@@ -110,13 +127,17 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "clock": format_clock(cluster.now_us, cluster.start_us) if cluster else "",
         "edit_log": log,
         "forecast_bar": SimpleLazyObject(lambda: cluster and build_forecast_bar(cluster, cast(EditLog, log))),
-        "origin": find_origin(cluster, request) if cluster else None,
+        "origin": SimpleLazyObject(lambda: cluster and find_origin(cluster, request)),
     }
     response = render(request, template, {**context, **more})
     is_visit = request.headers.get("Sec-Fetch-Mode", "navigate") == "navigate"  # not a page's own refresh
     if cluster is not None and page and is_visit and request.user.is_staff:
         remember_cluster(request, response, cluster)
     return response
+
+
+def _list_cluster_names(request: HttpRequest) -> list[str]:
+    return list(get_visible_clusters(request.user).values_list("name", flat=True))
 
 
 def scheduler_names(cluster: Cluster) -> list[str]:

@@ -13,12 +13,29 @@ from scheduler.services.history import is_in_lineage
 from scheduler.store.cache import LRUCache
 
 _CHECK_SECONDS = 0.25
+_MAX_SHORT_STEPS = 200
 _steps: LRUCache[tuple[int, datetime, int], int] = LRUCache(16)
 
 
 def get_played_steps(cluster: Cluster, edit: Edit) -> int:
     """Return how many steps this process has simulated for the forecast of an edit."""
     return _steps.get((cluster.pk, cluster.created, edit.first_seq)) or 0
+
+
+class TooLongError(Exception):
+    """The forecast takes too long to keep the status line waiting."""
+
+
+class StepLimit:
+    """A progress callback that raises `TooLongError`."""
+
+    def __init__(self) -> None:
+        self._played = 0
+
+    def __call__(self, stage: str, done: int, total: int) -> None:
+        self._played += 1
+        if self._played > _MAX_SHORT_STEPS:
+            raise TooLongError
 
 
 class ForecastProgress:

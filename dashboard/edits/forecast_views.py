@@ -11,7 +11,15 @@ from django.views.decorators.http import require_POST
 from dashboard.board.commands import NO_RUNNER
 from dashboard.common.actions import apply_and_redirect, require_write_access
 from dashboard.common.forecasts import build_forecast_bar
-from dashboard.common.views import PageNotFound, cluster_or_404, json_response, past_view, read_number, show
+from dashboard.common.views import (
+    PageNotFound,
+    cluster_or_404,
+    get_edit_log,
+    json_response,
+    past_view,
+    read_number,
+    show,
+)
 from dashboard.edits.views import get_next_url
 from dashboard.lanes.presenters.forecast import present_forecast_lanes
 from dashboard.load import GivingWay
@@ -24,7 +32,6 @@ from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import count, strip_markup
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.selectors.edits import load_edits
 from scheduler.services import forecasts
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.edit_wording import describe_edit
@@ -36,7 +43,7 @@ from scheduler.what_if.forecast.report import complete_result, list_effects
 @past_view
 def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the board's rows for the edit that ends at this event."""
-    _, pair = _get_drawn_pair(cluster)
+    _, pair = _get_drawn_pair(request, cluster)
     with store.reading(cluster.pk, cluster.seq) as state:
         return json_response(present_forecast_rows(cluster.pk, state, pair, read_row_query(request)))
 
@@ -44,21 +51,21 @@ def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 @past_view
 def get_picture(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the nodes and the harmed workloads after the edit that ends at this event. `?q=` finds nodes."""
-    _, pair = _get_drawn_pair(cluster)
+    _, pair = _get_drawn_pair(request, cluster)
     return json_response(present_forecast_picture(cluster, pair, read_row_query(request).search))
 
 
 @past_view
 def get_lanes(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the lanes of the pods that the edit affects which ends at this event."""
-    edit, pair = _get_drawn_pair(cluster)
+    edit, pair = _get_drawn_pair(request, cluster)
     url = reverse("edit-compare", args=(cluster.name,), query={"since": edit.first_seq})
     picture = present_forecast_lanes(pair, edit.recorded_seq, describe_edit(cluster, edit).title, url)
     return json_response({"picture": picture})
 
 
-def _get_drawn_pair(cluster: Cluster) -> tuple[Edit, RunPair]:
-    bar = build_forecast_bar(cluster, load_edits(cluster.pk, cluster.seq))
+def _get_drawn_pair(request: HttpRequest, cluster: Cluster) -> tuple[Edit, RunPair]:
+    bar = build_forecast_bar(cluster, get_edit_log(request, cluster, cluster.seq))
     if bar is None or bar.log.is_stepped:
         raise Http404("No edit with a forecast ends at this event.")
     try:
@@ -97,7 +104,7 @@ def switch_draws(request: HttpRequest, cluster: str) -> HttpResponseBase:
 @past_view
 def compare_runs(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     """Compare the ends of Run with and without the edits from event `since` on, or else with and without all."""
-    log, since = load_edits(cluster.pk, cluster.seq), read_number(request, "since", 0)
+    log, since = get_edit_log(request, cluster, cluster.seq), read_number(request, "since", 0)
     edits = forecasts.list_edits_since(cluster, since, cluster.seq)
     if not edits:
         return show(request, "edits/unedited.html", "what-if", cluster)

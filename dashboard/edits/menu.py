@@ -9,11 +9,11 @@ from typing import NamedTuple
 from dashboard.lanes.presenters.axis import format_time
 from dashboard.status.markers import Marker, list_markers
 from scheduler import store
-from scheduler.models import Cluster, Event
+from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit
 from scheduler.services.edit_removal import find_removable
-from scheduler.services.edit_wording import describe_edits
+from scheduler.services.edit_wording import describe_command
 from scheduler.services.forecasts import has_reached_end
 from scheduler.services.history import find_previous_seq, is_in_lineage
 from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
@@ -87,8 +87,7 @@ def read_latest_result(cluster: Cluster, log: EditLog) -> _Result:
 
 def _join_commands(cluster: Cluster, log: EditLog, entries: list[_Entry], before_start: int) -> list[_Entry]:
     """Show the edits of one kubectl command as one, although a run came between them. The start divides them."""
-    rows = Edit.objects.filter(cluster_id=cluster.pk, first_seq__in=[edit.first_seq for edit in log.edits])
-    commands = {row.first_seq: row for row in rows.exclude(session="")}
+    commands = {row.first_seq: row for row in log.rows if row.session}
 
     def identify_command(place: int) -> object:
         row = commands.get(entries[place].edit.first_seq)
@@ -100,7 +99,7 @@ def _join_commands(cluster: Cluster, log: EditLog, entries: list[_Entry], before
         if not others:
             joined.append(first)
             continue
-        change = describe_edits(cluster.pk, [commands[entry.edit.first_seq] for entry in (first, *others)])
+        change = describe_command(cluster, [commands[entry.edit.first_seq] for entry in (first, *others)])
         edit = replace(first.edit, action=change.action, subject=change.subject, end_seq=others[-1].edit.end_seq)
         undo = _describe_undo(log, first.edit, is_removable=False)
         effective = [entry for entry in (first, *others) if not entry.edit.is_inert] or others
@@ -120,12 +119,11 @@ def _is_imported(cluster: Cluster) -> bool:
 def _list_entries(cluster: Cluster, log: EditLog, edits: Sequence[ListedEdit]) -> tuple[list[_Entry], list[_Result]]:
     """`edits` are the last ones of the log."""
     firsts = [edit.first_seq for edit in edits]
-    rows = list(Edit.objects.filter(cluster_id=cluster.pk, first_seq__in=firsts))
+    rows = log.rows[-len(edits) :]
     lineage = store.lineage(cluster.pk, log.state_seq)
     # The last event at which each edit was the latest.
     ends = [*(find_previous_seq(lineage, later) for later in firsts[1:]), log.state_seq]
-    events = Event.objects.filter(cluster_id=cluster.pk, seq__in=[*firsts, *ends])
-    times = dict(events.values_list("seq", "at_us"))
+    times = store.read_times(cluster.pk, [*firsts, *ends])
     removable = find_removable(rows, lineage, cluster.start_seqs)
     entries, results = [], []
     for edit, row, end_seq in zip(edits, rows, ends, strict=True):

@@ -30,8 +30,8 @@ from scheduler.engine.events import parse_subject_key
 from scheduler.engine.objects import get_kind, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import build_key
-from scheduler.models import Cluster, Event
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.models import Event
+from scheduler.services.edit_marks import load_snapshot_seq
 from scheduler.services.projection.changes import pod_key
 from scheduler.store import EventRange
 
@@ -234,7 +234,7 @@ class Follower:
         """Return the namespaces whose selected workloads the events can change, or None if that may be any."""
         if not get_kind(self._selection.kind).is_workload:
             return None
-        if part.after <= get_snapshot_seq(Cluster.objects.get(pk=self._cluster_id)):  # see `unreported_counts`
+        if part.after <= load_snapshot_seq(self._cluster_id):  # see `unreported_counts`
             return None
         rows = Event.objects.filter(cluster_id=self._cluster_id, seq__gt=part.after, seq__lte=part.last)
         keys = [key for kind, key in rows.values_list("kind", "object_key") if key or kind in _CLUSTER_WIDE]

@@ -10,10 +10,9 @@ from scheduler import store
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Cluster, Event
-from scheduler.models.mirror import Mirror
+from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_marks import load_snapshot_seq
 from scheduler.services.projection.tables import chunks
 from scheduler.store.visibility import reveal_values
 
@@ -45,14 +44,14 @@ class Moment(ExitStack):
 
     @cached_property
     def is_mirror(self) -> bool:
-        return Mirror.objects.filter(pk=self.cluster_id).exists()
+        return store.is_mirror(self.cluster_id)
 
     @cached_property
     def unreported_counts(self) -> dict[ObjectKey, WorkloadSummary]:
         """The controllers' replicas, if the cluster has changed since its import and no controller updates statuses."""
         if self.state.settings.controllers or self.is_mirror:
             return {}
-        snapshot_seq = get_snapshot_seq(Cluster.objects.get(pk=self.cluster_id))
+        snapshot_seq = load_snapshot_seq(self.cluster_id)
         return count_all_replicas(self.state) if self.seq > snapshot_seq else {}
 
     @cached_property

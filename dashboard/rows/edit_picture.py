@@ -27,7 +27,9 @@ from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.shared_launches import align_launches
 
 _MAX_ZONED, _MAX_CHANGED = 48, 8  # nodes
-_nodes_before: LRUCache[tuple[int, datetime, int], dict[str, NodeInfo]] = LRUCache(4)
+_nodes_before: LRUCache[tuple[int, datetime, int], dict[str, NodeInfo]] = LRUCache(
+    4, lambda nodes: sum(1 + len(node.pods) for node in nodes.values())
+)
 
 
 class _EditPicture(Struct, omit_defaults=True):

@@ -59,6 +59,7 @@ def present_status(
     line.is_first = not steps.last if steps else not log.is_changed and not hasattr(cluster, "mirror")
     line.is_at_start = log.state_seq == log.start_seq
     line.is_complete = steps is not None or not needs_steps(cluster, page, log, bar, past)
+    line.has_new_forecast = bar is not None and bar.is_new
     if past:
         line.markers.append(PAST)
     if steps:

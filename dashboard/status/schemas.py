@@ -50,5 +50,6 @@ class StatusLine:
     is_at_start: bool = False
     is_first: bool = False
     awaits_forecast: bool = False
+    has_new_forecast: bool = False  # whether other parts of the page may not know of it
     offers_keyed_draws: bool = False
     shows_edit: bool = False  # whether the step is part of the latest edit

@@ -6,14 +6,15 @@ from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.board.steps import read_phase
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
-from dashboard.common.views import cluster_view, read_at_seq, read_number, show
-from dashboard.edits.forecast_progress import ForecastProgress, get_played_steps
+from dashboard.common.views import cluster_view, get_edit_log, read_at_seq, read_number, show
+from dashboard.edits.forecast_progress import ForecastProgress, StepLimit, TooLongError, get_played_steps
 from dashboard.edits.views import get_next_url
+from dashboard.status.parts import answer_parts
 from dashboard.status.presenters import needs_steps, present_forecast, present_status
 from dashboard.status.schemas import PageKind, StatusLine, StatusPage
 from scheduler.engine.errors import PodiumError
 from scheduler.models import Cluster
-from scheduler.selectors.edits import EditLog, load_edits
+from scheduler.selectors.edits import EditLog
 from scheduler.selectors.history import Position
 from scheduler.selectors.past import as_of
 from scheduler.selectors.steps import describe_steps
@@ -23,7 +24,10 @@ from scheduler.services.access import may_write
 
 @cluster_view
 def show_status(request: HttpRequest, cluster: Cluster, waits: bool = False) -> HttpResponse:
-    """Take the position as `step.json` does. `?ended=1` says that a Step or a Run has found nothing left to do."""
+    """Take the position as `step.json` does. `?ended=1` says that a Step or a Run has found nothing left to do.
+
+    A page that asks for other parts `?with=` the line also gets a short forecast at once.
+    """
     page, at, log, bar = _load_line(request, cluster, waits)
     past = Position(at, read_phase(request)) if at else None
     has_ended, steps = "ended" in request.GET, None
@@ -34,7 +38,8 @@ def show_status(request: HttpRequest, cluster: Cluster, waits: bool = False) -> 
             by_phase=request.GET.get("by") == "phase",
             with_progress=True,
         )
-    return _render_line(request, cluster, present_status(cluster, page, log, bar, past, steps), at)
+    line = present_status(cluster, page, log, bar, past, steps)
+    return _render_line(request, cluster, line, at, answer_parts(request, cluster, line, bar))
 
 
 @cluster_view
@@ -43,7 +48,7 @@ def show_forecast(request: HttpRequest, cluster: Cluster, waits: bool = False) -
     page, at, log, bar = _load_line(request, cluster, waits)
     if bar is None:
         return HttpResponse()
-    return _render_line(request, cluster, present_forecast(cluster, page, log, bar), at)
+    return _render_line(request, cluster, present_forecast(cluster, page, log, bar), at, {})
 
 
 def _load_line(
@@ -51,7 +56,7 @@ def _load_line(
 ) -> tuple[StatusPage, int | None, EditLog, ForecastBar | None]:
     """Return the page that asks, the past event that it shows, and the edits and the forecast there."""
     page, at = _read_page(request, cluster), read_at_seq(request, cluster)
-    log = load_edits(cluster.pk, at or cluster.seq)
+    log = get_edit_log(request, cluster, at or cluster.seq)
     bar = build_forecast_bar(cluster, log, page.since)
     if bar:
         _complete_forecast(request, as_of(cluster, at) if at else cluster, bar, waits)
@@ -69,9 +74,13 @@ def _read_page(request: HttpRequest, cluster: Cluster) -> StatusPage:
 def _complete_forecast(request: HttpRequest, cluster: Cluster, bar: ForecastBar, waits: bool) -> None:
     if not waits:
         bar.played_steps = get_played_steps(cluster, bar.edits[-1])
-        return
+        if "with" not in request.GET or bar.played_steps or not _is_forecast_needed(bar):
+            return
+    progress = ForecastProgress(cluster, bar.edits[-1]) if waits else StepLimit()
     try:
-        bar.forecast = forecasts.get_forecast(cluster, bar.edits, ForecastProgress(cluster, bar.edits[-1]))
+        bar.forecast, bar.is_new = forecasts.get_forecast(cluster, bar.edits, progress), True
+    except TooLongError:
+        return
     except PodiumError as error:
         bar.failure = f"No forecast: {error}"
         return
@@ -80,5 +89,13 @@ def _complete_forecast(request: HttpRequest, cluster: Cluster, bar: ForecastBar,
         bar.edits[-1].refresh_from_db(fields=["forecast"])
 
 
-def _render_line(request: HttpRequest, cluster: Cluster, line: StatusLine, at: int | None) -> HttpResponse:
-    return show(request, "status/_line.html", "", cluster, line=line, at=at)
+def _is_forecast_needed(bar: ForecastBar) -> bool:
+    """After the next step, a saved outcome is enough."""
+    is_in_menu = bar.log.is_stepped and bar.edits[-1].forecast is not None
+    return bar.forecast is None and not is_in_menu
+
+
+def _render_line(
+    request: HttpRequest, cluster: Cluster, line: StatusLine, at: int | None, parts: dict[str, str]
+) -> HttpResponse:
+    return show(request, "status/_answer.html", "", cluster, line=line, at=at, parts=parts)

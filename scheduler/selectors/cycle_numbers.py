@@ -57,7 +57,7 @@ def load_cycle_numbers(cluster_id: int, seq: int) -> CycleNumbers:
     reset = store.last_reset(cluster_id, 0, seq)
     if reset is None:
         return CycleNumbers()
-    identity, _ = store.identity_of(cluster_id)
+    identity = store.get_identity(cluster_id)
     return _numbers.get_or_create((identity, reset[0]), lambda: _read_numbers(identity, reset[0]))
 
 

@@ -1,7 +1,7 @@
 """Lists the edits that separate a cluster's state from its snapshot."""
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import takewhile
 
 from scheduler import store
@@ -9,7 +9,7 @@ from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
 from scheduler.services.edit_wording import Change, describe_edit
 from scheduler.services.helm_commands import is_helm_session
 from scheduler.services.history import is_in_lineage
@@ -79,6 +79,7 @@ class EditLog:
     `restorable` counts the edits that the latest event took back. `earlier` are the unlisted edits that have an
     outcome; they are not described. `carried` are the edits of replaced runs, which have no numbers.
     Restart goes to `start_seq`. `reversal` takes back what was just done in the edits menu.
+    `rows` are the stored rows of `edits`.
     """
 
     snapshot_seq: int
@@ -90,6 +91,7 @@ class EditLog:
     carried: tuple[_CarriedEntry, ...] = ()
     start_seq: int = 0
     reversal: Reversal | None = None
+    rows: tuple[Edit, ...] = field(default=(), compare=False, repr=False)
 
     @property
     def repeated(self) -> list[_CarriedEntry]:
@@ -157,46 +159,57 @@ class EditLog:
 
 def load_edits(cluster_id: int, seq: int) -> EditLog:
     """Return the edits that the state at event `seq` has. A mirror is its own snapshot."""
-    cluster = Cluster.objects.select_related("mirror").get(pk=cluster_id)
+    return read_edits(Cluster.objects.select_related("mirror").get(pk=cluster_id), seq)
+
+
+def read_edits(cluster: Cluster, seq: int) -> EditLog:
+    """Do `load_edits` for a caller that has the cluster's row, and not a view of its past."""
     if hasattr(cluster, "mirror"):
         return EditLog(seq, seq, start_seq=get_snapshot_seq(cluster))
-    log = _list_edits(cluster, seq)
+    marks = load_edit_marks(cluster.pk)
+    log = _list_edits(cluster, seq, marks)
     start_seq = log.snapshot_seq
     if log.total or cluster.start_seqs or seq < cluster.seq:
-        start_seq = History(cluster, Position(min(seq, cluster.seq))).find_restart().seq
+        start_seq = History(cluster, Position(min(seq, cluster.seq)), marks=marks).find_restart().seq
     reversal = find_reversal(cluster)
     if reversal and seq != cluster.seq and (reversal.to_seq or seq != start_seq):
         reversal = None
     return replace(log, start_seq=start_seq, reversal=reversal)
 
 
-def _list_edits(cluster: Cluster, seq: int) -> EditLog:
+def load_numbered_edit(cluster: Cluster, first_seq: int) -> tuple[int, Edit]:
+    """Return the number and the row of the edit that begins at an event."""
+    lineage = store.lineage(cluster.pk, first_seq)
+    number = sum(is_in_lineage(lineage, mark.first_seq) for mark in load_edit_marks(cluster.pk))
+    return number, Edit.objects.get(cluster_id=cluster.pk, first_seq=first_seq)
+
+
+def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
     if seq <= (snapshot := get_snapshot_seq(cluster)):
         return EditLog(snapshot, seq)
     cluster_id = cluster.pk
-    rows, lineage = Edit.objects.filter(cluster_id=cluster_id), store.lineage(cluster_id, seq)
-    marks = list(rows.values_list("first_seq", "replaced_seq", "session"))
-    starts, sessions = {first: old for first, old, _ in marks}, {first: session for first, _, session in marks}
-    kept = [first for first in starts if is_in_lineage(lineage, first)]
-    numbers = {first: number for number, first in enumerate(kept, 1)}
-    unlisted = _count_unlisted([sessions[first] for first in kept])
-    listed = rows.filter(first_seq__in=kept[unlisted:])
+    lineage = store.lineage(cluster_id, seq)
+    kept = [mark for mark in marks if is_in_lineage(lineage, mark.first_seq)]
+    numbers = {mark.first_seq: number for number, mark in enumerate(kept, 1)}
+    unlisted = _count_unlisted([mark.session for mark in kept])
+    rows = Edit.objects.filter(cluster_id=cluster_id)
+    listed = tuple(rows.filter(first_seq__in=[mark.first_seq for mark in kept[unlisted:]]))
     edits = tuple(
         _build_edit(cluster, numbers[row.first_seq], describe_edit(cluster, row), row, lineage) for row in listed
     )
-    runs = rows.filter(first_seq__lt=kept[unlisted], outcome__isnull=False) if unlisted else ()
+    runs = rows.filter(first_seq__lt=kept[unlisted].first_seq, outcome__isnull=False) if unlisted else ()
     earlier = tuple(
         _build_edit(cluster, numbers[row.first_seq], Change(""), row, lineage)
         for row in runs
         if row.first_seq in numbers
     )
-    rerun = next((first for first in kept if starts[first]), None)
+    rerun = next((mark.first_seq for mark in kept if mark.replaced_seq), None)
     carried = tuple(_iterate_carried(cluster_id, seq, store.clip_ranges(lineage, rerun))) if rerun else ()
     if lineage[-1].after < seq:
-        return EditLog(snapshot, seq, edits, len(kept), 0, earlier, carried)
+        return EditLog(snapshot, seq, edits, len(kept), 0, earlier, carried, rows=listed)
     previous = store.lineage(cluster_id, seq - 1)
-    restorable = sum(first > lineage[-2].last and is_in_lineage(previous, first) for first in starts)
-    return EditLog(snapshot, lineage[-2].last, edits, len(kept), restorable, earlier, carried)
+    restorable = sum(mark.first_seq > lineage[-2].last and is_in_lineage(previous, mark.first_seq) for mark in marks)
+    return EditLog(snapshot, lineage[-2].last, edits, len(kept), restorable, earlier, carried, rows=listed)
 
 
 def _count_unlisted(sessions: list[str]) -> int:

@@ -23,7 +23,7 @@ def preview_evictions(simulation: Simulation, cluster_id: int, command: DrainNod
     The outcome is `unknown` if the cluster is too large or the simulation fails or times out. The result is cached: do
     not modify it.
     """
-    identity, _ = store.identity_of(cluster_id)
+    identity = store.get_identity(cluster_id)
     omissions = list_unlogged_omissions(Cluster.objects.get(pk=cluster_id), simulation.settings)
     key = identity, simulation.seq, command, omissions
     try:

@@ -13,7 +13,9 @@ from scheduler.store.cache import LRUCache
 from scheduler.what_if.assessment import explain_shortfall, explain_stateful_loss
 from scheduler.what_if.result import WorkloadResult
 
-_groups: LRUCache[tuple[int, datetime, int, int], list[WorkloadGroup]] = LRUCache(4)
+_groups: LRUCache[tuple[int, datetime, int, int], list[WorkloadGroup]] = LRUCache(
+    4, lambda groups: sum(len(group.members) for group in groups)
+)
 
 
 def load_groups_at_end(cluster: Cluster, edit_seq: int, seq: int) -> list[WorkloadGroup]:

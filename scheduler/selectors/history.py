@@ -4,7 +4,6 @@ Nothing about steps is stored, so the history of a run, a mirror or an older rel
 """
 
 from collections.abc import Iterator, Sequence
-from functools import cached_property
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -13,12 +12,12 @@ from scheduler.analysis.stepping import is_same_instant, is_visible
 from scheduler.engine.cycle.phases import MAIN_PHASES, PHASES, SCORING_PHASES
 from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached, ProfileChanged
 from scheduler.models import Cluster
-from scheduler.models.edit import Edit
-from scheduler.services.edit_marks import get_snapshot_seq, load_edit_ranges
+from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
 from scheduler.services.starts import find_start_seq
 from scheduler.store.log import find_run_end
 
 _FIRST_WINDOW = 64  # events
+_USUAL_STEP = 16  # most steps have fewer events
 
 
 class Position(NamedTuple):
@@ -73,24 +72,25 @@ def find_run(cluster: Cluster, seq: int) -> RecordedRun:
 class History:
     """The steps from a cluster's `start` to its `end`, seen from the position `here`. Undone events are left out.
 
-    If `here` was undone itself, the history ends where that happened.
+    If `here` was undone itself, the history ends where that happened. Pass the edits' `marks` if they are at hand.
     """
 
-    def __init__(self, cluster: Cluster, position: Position, *, by_phase: bool = False) -> None:
+    def __init__(
+        self, cluster: Cluster, position: Position, *, by_phase: bool = False, marks: list[EditMark] | None = None
+    ) -> None:
         self._cluster_id, self._by_phase = cluster.pk, by_phase
         self.run = find_run(cluster, position.seq)
         self.here, self.start = position._replace(seq=self.run.seq), Position(self.run.start_seq)
         self._ranges, self.is_undone = self.run.ranges, self.run.is_undone
         self.end = Position(self._ranges[-1].last)
-        self._cluster, self._edits = cluster, load_edit_ranges(cluster.pk)
-
-    @cached_property
-    def _inert_seqs(self) -> set[int]:
-        return set(Edit.objects.filter(cluster_id=self._cluster_id, is_inert=True).values_list("first_seq", flat=True))
+        self._cluster = cluster
+        self._marks = load_edit_marks(cluster.pk) if marks is None else marks
+        self._edits = {mark.first_seq: mark.recorded_seq for mark in self._marks}
+        self._inert_seqs = {mark.first_seq for mark in self._marks if mark.is_inert}
 
     def find_restart(self) -> Position:
         """Return where Restart goes. Back goes on from there to `start`."""
-        return Position(find_start_seq(self._cluster, self._ranges, self.start.seq, self._edits))
+        return Position(find_start_seq(self._cluster, self._ranges, self.start.seq, self._edits, self._marks))
 
     def finish_edit(self) -> int:
         """Return the last event of the edit that is under way here, or else this event."""
@@ -102,7 +102,7 @@ class History:
         """Return the position that Back goes to and the step from there, with its events up to here, or None."""
         if self.here.seq <= self.start.seq:
             return None
-        window = _FIRST_WINDOW
+        window = _USUAL_STEP
         while True:
             after = self._find_boundary(self.here.seq - window)
             previous = self.start if after == self.start.seq else None
@@ -119,6 +119,8 @@ class History:
         """Yield the recorded steps after this position."""
         if self.here.seq < self.start.seq:
             yield Step(self.start)
+        if self.here.seq == self.end.seq:
+            return
         for step in self._iterate_steps(self._find_boundary(self.here.seq - _FIRST_WINDOW)):
             if step.end.order > self.here.order:
                 yield step._replace(events=[event for event in step.events if event.seq > self.here.seq])

@@ -23,7 +23,7 @@ class _Entry:
     write: PendingWrite | None = None
 
 
-_entries: LRUCache[tuple[object, ...], _Entry] = LRUCache(6)
+_entries: LRUCache[tuple[object, ...], _Entry] = LRUCache(6, lambda entry: entry.lives.size if entry.lives else 0)
 
 
 @contextmanager
@@ -42,7 +42,8 @@ def reading_lives(
     boundaries = [boundary for part in ranges for boundary in part] or [first_seq, first_seq]
     if run.is_open:
         boundaries.pop()
-    entry = _entries.get_or_create((cluster.pk, cluster.created, hides_later, first_seq, *boundaries), _Entry)
+    key = cluster.pk, cluster.created, hides_later, first_seq, *boundaries
+    entry = _entries.get_or_create(key, _Entry)
     with entry.lock:
         lives, entry.lives = entry.lives, None  # an error must not leave half an event behind
         if lives is None or not is_in_effect(entry.write) or (hides_later and lives.seq > run.seq):
@@ -52,6 +53,7 @@ def reading_lives(
         for event in store.events_in(cluster.pk, store.clip_ranges(ranges, lives.seq)):
             lives.observe(event)
         entry.lives, entry.write = lives, find_pending_write()
+        _entries.put(key, entry)  # it may have grown
         yield lives
 
 

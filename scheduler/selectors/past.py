@@ -15,7 +15,7 @@ from scheduler import store
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.export import cluster_objects
-from scheduler.models import Cluster, Event, Node, Pod
+from scheduler.models import Cluster, Node, Pod
 from scheduler.services.past import objects_at
 from scheduler.services.projection import prepare
 from scheduler.services.projection.changes import Changes
@@ -37,7 +37,7 @@ _LOOKUPS: dict[str, Callable[[Any, Any], bool]] = {
 def as_of(cluster: Cluster, at: int) -> Cluster:
     """Return a copy of the cluster's row with the seq and clock of event `at`. Its `at` attribute marks it as past."""
     then = copy(cluster)
-    at_us = Event.objects.filter(cluster=cluster, seq=at).values_list("at_us", flat=True).first()
+    at_us = store.read_time(cluster.pk, at)
     then.seq, then.now_us = at, cluster.start_us if at_us is None else at_us
     vars(then).update(at=at, head_seq=getattr(cluster, "head_seq", cluster.seq))
     return then

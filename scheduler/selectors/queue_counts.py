@@ -44,7 +44,7 @@ class _Moves(NamedTuple):
     rows: NDArray[Any]
 
 
-_cache: LRUCache[tuple[store.Identity, int], _Moves] = LRUCache(CACHE_SIZE)
+_cache: LRUCache[tuple[store.Identity, int], _Moves] = LRUCache(CACHE_SIZE, lambda moves: len(moves.rows))
 
 
 def compute_queue_counts(cluster_id: int, up_to: int) -> QueueCounts:
@@ -76,7 +76,7 @@ def _sum_moves(cluster_id: int, up_to: int) -> NDArray[np.int32]:
 
 def _moves(cluster_id: int, after: int, last: int) -> NDArray[Any]:
     """Return at least the moves with after < seq ≤ last that changed a queue's length, including undone ones."""
-    key = (store.identity_of(cluster_id)[0], store.pruned_seq(cluster_id))
+    key = (store.get_identity(cluster_id), store.pruned_seq(cluster_id))
     known = _cache.get(key)
     if known is None or not known.after <= after <= known.last:
         known = _Moves(after, after, np.empty(0, _MOVE))

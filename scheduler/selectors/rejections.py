@@ -70,7 +70,7 @@ def decide_rejections(cluster_id: int, state: SimulationState, rejections: dict[
     """Find the pods' deciding reasons in a stored state. The filters run again only after an object has changed."""
     if not rejections:
         return
-    results_key = store.identity_of(cluster_id)[0], store.find_unchanged_seq(cluster_id, state.seq)
+    results_key = store.get_identity(cluster_id), store.find_unchanged_seq(cluster_id, state.seq)
     finder = ReasonFinder(state, attempts, _filter_results.get_or_create(results_key, dict))
     for key, rejection in rejections.items():
         if pod := state.pod(key):
@@ -84,7 +84,7 @@ def get_last_rejections(cluster_id: int, keys: Iterable[str], up_to: int) -> dic
     ended = get_latest_events(cluster_id, "CycleFinished", keys, up_to)
     if not ended:
         return {}
-    identity = store.identity_of(cluster_id)[0]
+    identity = store.get_identity(cluster_id)
     return {
         key: replace(
             _rejection_cache.get_or_create((*identity, logged.seq), partial(read_rejection, logged.payload["decision"]))
@@ -106,7 +106,9 @@ class CachedEvents(NamedTuple):
     newest: Newest
 
 
-_event_cache: LRUCache[tuple[int, datetime, str, int], CachedEvents] = LRUCache(EVENT_CACHE_SIZE)
+_event_cache: LRUCache[tuple[int, datetime, str, int], CachedEvents] = LRUCache(
+    EVENT_CACHE_SIZE, lambda events: len(events.newest)
+)
 
 
 def get_latest_events(cluster_id: int, kind: str, pods: Iterable[str], up_to: int) -> dict[str, store.EventRow]:
@@ -117,7 +119,7 @@ def get_latest_events(cluster_id: int, kind: str, pods: Iterable[str], up_to: in
     wanted = list(pods)
     if not wanted:
         return {}
-    key = (*store.identity_of(cluster_id)[0], kind, store.pruned_seq(cluster_id))
+    key = (*store.get_identity(cluster_id), kind, store.pruned_seq(cluster_id))
     known = _event_cache.get(key)
     newest = _catch_up(cluster_id, kind, known, up_to) if known and _can_catch_up(cluster_id, known.seq, up_to) else {}
     newest |= _query_latest_events(cluster_id, kind, [pod for pod in wanted if pod not in newest], up_to)

@@ -23,7 +23,7 @@ from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, KubeObject, Node, Pod
 from scheduler.models import Event as EventRow
-from scheduler.selectors.edits import load_edits
+from scheduler.selectors.edits import load_numbered_edit
 from scheduler.selectors.history import History, Position, RecordedRun, Step
 from scheduler.selectors.launches import describe_launches
 from scheduler.selectors.lives import reading_lives
@@ -36,6 +36,7 @@ from scheduler.selectors.step_wording import (
     split_description,
 )
 from scheduler.services.cycles import find_next_phase
+from scheduler.services.edit_wording import describe_edit
 from scheduler.services.steps import has_ended, load_snapshot_facts, recall_failures
 from scheduler.store.cache import LRUCache
 
@@ -238,9 +239,10 @@ def _describe_last(narrator: _Narrator, state: Simulation, step: Step, phase: st
 
 def _describe_edit(narrator: _Narrator, events: store.EventRange) -> str:
     cluster = narrator.cluster
-    edit = load_edits(cluster.pk, events.last).edits[-1]
-    subject = f": `{edit.subject}`" if edit.subject else ""
-    sentences = [f"Edit {edit.number}. {edit.action}{subject}."]
+    number, edit = load_numbered_edit(cluster, events.after + 1)
+    change = describe_edit(cluster, edit)
+    subject = f": `{change.subject}`" if change.subject else ""
+    sentences = [f"Edit {number}. {change.action}{subject}."]
     if edit.replaced_seq:
         sentences.append(f"{narrator.name_actor(edit.first_seq - 1)} went back to make it.")
         sentences += describe_carried_edits(store.events_between(cluster.pk, *events))

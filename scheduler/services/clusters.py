@@ -247,7 +247,7 @@ def _save(
             before_commit(cluster, simulation)
         record_new_cluster(cluster)
     report_progress("Writing tables", 1, 1)
-    identity, _ = store.identity_of(cluster.pk)
+    identity = store.get_identity(cluster.pk)
     defer_until_commit(lambda: store.restore(identity, simulation))
     defer_until_commit(lambda: publish(cluster.pk, simulation.seq))
     return replaced

@@ -25,7 +25,6 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
-from scheduler.models.mirror import Mirror
 from scheduler.models.transactions import defer_until_commit, find_pending_write, record_pending_write
 from scheduler.services import log, write_failures
 from scheduler.services.counters import preserve_counters
@@ -69,7 +68,7 @@ class Committed:
 
 def check_writable(cluster_id: int) -> None:
     """Raise `ReadOnly` if the cluster mirrors a live cluster."""
-    if Mirror.objects.filter(pk=cluster_id).exists():
+    if store.is_mirror(cluster_id):
         raise ReadOnly("This cluster mirrors a live one and is read-only. Create a branch to step or edit it.")
 
 
@@ -211,7 +210,6 @@ def _write_once(
         if not isinstance(error, DataError):  # a bad value says nothing about the database's health
             write_failures.record_failure(cluster_id, expected)
         raise
-    record_pending_write()
     defer_until_commit(partial(get_saved_writes().add_events, name, events[0].seq, events[-1].seq))
     defer_until_commit(write_failures.record_success)
     if find_pending_write() is not None:
@@ -256,6 +254,7 @@ def _append(
             preserve_counters(cluster_id, simulation.tally.dump())
         if not Cluster._base_manager.filter(pk=cluster_id, seq=expected).update(**head):
             raise _ConflictError
+        record_pending_write()
         log.append(cluster_id, events, actor)
         rows.write()
         for save in extras:

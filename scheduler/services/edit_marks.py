@@ -1,10 +1,10 @@
 """Records which events of a log are the snapshot, and which are edits."""
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
-from django.db.models import Case, When
+from django.db import connection
 
 from scheduler import store
 from scheduler.engine.commands import Command, InitializeObjects
@@ -18,6 +18,11 @@ _LOGGED = ("manifest", "steps", "configuration", "settings")
 SETTING_EVENTS = ("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled", "TieWinnerChosen")
 """The kinds of event by which a user changes something other than an object."""
 _CHANGES = frozenset({"ObjectAdded", "ObjectUpdated", "ObjectDeleted", *SETTING_EVENTS})
+_MARKS = f"""
+    SELECT first_seq, last_seq, end_seq, CASE WHEN outcome IS NULL THEN end_seq ELSE last_seq END,
+        replaced_seq, session, is_inert
+    FROM {Edit._meta.db_table} WHERE cluster_id = %s ORDER BY first_seq
+"""
 
 
 def get_snapshot_seq(cluster: Cluster) -> int:
@@ -25,10 +30,32 @@ def get_snapshot_seq(cluster: Cluster) -> int:
     return cluster.snapshot_seq or store.find_creation_seq(cluster.pk)
 
 
+def load_snapshot_seq(cluster_id: int) -> int:
+    return get_snapshot_seq(Cluster.objects.only("snapshot_seq").get(pk=cluster_id))
+
+
+class EditMark(NamedTuple):
+    """Where an edit is in the log, as its `Edit` row says."""
+
+    first_seq: int
+    last_seq: int
+    end_seq: int
+    recorded_seq: int
+    replaced_seq: int | None
+    session: str
+    is_inert: bool
+
+
+def load_edit_marks(cluster_id: int) -> list[EditMark]:
+    """Return the marks of all edits, undone or not, in order. The ORM would take far longer than the query."""
+    with connection.cursor() as cursor:
+        cursor.execute(_MARKS, [cluster_id])
+        return list(map(EditMark._make, cursor.fetchall()))
+
+
 def load_edit_ranges(cluster_id: int) -> dict[int, int]:
     """Map the first event of each edit, undone or not, to its `recorded_seq`."""
-    last = Case(When(outcome__isnull=True, then="end_seq"), default="last_seq")
-    return dict(Edit.objects.filter(cluster_id=cluster_id).values_list("first_seq", last))
+    return {mark.first_seq: mark.recorded_seq for mark in load_edit_marks(cluster_id)}
 
 
 def is_applied_fix(cluster: Cluster, edit: Edit) -> bool:

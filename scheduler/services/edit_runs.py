@@ -14,10 +14,9 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.commit import apply_events, check_writable, write
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_marks import load_snapshot_seq
 from scheduler.services.projection.tables import load_manifest
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import check_paused
@@ -46,11 +45,10 @@ def request_run(cluster_id: int, actor: str = "") -> int:
 
 def load_unsimulated(cluster_id: int, progress: Progress | None = None) -> Unsimulated:
     """Return what every run must leave as it is in the cluster's snapshot."""
-    cluster = Cluster.objects.get(pk=cluster_id)
     return _unsimulated.get_or_create(
-        (cluster_id, cluster.created),
+        store.get_identity(cluster_id),
         lambda: find_unsimulated(
-            select_visible(store.borrow(cluster_id, get_snapshot_seq(cluster))[1]), MAX_STEPS, progress
+            select_visible(store.borrow(cluster_id, load_snapshot_seq(cluster_id))[1]), MAX_STEPS, progress
         ),
     )
 

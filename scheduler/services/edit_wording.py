@@ -59,13 +59,18 @@ _changes: LRUCache[tuple[int, datetime, int, int], Change] = LRUCache(2_000)
 def describe_edit(cluster: Cluster, row: Edit) -> Change:
     if is_applied_fix(cluster, row):
         return Change(cluster.applied_fix)
-    key = cluster.pk, cluster.created, row.first_seq, row.last_seq
-    change = _changes.get_or_create(key, lambda: describe_edits(cluster.pk, [row]))
+    change = describe_command(cluster, [row])
     if title := read_purpose(row).title:
         return change._replace(action=title, subject="", cordons=change.cordons or row.is_drain)
     if row.is_drain:
         return change._replace(action="Drain", cordons=True)
     return Change("Run until settled") if row.outcome and not change.keys else change
+
+
+def describe_command(cluster: Cluster, rows: Sequence[Edit]) -> Change:
+    """Do `describe_edits`, cached, for consecutive edits of a run."""
+    key = cluster.pk, cluster.created, rows[0].first_seq, rows[-1].last_seq
+    return _changes.get_or_create(key, lambda: describe_edits(cluster.pk, rows))
 
 
 def join_subject(action: str, subject: str) -> str:

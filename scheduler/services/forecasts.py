@@ -26,6 +26,7 @@ from scheduler.services.reruns import list_skipped_edits, plan_later_edits
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.steps import load_snapshot_facts
 from scheduler.store.cache import LRUCache
+from scheduler.store.replay import count_objects
 from scheduler.store.visibility import are_values_hidden
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
@@ -54,7 +55,13 @@ class Forecast(NamedTuple):
 _MAX_SAVED_OWNERS = 60  # more than the lanes draw
 _Key = tuple[int, datetime, int, int]
 _forecasts: LRUCache[_Key, Forecast] = LRUCache(256)
-_pairs: LRUCache[_Key, RunPair] = LRUCache(2)
+
+
+def _measure_pair(pair: RunPair) -> int:
+    return sum(count_objects(run.after) + len(run.events) for run in (pair.without, pair.edited))
+
+
+_pairs: LRUCache[_Key, RunPair] = LRUCache(2, _measure_pair)
 
 
 def list_edits_since(cluster: Cluster, since: int, seq: int) -> list[Edit]:
@@ -71,6 +78,11 @@ def is_forecastable(cluster: Cluster, edit: Edit) -> bool:
 
 def peek_forecast(cluster: Cluster, edits: Sequence[Edit]) -> Forecast | None:
     return _forecasts.get(_build_key(cluster, edits))
+
+
+def has_pair(cluster: Cluster, edits: Sequence[Edit]) -> bool:
+    """Return whether `get_pair` would answer without simulating."""
+    return _pairs.get(_build_key(cluster, edits)) is not None
 
 
 def get_forecast(cluster: Cluster, edits: Sequence[Edit], progress: Progress | None = None) -> Forecast:

@@ -2,7 +2,9 @@
 
 import logging
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any, TypedDict
 
 from asgiref.sync import async_to_sync
@@ -30,6 +32,7 @@ PAUSE_SECONDS = 5.0  # after a failure: a broker that hangs must not slow every 
 _CLUSTER_WIDE = (ResetDone, ProfileChanged, CoverageChanged, HistoryPruned)
 log = logging.getLogger(__name__)
 _silent_until = 0.0
+_held: ContextVar[list[dict[str, Any]] | None] = ContextVar("held_news", default=None)
 
 
 class _Summary(TypedDict):
@@ -52,8 +55,28 @@ def publish(cluster_id: int, seq: int, events: Sequence[Event] | None = None) ->
     message: dict[str, Any] = {"type": "news", "cluster": cluster_id, "seq": seq}
     if events is not None and (summary := _summarize(seq, events)):
         message["summary"] = summary
-    if send(cluster_id, message):
-        wake_runners(cluster_id)
+    if (held := _held.get()) is None:
+        _announce(message)
+    else:
+        held.append(message)
+
+
+@contextmanager
+def hold_news() -> Iterator[None]:
+    """Publish only at the end of the block, so that no board is drawn for a state that the block leaves at once."""
+    held: list[dict[str, Any]] = []
+    token = _held.set(held)
+    try:
+        yield
+    finally:
+        _held.reset(token)
+        for message in held:
+            _announce(message)
+
+
+def _announce(message: dict[str, Any]) -> None:
+    if send(message["cluster"], message):
+        wake_runners(message["cluster"])
 
 
 def _summarize(seq: int, events: Sequence[Event]) -> _Summary | None:

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable
 
-from django.contrib.auth.models import AbstractUser, AnonymousUser, Group
+from django.contrib.auth.models import AbstractUser, AnonymousUser, Group, User
 from django.core.exceptions import ValidationError
-from django.db import transaction
+from django.db import connection, transaction
 from django.db.models import Q, QuerySet
 
 from scheduler.engine.errors import Invalid, Refused
@@ -15,6 +15,20 @@ from scheduler.services.access import may_restrict
 
 Reader = AbstractUser | AnonymousUser | None
 """The user whose access is checked. None is an authenticated caller without an account, such as Prometheus."""
+
+_UNMET = f"""
+    SELECT cluster_name FROM {Restriction._meta.db_table} AS restriction WHERE NOT EXISTS (
+        SELECT 1 FROM {Restriction.groups.through._meta.db_table} AS admitted
+        JOIN {User.groups.through._meta.db_table} AS membership ON membership.group_id = admitted.group_id
+        WHERE admitted.restriction_id = restriction.id AND membership.user_id = %s
+    )
+"""
+_OF_CLUSTER = f"""
+    AND cluster_name IN (
+        SELECT name FROM {Cluster._meta.db_table} WHERE id = %s
+        UNION ALL SELECT name FROM {Ancestor._meta.db_table} WHERE cluster_id = %s
+    )
+"""
 
 
 class DemoVisitor(AnonymousUser):
@@ -88,7 +102,14 @@ def get_own_imports(user: AbstractUser | AnonymousUser) -> QuerySet[Job]:
 
 def may_view_cluster(user: Reader, name: str) -> bool:
     """Return whether a cluster of this name exists and is visible to the user."""
-    return get_visible_clusters(user).filter(name=name).exists()
+    cluster_id = Cluster.objects.filter(name=name).values_list("pk", flat=True).first()
+    return cluster_id is not None and not is_cluster_hidden(user, cluster_id)
+
+
+def is_cluster_hidden(user: Reader, cluster_id: int) -> bool:
+    """For a user who has logged in and may view the cluster, this takes one query."""
+    hidden = _match_hidden_clusters(user, cluster_id)
+    return bool(hidden) and Cluster.objects.filter(hidden, pk=cluster_id).exists()
 
 
 def may_use_name(user: Reader, name: str) -> bool:
@@ -102,20 +123,26 @@ def check_cluster_name(user: Reader, name: str) -> None:
         raise Refused(f'The name "{name}" is not available. Choose another name.')
 
 
-def _list_restricted_names(user: Reader) -> set[str]:
+def _list_restricted_names(user: Reader, cluster_id: int | None = None) -> set[str]:
     """Return the names of the clusters whose own, not inherited, restriction excludes the user.
 
-    Usually there are no restrictions, and this takes a single query.
+    With `cluster_id`, look only at that cluster and its ancestors. Every request asks this, so it is plain SQL.
     """
-    rows = list(Restriction.objects.values_list("cluster_name", "groups"))
-    if not rows or (user is not None and may_restrict(user)):
+    user_id = user.pk if user is not None and user.is_authenticated else None
+    with connection.cursor() as cursor:
+        if cluster_id is None:
+            cursor.execute(_UNMET, [user_id])
+        else:
+            cursor.execute(_UNMET + _OF_CLUSTER, [user_id, cluster_id, cluster_id])
+        names = {name for (name,) in cursor.fetchall()}
+    if names and user is not None and may_restrict(user):
         return set()
-    groups = set(user.groups.values_list("pk", flat=True)) if user is not None and user.is_authenticated else set()
-    return {name for name, _ in rows} - {name for name, group in rows if group in groups}
+    return names
 
 
-def _match_hidden_clusters(user: Reader) -> Q:
-    names = _list_restricted_names(user)
+def _match_hidden_clusters(user: Reader, cluster_id: int | None = None) -> Q:
+    """With `cluster_id`, the filter is valid only for that cluster."""
+    names = _list_restricted_names(user, cluster_id)
     hidden = Q(name__in=names) if names else Q()
     if _is_anonymous(user):
         hidden |= Q(mirror__isnull=False)

@@ -94,7 +94,7 @@ def _find_cut_time(cluster_id: int, size: HistorySize, excess: int) -> int:
     while excess > 0 and seq < last:
         after, seq = seq, min(seq + step, last)
         excess -= measure_events(cluster_id, after, seq) + measure_checkpoints(cluster_id, after, seq)
-    return Event.objects.filter(cluster_id=cluster_id, seq=seq).values_list("at_us", flat=True).first() or 0
+    return store.read_time(cluster_id, seq) or 0
 
 
 def _update_size(cluster_id: int) -> HistorySize:

@@ -11,11 +11,9 @@ from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.engine.events import Event
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
-from scheduler.models import Event as EventRow
-from scheduler.models.edit import Edit
 from scheduler.services.commit import write
 from scheduler.services.cycles import cycle_step, cycle_step_phase
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_marks import load_edit_marks, load_snapshot_seq
 from scheduler.store.cache import LRUCache
 from scheduler.store.visibility import select_visible
 
@@ -37,48 +35,44 @@ def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> in
     committed = write(cluster_id, decide, actor, is_step=True)
     if committed.events:
         return committed.last_seq
-    _ends.put(store.identity_of(cluster_id)[0], committed.last_seq)
+    _ends.put(store.get_identity(cluster_id), committed.last_seq)
     return None
 
 
 def has_ended(cluster: Cluster, seq: int) -> bool:
     """Return whether a Step of this process has found nothing left to do at event `seq`."""
-    return _ends.get(store.identity_of(cluster.pk)[0]) == seq
+    return _ends.get(store.get_identity(cluster.pk)) == seq
 
 
 def load_snapshot_facts(cluster_id: int, state: Simulation) -> SnapshotFacts:
     """Return the facts of the cluster's snapshot, masked if `state` is, so that the two can be compared."""
-    cluster = Cluster.objects.get(pk=cluster_id)
-    seq = get_snapshot_seq(cluster)
+    seq = load_snapshot_seq(cluster_id)
 
     def find() -> SnapshotFacts:
         _, snapshot = store.borrow(cluster_id, seq)
         return examine_snapshot(select_visible(snapshot) if state.is_masked else snapshot)
 
-    return _facts.get_or_create((cluster_id, cluster.created, seq, state.is_masked), find)
+    return _facts.get_or_create((*store.get_identity(cluster_id), seq, state.is_masked), find)
 
 
 def recall_failures(cluster_id: int, seq: int) -> Failures:
     """Return what a run from the last edit to event `seq` would have observed, so that steps end where it ends."""
     lineage = store.lineage(cluster_id, seq)
-    rows = EventRow.objects.filter(cluster_id=cluster_id)
     since = _find_last_progress(cluster_id, lineage)
-    failures = Failures(rows.filter(seq=since).values_list("at_us", flat=True).first())
+    failures = Failures(store.read_time(cluster_id, since))
     failures.observe(store.events_in(cluster_id, store.clip_ranges(lineage, max(since, seq - _MAX_OBSERVED))))
     return failures
 
 
 def _find_last_progress(cluster_id: int, lineage: Sequence[store.EventRange]) -> int:
     """Return the number of the last event of the snapshot, an edit, a binding or a scenario's step."""
-    snapshot = get_snapshot_seq(Cluster.objects.get(pk=cluster_id))
+    snapshot, marks = load_snapshot_seq(cluster_id), load_edit_marks(cluster_id)
     for after, last in reversed(store.clip_ranges(lineage, snapshot)):
-        edits = Edit.objects.filter(cluster_id=cluster_id, last_seq__gt=after, last_seq__lte=last)
-        rows = EventRow.objects.filter(cluster_id=cluster_id, seq__gt=after, seq__lte=last)
-        numbers = (
-            edits.values_list("last_seq", flat=True).last(),
-            rows.filter(outcome__gt="", outcome="bound").order_by("seq").values_list("seq", flat=True).last(),
-            rows.filter(kind="ScenarioStepPlayed").order_by("seq").values_list("seq", flat=True).last(),
-        )
-        if any(numbers):
-            return max(filter(None, numbers))
+        seqs = [
+            *(mark.last_seq for mark in marks if after < mark.last_seq <= last),
+            *(row.seq for row in store.newest_of_kind(cluster_id, "ScenarioStepPlayed", after, last)),
+            store.find_last_binding(cluster_id, after, last),
+        ]
+        if any(seqs):
+            return max(seqs)
     return snapshot

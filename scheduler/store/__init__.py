@@ -20,18 +20,24 @@ from scheduler.store.log import (
     events_of_cycle,
     find_added_objects,
     find_creation_seq,
+    find_last_binding,
     find_last_seq,
     find_newest_per_object,
     find_seq_at,
     find_unchanged_seq,
     first_seq,
+    get_identity,
     identity_of,
+    is_mirror,
     kinds_between,
     last_reset,
     lineage,
     newest_of_kind,
     pruned_seq,
     read_resets,
+    read_time,
+    read_times,
+    resolve_seq,
 )
 from scheduler.store.pool import Identity, Pool
 from scheduler.store.reader_slots import ReaderSlots
@@ -43,6 +49,7 @@ from scheduler.store.replay import (
     repair_checkpoint,
     save_checkpoint_if_due,
 )
+from scheduler.store.summary import keep_summaries
 from scheduler.store.visibility import select_visible
 
 __all__ = [
@@ -64,19 +71,25 @@ __all__ = [
     "find_added_objects",
     "find_creation_seq",
     "find_damaged_checkpoints",
+    "find_last_binding",
     "find_last_seq",
     "find_newest_per_object",
     "find_seq_at",
     "find_unchanged_seq",
     "first_seq",
     "forget",
+    "get_identity",
     "identity_of",
+    "is_mirror",
+    "keep_summaries",
     "kinds_between",
     "last_reset",
     "lineage",
     "newest_of_kind",
     "pruned_seq",
     "read_resets",
+    "read_time",
+    "read_times",
     "reading",
     "repair_checkpoint",
     "restore",
@@ -100,10 +113,7 @@ def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulatio
 
     Pass both to `restore` afterwards so that the state can be reused, or discard them. It is never masked.
     """
-    identity, head = identity_of(cluster_id)
-    seq = head if seq is None else seq
-    if not 0 < seq <= head:
-        raise LookupError(f"Event {seq} not found: the latest event is {head}.")
+    identity, seq = resolve_seq(cluster_id, seq)
     idle = _pool.take(identity, seq)
     if idle is not None:
         if _bases.has_shortcut(identity, idle.seq, seq) or replay.has_shortcut(cluster_id, idle.seq, seq):
@@ -138,8 +148,7 @@ def reading(cluster_id: int, seq: int | None = None) -> Iterator[Simulation]:
 
 def state_at(cluster_id: int, seq: int | None = None) -> Simulation:
     """Return a shared, cached state at event `seq` (None for the latest). Callers must not modify it."""
-    identity, head = identity_of(cluster_id)
-    seq = head if seq is None else seq
+    identity, seq = resolve_seq(cluster_id, seq)
     return _shared.get_or_create((identity, seq), lambda: select_visible(borrow(cluster_id, seq)[1]))
 
 

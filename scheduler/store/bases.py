@@ -11,7 +11,9 @@ from scheduler.store.log import EventRange, check_retained, clip_ranges, events_
 from scheduler.store.pool import Identity
 
 _GAPS = (32, 256, 2_048)  # events between a new base and the state asked for, as Back asks for earlier ones next
-_MIN_BASES, _MAX_BASES = 3, 24
+_MIN_BASES = 3
+_MAX_BASES = 24  # of one cluster
+_EMPTY_WEIGHT = 250  # a state without objects takes about as much memory as so many
 _OBJECTS_PER_INDEX = 16  # a copy shares the objects, and its indexes take about a sixteenth of their memory
 _OBJECTS_PER_EVENT = 4  # decoded in the time that one event takes to replay
 
@@ -35,7 +37,7 @@ class _Base:
     @property
     def weight(self) -> int:
         objects = replay.count_objects(self.state)
-        return objects // _OBJECTS_PER_INDEX + min(objects, self.replayed)
+        return _EMPTY_WEIGHT + objects // _OBJECTS_PER_INDEX + min(objects, self.replayed)
 
 
 class Bases:
@@ -109,7 +111,8 @@ class Bases:
         state.cluster.share_first_columns()
         with self._mutex:
             self._bases.append(_Base(origin, state, replayed, find_pending_write()))
-            del self._bases[:-_MAX_BASES]
+            for oldest in [base for base in self._bases if base.origin.identity == origin.identity][:-_MAX_BASES]:
+                self._bases.remove(oldest)
             while len(self._bases) > _MIN_BASES and self.measure() > self._capacity:
                 del self._bases[0]
         return copy_frozen(state)

@@ -18,6 +18,7 @@ from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.store import step_references
 from scheduler.store.pool import Identity
+from scheduler.store.summary import LogSummary, get_summary, load_summary
 
 CHUNK = 2_000
 KEYS = 500  # parameters of a query
@@ -59,10 +60,36 @@ class EventRow(NamedTuple):
 
 def identity_of(cluster_id: int) -> tuple[Identity, int]:
     """Return the cluster's cache key (id and creation time) and latest event number. Raises `Cluster.DoesNotExist`."""
-    statement = f"SELECT id, created, seq FROM {Cluster._meta.db_table} WHERE id = %s"
-    for row in Cluster.objects.raw(statement, [cluster_id]):
-        return (cluster_id, row.created), row.seq
-    raise Cluster.DoesNotExist(f"Cluster {cluster_id} not found.")
+    summary = load_summary(cluster_id)
+    return _build_identity(summary), summary.head
+
+
+def get_identity(cluster_id: int) -> Identity:
+    """Return the cluster's cache key. Raises `Cluster.DoesNotExist`."""
+    return _build_identity(get_summary(cluster_id))
+
+
+def is_mirror(cluster_id: int) -> bool:
+    return get_summary(cluster_id).is_mirror
+
+
+def _build_identity(summary: LogSummary) -> Identity:
+    if summary.created is None:
+        raise Cluster.DoesNotExist(f"Cluster {summary.cluster_id} not found.")
+    return summary.cluster_id, summary.created
+
+
+def resolve_seq(cluster_id: int, seq: int | None) -> tuple[Identity, int]:
+    """Return the cluster's cache key, and `seq` or else its latest event. Raises `LookupError` for a missing event."""
+    if seq is None:
+        summary = load_summary(cluster_id)
+        seq = summary.head
+    else:
+        summary = get_summary(cluster_id, seq)
+    identity = _build_identity(summary)
+    if not 0 < seq <= summary.head:
+        raise LookupError(f"Event {seq} not found: the latest event is {load_summary(cluster_id).head}.")
+    return identity, seq
 
 
 def events_between(cluster_id: int, after: int, last: int) -> Iterator[Happened]:
@@ -118,6 +145,25 @@ def find_unchanged_seq(cluster_id: int, seq: int) -> int:
     return int(rows[0][0]) if rows else floor
 
 
+def find_last_binding(cluster_id: int, after: int, last: int) -> int:
+    """Return the last event with after < seq ≤ last that ended a cycle with a binding, or 0."""
+    is_bound = "outcome > '' AND outcome = 'bound'"  # the index has the first condition
+    return int(_rows(f"SELECT MAX(seq) {_LOG} AND {_WITHIN} AND {is_bound}", cluster_id, after, last)[0][0] or 0)
+
+
+def read_time(cluster_id: int, seq: int) -> int | None:
+    """Return the virtual time of an event in µs, or None if the log lacks it."""
+    return read_times(cluster_id, [seq]).get(seq)
+
+
+def read_times(cluster_id: int, seqs: Sequence[int]) -> dict[int, int]:
+    times: dict[int, int] = {}
+    for first in range(0, len(seqs), KEYS):
+        part = seqs[first : first + KEYS]
+        times.update(_rows(f"SELECT seq, at_us {_LOG} AND seq IN ({', '.join(['%s'] * len(part))})", cluster_id, *part))
+    return times
+
+
 def find_newest_per_object(cluster_id: int, kind: str, object_keys: Sequence[str], last: int) -> Iterator[EventRow]:
     """Yield each object's newest event of a kind up to event `last`, in any order. Undone events are ignored."""
     stretches = lineage(cluster_id, last)
@@ -145,13 +191,15 @@ def kinds_between(cluster_id: int, after: int, last: int) -> set[str]:
 
 def last_reset(cluster_id: int, after: int, last: int) -> tuple[int, int] | None:
     """Return (seq, to_seq) of the newest `Reset` (undo) event with after < seq ≤ last, or None."""
-    found = newest_of_kind(cluster_id, "Reset", after, last)
-    return (found[0].seq, int(found[0].payload["to_seq"])) if found else None
+    summary = get_summary(cluster_id, last)
+    if summary.reset_seq <= after:
+        return None
+    return next(((seq, to_seq) for seq, to_seq in summary.resets.items() if after < seq <= last), None)
 
 
 def read_resets(cluster_id: int, last: int) -> dict[int, int]:
     """Map each `Reset` (undo) event up to `last` to the number of the event that it restored, newest first."""
-    return {row.seq: int(row.payload["to_seq"]) for row in newest_of_kind(cluster_id, "Reset", 0, last, _MAX_BIGINT)}
+    return {seq: to_seq for seq, to_seq in get_summary(cluster_id, last).resets.items() if seq <= last}
 
 
 def find_replay_path(cluster_id: int, seq: int) -> list[EventRange]:
@@ -160,11 +208,12 @@ def find_replay_path(cluster_id: int, seq: int) -> list[EventRange]:
     Each range but the first begins with a `Reset` event.
     """
     stretches: list[EventRange] = []
-    for reset_seq, to_seq in read_resets(cluster_id, seq).items():
+    summary = get_summary(cluster_id, seq)
+    for reset_seq, to_seq in summary.resets.items():
         if reset_seq <= seq:
             stretches.append(EventRange(reset_seq - 1, seq))
             seq = to_seq
-    return [EventRange(min(first_seq(cluster_id) - 1, seq), seq), *reversed(stretches)]
+    return [EventRange(min((summary.first_seq or 1) - 1, seq), seq), *reversed(stretches)]
 
 
 def lineage(cluster_id: int, seq: int) -> list[EventRange]:
@@ -194,7 +243,7 @@ def clip_ranges(ranges: Sequence[EventRange], after: int) -> list[EventRange]:
 
 def first_seq(cluster_id: int) -> int:
     """Return the number of the first event in the log, which is 1 unless the log was pruned."""
-    return int(_rows(f"SELECT MIN(seq) {_LOG}", cluster_id)[0][0] or 1)
+    return get_summary(cluster_id).first_seq or 1
 
 
 def find_last_seq(cluster_id: int) -> int:
@@ -204,7 +253,7 @@ def find_last_seq(cluster_id: int) -> int:
 
 def pruned_seq(cluster_id: int) -> int:
     """Return the number of the oldest event whose state can still be loaded, or 0 if the log was never pruned."""
-    return int(_rows(f"SELECT MAX(seq) {_LOG} AND kind = %s", cluster_id, "HistoryPruned")[0][0] or 0)
+    return get_summary(cluster_id).pruned_seq
 
 
 def check_retained(cluster_id: int, seq: int) -> None:
@@ -219,18 +268,14 @@ def find_seq_at(cluster_id: int, at_us: int) -> int:
     The log must contain no resets.
     """
     oldest, head = find_creation_seq(cluster_id), identity_of(cluster_id)[1]
-
-    def read_time(seq: int) -> int:
-        return next((int(row[0]) for row in _rows(f"SELECT at_us {_LOG} AND seq = %s", cluster_id, seq)), 0)
-
-    return oldest + bisect_right(range(oldest + 1, head + 1), at_us, key=read_time)
+    return oldest + bisect_right(range(oldest + 1, head + 1), at_us, key=lambda seq: read_time(cluster_id, seq) or 0)
 
 
 def find_creation_seq(cluster_id: int) -> int:
     """Return the number of the last event written when the cluster was created, which is where its first
     checkpoint is.
     """
-    return int(_rows(f"SELECT MIN(seq) {_CHECKPOINTS}", cluster_id)[0][0] or 1)
+    return get_summary(cluster_id).creation_seq or 1
 
 
 def checkpoint_seq(cluster_id: int, last: int) -> int:

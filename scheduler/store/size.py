@@ -6,6 +6,7 @@ from django.db import connection
 from scheduler.engine.clock import SECOND_US
 from scheduler.models import Checkpoint, Event
 from scheduler.models.mirror import Mirror
+from scheduler.store.log import read_time
 
 _EVENT_BYTES = {"sqlite": "LENGTH(CAST(payload AS BLOB)) + 260", "postgresql": "pg_column_size(payload) + 380"}
 """The measured constants are for an event's small columns, its index entries and unused room in pages."""
@@ -42,7 +43,7 @@ def read_size(mirror: Mirror) -> HistorySize | None:
 
 def compute_growth(mirror: Mirror, size: HistorySize) -> float:
     """Return the bytes that were added each second, on average over the kept history, or 0 if that is too short."""
-    first_us = Event.objects.filter(cluster_id=mirror.pk, seq=size.first_seq).values_list("at_us", flat=True).first()
+    first_us = read_time(mirror.pk, size.first_seq)
     seconds = mirror.synced.timestamp() - first_us / SECOND_US if mirror.synced and first_us else 0
     return (size.total - size.base_bytes) / seconds if seconds >= _LEAST_TREND_SECONDS else 0
 

@@ -1,5 +1,6 @@
 // @ts-check
 // Keeps the header's list of edits current.
+import { askWithStatus, waitForParts } from './parts.js';
 import { then } from './past.js';
 import { fetched, fill, follow } from './swap.js';
 
@@ -9,8 +10,9 @@ import { fetched, fill, follow } from './swap.js';
  */
 const locatePart = (url) => then(`${url}?${new URLSearchParams({ next: location.pathname + location.search })}`);
 
-/** @param {HTMLElement} menu */
-async function refreshMenu(menu) {
+/** @param {import('./store.js').Store} store @param {HTMLElement} menu */
+async function refreshMenu(store, menu) {
+  await waitForParts(store);
   const fresh = (await fetched(locatePart(menu.dataset.url)))?.getElementById(menu.id);
   if (!fresh || fresh.dataset.key === menu.dataset.key) return;
   menu.dataset.key = fresh.dataset.key;
@@ -23,6 +25,7 @@ export function startEditMenu(store) {
   if (!menu) return;
   /** @param {{seq: number, wanted?: string}} cluster */
   const getVersion = ({ seq, wanted }) => (wanted === 'running' ? 0 : seq);
-  store.addEventListener('forecast', () => refreshMenu(menu));
-  follow(store, () => refreshMenu(menu), getVersion);
+  askWithStatus(() => [locatePart(menu.dataset.url)]);
+  store.addEventListener('forecast', () => refreshMenu(store, menu));
+  follow(store, () => refreshMenu(store, menu), getVersion);
 }

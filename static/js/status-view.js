@@ -55,12 +55,17 @@ export class StatusView extends HTMLElement {
   /** Called when another line is shown. @param {boolean} _hasNewForecast */
   showChanged(_hasNewForecast) {}
 
+  /** Return the addresses whose answers are to come with the line, and a function that takes the page that has them. */
+  orderParts() {
+    return { addresses: /** @type {string[]} */ ([]), receive: (/** @type {Document | null} */ _answer) => {} };
+  }
+
   /** @param {URLSearchParams} query the position */
   async load(query) {
     const load = ++this.#loads;
-    const fresh = await this.#fetch('', query);
+    const fresh = await this.#fetchWithParts('', query);
     if (load !== this.#loads) return;
-    this.#show(fresh, false);
+    this.#show(fresh, Boolean(fresh?.hasAttribute('data-new-forecast')));
     this.completeForecast(query);
   }
 
@@ -75,7 +80,7 @@ export class StatusView extends HTMLElement {
     const load = this.#loads;
     const timer = setInterval(() => load === this.#loads && this.#showProgress(query), PROGRESS_MS);
     await this.#forecasting; // its answer is about an earlier moment, but makes the next one quick
-    const request = load === this.#loads ? this.#fetch('wait/', query) : null;
+    const request = load === this.#loads ? this.#fetchWithParts('wait/', query) : null;
     this.#forecasting = request ?? this.#forecasting;
     const fresh = await request;
     clearInterval(timer);
@@ -88,16 +93,25 @@ export class StatusView extends HTMLElement {
   /** @param {URLSearchParams} query */
   async #showProgress(query) {
     if (!this.line.hasAttribute('aria-busy')) return;
-    const fresh = await this.#fetch('', query);
+    const fresh = (await this.#fetch('', query))?.getElementById('status');
     const progress = fresh?.matches('[aria-busy]') && fresh.querySelector('#status-sentence');
     if (progress && this.line.hasAttribute('aria-busy') && !this.sentence.hasAttribute('data-current')) this.sentence.replaceChildren(...progress.childNodes);
   }
 
   /** @param {string} path @param {URLSearchParams} position */
-  async #fetch(path, position) {
+  async #fetchWithParts(path, position) {
+    const { addresses, receive } = this.orderParts();
+    const load = this.#loads;
+    const answer = await this.#fetch(path, new URLSearchParams([...position, ...addresses.map((address) => ['with', address])]));
+    if (load === this.#loads) receive(answer);
+    return answer?.getElementById('status') ?? null;
+  }
+
+  /** @param {string} path @param {URLSearchParams} position */
+  #fetch(path, position) {
     const { page = '', cluster } = this.dataset;
     const query = new URLSearchParams([...position, ['page', page], ['next', location.pathname + location.search]]);
-    return (await fetched(`${cluster}status/${path}?${query}`))?.getElementById('status') ?? null;
+    return fetched(`${cluster}status/${path}?${query}`);
   }
 
   /** @param {HTMLElement | null} fresh @param {boolean} hasNewForecast */

@@ -57,10 +57,13 @@ class BoardSnapshot(NamedTuple):
     hurry_end_us: int | None = None
 
 
-_cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE)
-_past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(
-    CACHE_SIZE
-)  # apart, so that history cannot evict the present
+def _measure_snapshot(snapshot: BoardSnapshot) -> int:
+    return snapshot.map["node_count"] + snapshot.pod_count
+
+
+_cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
+# Apart, so that history cannot evict the present.
+_past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
 
 
 def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: str = "") -> BoardSnapshot:

@@ -85,7 +85,7 @@ def list_marks(cluster_id: int, up_to: int, after: int = 0, limit: int = MARK_LI
 
 def _list_scenario_marks(cluster_id: int, stretch: store.EventRange, limit: int) -> Iterator[Mark]:
     """Yield the marks of loaded scenarios. Their payloads can have megabytes, so each is read once."""
-    identity = store.identity_of(cluster_id)[0]
+    identity = store.get_identity(cluster_id)
     rows = Event.objects.filter(cluster_id=cluster_id, kind="ScenarioLoaded").order_by("-seq")
     for seq in rows.filter(seq__gt=stretch.after, seq__lte=stretch.last).values_list("seq", flat=True)[:limit]:
         if (mark := _scenario_marks.get((identity, seq))) is None:

@@ -23,6 +23,7 @@ from scheduler.selectors.cycles import CycleRecord, cycle_record, last_cycle, li
 from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 16
+_OBJECTS_PER_NODE = 40  # its row has its pods and its scores
 
 
 class FaultyCycle(Http404):
@@ -36,7 +37,9 @@ class PresentedCycle(NamedTuple):
     marks: Marks
 
 
-_cache: LRUCache[tuple[Any, ...], PresentedCycle] = LRUCache(CACHE_SIZE)
+_cache: LRUCache[tuple[Any, ...], PresentedCycle] = LRUCache(
+    CACHE_SIZE, lambda cycle: _OBJECTS_PER_NODE * len(cycle.marks.reasons)
+)
 
 
 @contextmanager

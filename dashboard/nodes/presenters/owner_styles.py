@@ -17,4 +17,4 @@ def load_owner_styles(cluster_id: int, state: SimulationState) -> OwnerStyles:
         styles.pin(find_subset_styles(state))
         return styles
 
-    return _styles.get_or_create((store.identity_of(cluster_id)[0], state.seq), build)
+    return _styles.get_or_create((store.get_identity(cluster_id), state.seq), build)

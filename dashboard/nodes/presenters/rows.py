@@ -58,7 +58,7 @@ class NodeRows:
         return common_suffix(self.names, self.prefix)
 
 
-_cache: LRUCache[int, NodeRows] = LRUCache(CACHED_CLUSTERS)
+_cache: LRUCache[int, NodeRows] = LRUCache(CACHED_CLUSTERS, lambda rows: len(rows.names))
 
 
 def node_rows(cluster_id: int, infos: list[NodeInfo], styles: OwnerStyles | None = None) -> NodeRows:

@@ -48,7 +48,7 @@ class Shown:
     tiles: list[Tile] = field(default_factory=list)
 
 
-_cache: LRUCache[int, Shown] = LRUCache(CACHED_CLUSTERS)
+_cache: LRUCache[int, Shown] = LRUCache(CACHED_CLUSTERS, lambda shown: sum(1 + len(pods) for pods in shown.pods))
 
 
 def build_tiles(used: Usage, nodes: NodeRows, cluster_id: int, extra: str, marks: Marks) -> list[Tile]:

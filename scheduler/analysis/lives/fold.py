@@ -83,6 +83,11 @@ class Lives:
         lives = self.list_lives(pod, seq)
         return lives[-1].find_stretch(seq) if lives else None
 
+    @property
+    def size(self) -> int:
+        """The number of pods, nodes and moments that it holds."""
+        return len(self._pods) + len(self._nodes) + self.life_count + len(self.moment_seqs)
+
     def observe(self, event: events.Event) -> None:
         self.seq, self.now_us = event.seq, max(self.now_us, event.at_us)
         self.clock.set(self.seq, self.now_us)

@@ -1,6 +1,7 @@
 // @ts-check
 // Keeps the store's `editPicture` that of the shown moment. A step to a cycle loads nothing, and a run loads once a second at most.
-import { hasForecast } from '../forecast.js';
+import { hasForecast, mayDrawForecast } from '../forecast.js';
+import { askWithStatus, waitForParts } from '../parts.js';
 import { getShownCycle } from '../shown-cycle.js';
 import { read } from '../source.js';
 import { isStreaming } from '../swap.js';
@@ -30,7 +31,11 @@ export function followEditPicture(store, base) {
 
   const load = async () => {
     if (isLoading || !needsPicture(store.state) || loaded === identifyRequest()) return;
-    [loaded, isLoading] = [identifyRequest(), true];
+    isLoading = true;
+    await waitForParts(store);
+    isLoading = needsPicture(store.state);
+    if (!isLoading) return;
+    loaded = identifyRequest();
     const { seq } = store.state.cluster;
     const response = await read(base + locatePicture(store.state)).catch(() => null);
     const editPicture = (response?.ok && (await response.json().catch(() => null))) || { seq };
@@ -41,6 +46,12 @@ export function followEditPicture(store, base) {
     load();
   };
 
+  askWithStatus(() => {
+    const { state } = store;
+    if (!needsPicture(state)) return [];
+    const paths = mayDrawForecast(state) ? ['edit-picture.json', 'edits/forecast/picture.json'] : ['edit-picture.json'];
+    return paths.map((path) => `${base}${path}?at=${state.cluster.seq}`);
+  });
   store.addEventListener('forecast', () => {
     forecasts += 1;
     load();

@@ -5,7 +5,8 @@ import { followEditPicture } from '../change/loader.js';
 import { EditPictureView, getEditPicture } from '../change/picture.js';
 import { isMirror, send } from '../commands.js';
 import { h, reducedMotion, sentence, setProps } from '../dom.js';
-import { hasForecast } from '../forecast.js';
+import { hasForecast, mayDrawForecast } from '../forecast.js';
+import { askWithStatus } from '../parts.js';
 import { count } from '../format.js';
 import { getAskingRows, getGuess } from '../guess.js';
 import { lostTasks } from '../lost-tasks.js';
@@ -68,6 +69,12 @@ export class NodeRows extends HTMLElement {
   start(store, { base }) {
     Object.assign(this, { store, base, fields: new WeightFields(this, store, base) });
     followEditPicture(store, base);
+    askWithStatus(() => (mayDrawForecast(store.state) ? [this.locateForecast(store.state.cluster.seq)] : []));
+  }
+
+  /** @param {number} seq */
+  locateForecast(seq) {
+    return `${this.base}edits/forecast/rows.json?at=${seq}`;
   }
 
   /**
@@ -136,7 +143,7 @@ export class NodeRows extends HTMLElement {
     const asked = Object.entries({ pod: ui.picked, q: own.is_grouped && ui.find?.trim(), group, version: isToday && 'today' }).filter(([, value]) => value);
     if (preview) asked.push(...listLeading(preview, own.nodes.length + (group ? PAGE_ROWS : 0)).map((name) => /** @type {[string, string]} */ (['node', name])));
     if (of === 'nodes' && !ui.picked && !own.is_grouped && hasForecast(this.state)) {
-      return this.loader.get(`${this.base}edits/forecast/rows.json?at=${cluster.seq}`, `forecast ${cluster.seq}`) ?? own;
+      return this.loader.get(this.locateForecast(cluster.seq), `forecast ${cluster.seq}`) ?? own;
     }
     if (!asked.length || !this.base) {
       this.loader.answer = null;

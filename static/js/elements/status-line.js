@@ -6,6 +6,7 @@ import { announce, h, sentence, setProps } from '../dom.js';
 import { describeQuestion, judgeGuess } from '../guess.js';
 import { morph } from '../morph.js';
 import { refreshPage } from '../page-refresh.js';
+import { keepParts, listParts } from '../parts.js';
 import { getShownCycle } from '../shown-cycle.js';
 import { StatusView } from '../status-view.js';
 import { describePosition } from '../stepper.js';
@@ -84,6 +85,13 @@ class StatusLine extends StatusView {
     if (action === 'branch') branch(store, room.base);
     if (action === 'advance') send(store, room.base, { command: 'advance' });
     if (action === 'dismiss') store.dispatch({ type: 'command', command: { error: '' } });
+  }
+
+  /** @override */
+  orderParts() {
+    const position = identifyPosition(this.store.state);
+    const isCurrent = () => position === identifyPosition(this.store.state);
+    return { addresses: listParts(this.store.state), receive: (/** @type {Document | null} */ answer) => keepParts(answer, isCurrent) };
   }
 
   /** @param {any} state */

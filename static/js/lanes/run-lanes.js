@@ -3,8 +3,9 @@
 import { isSaved, recallChoice, rememberChoice } from '../address.js';
 import { isMirror } from '../commands.js';
 import { setProps, setText } from '../dom.js';
-import { hasForecast } from '../forecast.js';
+import { hasForecast, mayDrawForecast } from '../forecast.js';
 import { morph } from '../morph.js';
+import { askWithStatus } from '../parts.js';
 import { fetchWithRetry } from '../retry.js';
 import { isPlaying } from '../swap.js';
 import { drawLegend } from './pod-lanes.js';
@@ -90,6 +91,17 @@ class RunLanes extends HTMLElement {
     this.addEventListener('click', ({ target }) => this.toggle(/** @type {Element} */ (target).closest('button')));
     new ResizeObserver(() => document.documentElement.style.setProperty('--lanes-h', `${this.offsetHeight - STRIP_PX}px`)).observe(this);
     smallScreen.addEventListener('change', () => this.update());
+    askWithStatus(() => [this.locateRun()]);
+    askWithStatus(() => (!this.isStrip && mayDrawForecast(store.state) ? [this.locateForecast(store.state.cluster.seq)] : []));
+  }
+
+  locateRun() {
+    return `${this.base}run.json?${this.buildQuery()}`;
+  }
+
+  /** @param {number} seq */
+  locateForecast(seq) {
+    return `${this.base}edits/forecast/lanes.json?at=${seq}`;
   }
 
   update() {
@@ -144,7 +156,7 @@ class RunLanes extends HTMLElement {
     this.isLoading = true;
     await this.waitForTurn();
     const [request, began] = [this.identifyRequest(), performance.now()];
-    const response = await fetchWithRetry(`${this.base}run.json?${this.buildQuery()}`).catch(() => null);
+    const response = await fetchWithRetry(this.locateRun()).catch(() => null);
     const run = response?.ok ? await response.json().catch(() => null) : null;
     this.hasFailed = !run;
     this.run = run ?? this.run;
@@ -159,7 +171,7 @@ class RunLanes extends HTMLElement {
   async loadForecast() {
     const paired = { seq: this.store.state.cluster.seq };
     this.paired = paired;
-    const response = await fetchWithRetry(`${this.base}edits/forecast/lanes.json?at=${paired.seq}`).catch(() => null);
+    const response = await fetchWithRetry(this.locateForecast(paired.seq)).catch(() => null);
     if (response?.ok) Object.assign(paired, await response.json().catch(() => null));
     this.update();
   }
