@@ -1,13 +1,15 @@
 """Limits concurrent requests that replay or simulate a cluster.
 
 They compete with every other request for the interpreter, so a web process runs one at a time. The others wait here,
-where they hold no thread and no database connection, and those beyond the limit are rejected.
+where they hold no thread and no database connection, and those beyond the limit are rejected. Status lines and
+forecasts follow every action, so each cluster has turns of its own for them.
 """
 
 import asyncio
 import json
+from collections import Counter
 from collections.abc import Callable
-from time import monotonic, sleep
+from time import monotonic, sleep, thread_time
 from typing import ClassVar
 from urllib.parse import parse_qs
 
@@ -56,11 +58,17 @@ RETRY_AFTER_SECONDS = 2
 REJECTION_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After
 MAX_PAUSE_SECONDS = 2.0
 _POLL_SECONDS = 0.01
+_HEAD_START_SECONDS = 0.1  # of CPU, in which a small cluster's forecast ends
+_MAX_CLUSTERS = 3  # whose status lines, or whose forecasts, are computed at a time
 BUSY = "The server is busy with other simulations. Try again in a few seconds."
 
 
 def _is_forecast(scope: Message) -> bool:
     return bool(scope["path"].endswith(_FORECAST_PATHS))
+
+
+def _is_status(scope: Message) -> bool:
+    return bool(scope["path"].startswith("/c/") and scope["path"].split("/", 3)[3:] == ["status/"])
 
 
 def _is_saved_run(scope: Message) -> bool:
@@ -162,14 +170,51 @@ class LimitExpensiveRequests:
         return is_acquired
 
 
+class _TurnsByCluster:
+    """Limits each cluster's requests separately, so that a slow cluster does not hold up the others."""
+
+    def __init__(self, application: Application) -> None:
+        self._application = application
+        self._limits: dict[str, LimitExpensiveRequests] = {}
+        self._requests: Counter[str] = Counter()
+        self._places = asyncio.Semaphore(_MAX_CLUSTERS)
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        if not self._limits:
+            self._places = asyncio.Semaphore(_MAX_CLUSTERS)  # it belongs to one event loop
+        cluster = scope["path"].removeprefix("/c/").partition("/")[0]
+        if cluster not in self._limits:
+            self._limits[cluster] = LimitExpensiveRequests(self._run_in_place, lambda _: True)
+        self._requests[cluster] += 1
+        try:
+            await self._limits[cluster](scope, receive, send)
+        finally:
+            self._requests[cluster] -= 1
+            if not self._requests[cluster]:
+                del self._requests[cluster], self._limits[cluster]
+
+    async def _run_in_place(self, scope: Message, receive: Receive, send: Send) -> None:
+        """Send the answer afterwards, because a slow reader must not hold the place."""
+        answer: list[Message] = []
+
+        async def keep(message: Message) -> None:
+            answer.append(message)
+
+        async with self._places:
+            await self._application(scope, receive, keep)
+        for message in answer:
+            await send(message)
+
+
 class ShareProcess:
-    """Limits expensive requests, and gives forecasts and saved runs turns of their own, so that no other waits."""
+    """Limits expensive requests, and gives status lines, forecasts and saved runs turns of their own."""
 
     other_requests: ClassVar[int] = 0  # under way
 
     def __init__(self, application: Application) -> None:
         self._application = application
-        self._forecasts = LimitExpensiveRequests(application, _is_forecast)
+        self._forecasts = _TurnsByCluster(application)
+        self._statuses = _TurnsByCluster(application)
         self._saved_runs = LimitExpensiveRequests(application, _is_saved_run, streams=True)
         self._others = LimitExpensiveRequests(application)
 
@@ -182,18 +227,25 @@ class ShareProcess:
             return await self._application(scope, receive, send)
         ShareProcess.other_requests += 1
         try:
-            return await self._others(scope, receive, send)
+            limit = self._statuses if _is_status(scope) else self._others
+            return await limit(scope, receive, send)
         finally:
             ShareProcess.other_requests -= 1
 
 
 class GivingWay:
-    """A progress callback that leaves the interpreter to other requests. A busy process still gives it a share."""
+    """A progress callback that leaves the interpreter to other requests. A busy process still gives it a share.
+
+    Short work never waits. Create it on the thread that does the work.
+    """
 
     def __init__(self) -> None:
         self._working_until = 0.0
+        self._head_start_end = thread_time() + _HEAD_START_SECONDS
 
     def __call__(self, stage: str, done: int, total: int) -> None:
+        if thread_time() < self._head_start_end:
+            return
         began = monotonic()
         while ShareProcess.other_requests and monotonic() >= self._working_until:
             sleep(_POLL_SECONDS)

@@ -195,7 +195,8 @@ def run_team(parts: Sequence[str] = PARTS) -> Iterator[Team]:
         team = Team(Path(directory))
         try:
             team.prepare(parts)
-            team.start(*SERVERS)
+            needs_pgbouncer = any(name.endswith("-1") for name in parts)
+            team.start(*(name for name in SERVERS if needs_pgbouncer or name != "pgbouncer"))
             os.environ |= team.get_environment("script")
             import django
 

@@ -161,10 +161,36 @@ async def test_no_request_waits_for_a_forecast():
     assert (others, load.ShareProcess.other_requests) == ([0, 1], 0)
 
 
+@pytest.mark.parametrize("path", ["status/", "status/wait/"])
+async def test_each_cluster_has_its_own_turns_for_status_lines_and_forecasts(settings, path):
+    settings.PODIUM_EXPENSIVE_REQUESTS = 2
+    running, finish = [], asyncio.Event()
+
+    async def view(scope, receive, send):
+        running.append(scope["path"].split("/")[2])
+        await finish.wait()
+        await send({"type": "http.response.start", "status": 200, "headers": []})
+        await send({"type": "http.response.body"})
+
+    app = load.ShareProcess(view)
+    admitted = [asyncio.create_task(fetch(app, f"/c/{name}/{path}")) for name in "aabcde"]
+    await asyncio.sleep(0)
+    assert (await fetch(app, f"/c/a/{path}"))[0] == 429
+    assert running == ["a", "b", "c"]
+    finish.set()
+    assert [status for status, *_ in await asyncio.gather(*admitted)] == [200] * 6
+
+
 def test_a_forecast_pauses_for_other_requests_but_not_for_ever(monkeypatch):
+    monkeypatch.setattr(load, "thread_time", lambda: 0)
     pauses, give_way = [], load.GivingWay()
     monkeypatch.setattr(load, "sleep", pauses.append)
     monkeypatch.setattr(load, "monotonic", lambda: sum(pauses))
+    monkeypatch.setattr(load.ShareProcess, "other_requests", 1)
+    give_way("", 0, 0)
+    assert not pauses, "a short forecast has ended by now"
+    monkeypatch.setattr(load, "thread_time", lambda: 1)
+    monkeypatch.setattr(load.ShareProcess, "other_requests", 0)
     give_way("", 0, 0)
     assert not pauses
     monkeypatch.setattr(load.ShareProcess, "other_requests", 1)
