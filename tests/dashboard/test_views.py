@@ -17,6 +17,7 @@ from dashboard.cycles.schemas import CycleView
 from dashboard.queue.schemas import Lane
 from scheduler import services, store
 from scheduler.models import Cluster, Pod
+from scheduler.store import summary
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -310,10 +311,7 @@ def test_json_addresses_refuse_in_json(browser, cluster):
 
 @pytest.mark.parametrize("address", ["/c/demo/profiles/", "/c/demo/state.json", "/c/demo/nodes/node-0/"])
 def test_a_cluster_that_is_deleted_meanwhile_is_not_found(browser, cluster, address, monkeypatch):
-    def gone(*args):
-        raise Cluster.DoesNotExist
-
-    monkeypatch.setattr(store, "identity_of", gone)
+    monkeypatch.setattr(summary, "_SUMMARY", f"{summary._SUMMARY} AND FALSE")
     source._cache.clear()
     assert browser.get(address).status_code == 404
 

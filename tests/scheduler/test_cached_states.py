@@ -11,6 +11,7 @@ from scheduler.engine.commands import Schedule
 from scheduler.engine.simulation.codec.state import build_checkpoint
 from scheduler.services.reruns import edit_at
 from scheduler.store import bases, replay
+from scheduler.store.cache import LRUCache
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node
 from tests.scheduler.test_rerun_properties import FULL, create_cluster, make_random_edit, patch, read_head
@@ -95,9 +96,27 @@ def test_a_state_of_a_write_that_was_rolled_back_is_not_reused(cache):
 
 
 def test_the_cache_keeps_to_its_capacity(cache):
-    small = bases.Bases(80)
+    small = bases.Bases(1_100)
     for number in range(8):
         cluster = a_cluster(nodes=10, pods=5, bound=0, name=f"c{number}")
         load(small, cluster)
         load(cache, cluster)
-    assert 0 < small.measure() <= 80 < cache.measure()
+    assert 0 < small.measure() <= 1_100 < cache.measure()
+
+
+def test_small_clusters_do_not_evict_each_others_bases(cache, monkeypatch):
+    monkeypatch.setattr(bases, "_MAX_BASES", 2)
+    clusters = [a_cluster(nodes=1, pods=0, bound=0, name=f"c{number}") for number in range(3)]
+    for cluster in clusters:
+        load(cache, cluster)
+    monkeypatch.delattr(replay, "load_checkpoint")
+    assert [load(cache, cluster).name for cluster in clusters] == ["c0", "c1", "c2"]
+
+
+@pytest.mark.parametrize(("objects", "kept"), [(0, 64), (150, 32), (10**6, 2)])
+def test_a_cache_keeps_more_values_if_they_are_small(objects, kept):
+    values = LRUCache(2, lambda value: objects)
+    for key in [*range(100), *range(100)]:
+        values.put(key, "value")
+        values.put(key, "again")
+    assert [key for key in range(100) if values.get(key)] == list(range(100 - kept, 100))

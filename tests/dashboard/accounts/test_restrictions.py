@@ -13,7 +13,7 @@ from scheduler import services
 from scheduler.models import Case, Cluster, Job, Node
 from scheduler.models.mirror import Mirror
 from scheduler.services import import_jobs
-from scheduler.services.restrictions import get_visible_clusters, get_visible_jobs, restrict_cluster
+from scheduler.services.restrictions import get_visible_clusters, get_visible_jobs, may_view_cluster, restrict_cluster
 from scheduler.services.roles import create_roles
 from tests.dashboard.import_page import a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.roles import ApiClient, create_user, log_in
@@ -39,7 +39,9 @@ def prod(member):
 
 
 def list_visible(user):
-    return list(get_visible_clusters(user).values_list("name", flat=True))
+    names = list(get_visible_clusters(user).values_list("name", flat=True))
+    assert [cluster.name for cluster in Cluster.objects.all() if may_view_cluster(user, cluster.name)] == names
+    return names
 
 
 def create_branches(cluster):

@@ -13,6 +13,7 @@ from django.contrib.auth.models import User
 from django.db import OperationalError, connection
 from django.test import Client
 from django.test.utils import CaptureQueriesContext
+from uvicorn.protocols.utils import ClientDisconnected
 
 from config.asgi import application
 from dashboard.board import consumers, feed, poller
@@ -319,7 +320,30 @@ def test_the_queries_of_a_poll_do_not_grow_with_the_viewers(cluster):
             assert poller.read_status([*viewers, poller.Viewer(cluster.pk, "unknown", False)]).allowed == viewers
         return len(queries)
 
-    assert count_queries(range(1)) == count_queries(range(1, 9))
+    assert count_queries(range(2)) == count_queries(range(2, 10))
+
+
+async def test_news_checks_only_the_viewers_of_its_cluster(cluster, monkeypatch):
+    await sync_to_async(a_cluster)(name="other")
+    browser, other = socket(), socket("/ws/c/other/")
+    await opened(browser)
+    await opened(other)
+    polls, read_status = [], poller.read_status
+    monkeypatch.setattr(poller, "read_status", lambda viewers: polls.append(viewers) or read_status(viewers))
+    await step(cluster)
+    await say(cluster, {"type": "news", "seq": cluster.seq})
+    assert (await browser.hear())["seq"] == cluster.seq
+    assert [viewer.cluster_id for viewer in polls[0]] == [cluster.pk]
+    await browser.leave()
+    await other.leave()
+
+
+async def test_a_browser_that_leaves_during_an_update_is_no_error(caplog):
+    async def send_turns(_):
+        raise ClientDisconnected
+
+    await consumers.BoardConsumer()._run_task(send_turns, feed.Feed(0))
+    assert not caplog.records
 
 
 async def test_idle_sockets_share_one_poll(cluster, monkeypatch):

@@ -39,6 +39,26 @@ async def test_nothing_more_is_sent_before_the_last_frame_is_acknowledged():
     assert feed.take_news() == (1, 2)
 
 
+async def test_a_rest_holds_back_events_but_not_a_pause():
+    feed = Feed(0)
+    feed.rest(60)
+    feed.news(1)
+    waiting = asyncio.create_task(feed.turn())
+    await asyncio.sleep(0.02)
+    assert not waiting.done()
+    feed.news(1)
+    await asyncio.wait_for(waiting, 1)
+    assert feed.take_news() == (0, 1)
+
+
+async def test_events_are_sent_when_the_rest_is_over():
+    feed = Feed(0)
+    feed.rest(0.01)
+    feed.news(1)
+    await asyncio.wait_for(feed.turn(), 5)
+    assert feed.take_news() == (0, 1)
+
+
 async def test_a_browser_that_never_acknowledges_is_let_go(monkeypatch):
     monkeypatch.setattr(module, "ACK_DEADLINE", 0.01)
     feed = Feed(0)

@@ -179,14 +179,14 @@ def test_failure_after_the_cluster_is_there_does_not_deny_it(browser, monkeypatc
 def test_who_sees_that_it_is_done_sees_the_whole_report(browser, monkeypatch):
     """The page looks once, and then no more."""
     job, _ = post(browser, file=a_file(), name="there")
-    original = store.identity_of
+    original = store.get_identity
 
     def look(cluster_id):
         seen.append(browser.get(f"/import/{job.pk}/").content.decode())
         return original(cluster_id)
 
     seen = []
-    monkeypatch.setattr(store, "identity_of", look)
+    monkeypatch.setattr(store, "get_identity", look)
     job_run(job.pk)
     assert "imported: 1 object" in seen[0]
 

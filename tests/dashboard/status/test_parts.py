@@ -1,0 +1,127 @@
+"""The answers that come with the status line, and what a Step costs in all."""
+
+import json
+import re
+
+import pytest
+
+from dashboard.board.poller import Viewer, read_status
+from dashboard.board.presenters.delta import encode_update
+from scheduler import services, store
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.services import forecasts, notifications
+from scheduler.services.restrictions import restrict_cluster
+from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, build_deployment
+from tests.dashboard.roles import create_user, log_in
+from tests.scheduler.builders import a_cluster
+
+pytestmark = pytest.mark.django_db
+FORECAST = [f"edits/forecast/{name}.json" for name in ("picture", "rows", "lanes")]
+
+
+@pytest.fixture
+def cluster():
+    return a_cluster(4, 0, 0, name="lab")
+
+
+@pytest.fixture
+def ann(cluster):
+    user = create_user("ann", "operator", "class")
+    restrict_cluster("lab", ["class"])
+    return user
+
+
+def deploy(user, cluster, name="web", replicas=3, clock="paused"):
+    KubeClient(user, cluster, clock).create(DEPLOYMENTS, build_deployment(name, replicas))
+    cluster.refresh_from_db()
+    return cluster.seq
+
+
+def list_addresses(seq):
+    return ["edits/?next=/c/lab/", "run.json?", *(f"{path}?at={seq}" for path in ("edit-picture.json", *FORECAST))]
+
+
+def load_status(client, addresses, path="status/"):
+    line, _, script = client.get(f"/c/lab/{path}", {"with": addresses}).text.partition('<script id="status-parts"')
+    return line, json.loads(script.partition(">")[2].removesuffix("</script>") or "{}")
+
+
+def list_paths(parts):
+    return [address.partition("?")[0] for address in parts]
+
+
+def hide_token(text):
+    return re.sub(r'value="\w{64}"', "", text)
+
+
+@pytest.mark.parametrize("role", ["operator", "viewer"])
+def test_each_part_is_what_its_own_address_answers(ann, cluster, role):
+    client, seq = log_in(create_user("bob", role, "class")), deploy(ann, cluster)
+    line, parts = load_status(client, list_addresses(seq))
+    assert "data-new-forecast" in line
+    assert "data-awaits-forecast" not in line
+    assert list_paths(parts) == ["edits/", "run.json", *FORECAST]
+    assert Edit.objects.filter(forecast__isnull=False).exists() == (role == "operator")
+    for address, body in parts.items():
+        assert hide_token(body) == hide_token(client.get(f"/c/lab/{address}").text), address
+    line, parts = load_status(client, list_addresses(services.take_step(cluster.pk)))
+    assert list_paths(parts) == ["edits/", "run.json", "edit-picture.json"]
+    for address, body in parts.items():
+        assert hide_token(body) == hide_token(client.get(f"/c/lab/{address}").text), address
+
+
+def test_a_long_forecast_is_awaited_and_then_brings_its_parts(ann, cluster, monkeypatch):
+    monkeypatch.setattr("dashboard.edits.forecast_progress._MAX_SHORT_STEPS", 2)
+    client, addresses = log_in(ann), list_addresses(deploy(ann, cluster))
+    line, parts = load_status(client, addresses)
+    assert "data-awaits-forecast" in line
+    assert list_paths(parts) == ["edits/", "run.json", "edit-picture.json"]
+    assert list_paths(load_status(client, addresses, "status/wait/")[1]) == ["edits/", "run.json", *FORECAST]
+    forecasts._pairs.clear()
+    assert list_paths(load_status(client, addresses)[1]) == ["edits/", "run.json", "edit-picture.json"]
+
+
+def test_a_status_without_parts_simulates_nothing(ann, cluster):
+    deploy(ann, cluster)
+    line, parts = load_status(log_in(ann), [])
+    assert ("data-awaits-forecast" in line, parts) == (True, {})
+
+
+def test_an_address_without_an_answer_is_left_out(ann, cluster):
+    deploy(ann, cluster)
+    addresses = ["run.json?at=999", "../other/edits/", "state.json", "", f"{FORECAST[0]}?at=1", "edits/?next=</script>"]
+    line, parts = load_status(log_in(ann), addresses)
+    assert 'id="status"' in line
+    assert list(parts) == addresses[-1:]
+
+
+def test_a_live_write_is_announced_only_once_its_run_has_started(ann, cluster, monkeypatch):
+    states = []
+    monkeypatch.setattr(notifications, "send", lambda *_: states.append(Cluster.objects.get().wanted))
+    monkeypatch.setattr("scheduler.services.commit.find_pending_write", lambda: None)  # as outside a test
+    monkeypatch.setattr("scheduler.execution.alive", lambda _: True)
+    deploy(ann, cluster, clock="live")
+    assert states == ["running", "running"]
+
+
+def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_queries):
+    """They are those of the command, of the websocket and of the board's one request."""
+    client = log_in(ann)
+    viewer = Viewer(cluster.pk, client.session.session_key, False)
+    for number in range(4):
+        seq = deploy(ann, cluster, f"web-{number}", 1)
+
+    def step_from(before):
+        seq = client.post("/c/lab/commands/", {"command": "next"}, content_type="application/json").json()["seq"]
+        assert read_status([viewer]).allowed == {viewer}
+        with store.keep_summaries():
+            encode_update(cluster.pk, before, seq)
+        assert len(load_status(client, list_addresses(seq))[1]) == 3
+        return seq
+
+    seq = step_from(seq)
+    for _ in range(6):
+        with django_assert_max_num_queries(80):
+            seq = step_from(seq)
+    assert cluster.events.filter(kind="CycleFinished").exists()
