@@ -19,6 +19,7 @@ from scheduler.runner import lease
 from scheduler.runner.run import LONGEST_SLEEP_SECONDS, Run
 from scheduler.services import Busy, run_pause, write_failures
 from scheduler.services.notifications import publish
+from scheduler.store import keep_summaries
 
 log = logging.getLogger(__name__)
 DATABASE_PAUSE_SECONDS = 1.0
@@ -102,6 +103,7 @@ class Runner:
                 run_pause(cluster_id, write_failures.STOP_REASON)
             lease.release(cluster_id, self.holder)
 
+    @keep_summaries()
     def _advance(self, run: Run) -> None:
         try:
             should_continue = run.keep_lease() and run.advance()

@@ -29,7 +29,7 @@ def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> in
         return stepped.committed.last_seq
 
     def decide(state: Simulation) -> Sequence[Event]:
-        stored_seq = min(state.seq, store.identity_of(cluster_id)[1])  # during a run, the clock has just advanced
+        stored_seq = store.clip_seq(cluster_id, state.seq)  # during a run, the clock has just advanced
         return wait_for_change(state, recall_failures(cluster_id, stored_seq), partial(load_snapshot_facts, cluster_id))
 
     committed = write(cluster_id, decide, actor, is_step=True)

@@ -69,6 +69,11 @@ def get_identity(cluster_id: int) -> Identity:
     return _build_identity(get_summary(cluster_id))
 
 
+def clip_seq(cluster_id: int, seq: int) -> int:
+    """Return `seq`, or the latest event if the log does not reach it yet."""
+    return min(seq, get_summary(cluster_id, seq).head)
+
+
 def is_mirror(cluster_id: int) -> bool:
     return get_summary(cluster_id).is_mirror
 

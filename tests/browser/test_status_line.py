@@ -1,5 +1,7 @@
 """The status line in a browser: its height, its disclosure, a long sentence, a refusal, and Step in the admin."""
 
+from urllib.parse import urlsplit
+
 from playwright.sync_api import expect
 
 from scheduler import services
@@ -10,6 +12,8 @@ from tests.browser.test_admin_looks import WCAG
 from tests.scheduler.builders import a_cluster, a_pod
 
 LONG_NAME = "a-pod-whose-name-is-far-too-long-for-one-line-" * 4 + "end"
+# On a slow machine, the panels would stop waiting for the status line.
+BE_PATIENT = "() => { const wait = setTimeout; window.setTimeout = (act, ms) => wait(act, ms === 800 ? 60000 : ms); }"
 IS_UNCOVERED = """(element) => {
   const { x, y, width, height } = element.getBoundingClientRect();
   return [x + 1, x + width - 1].every((left) => element.contains(document.elementFromPoint(left, y + height / 2)));
@@ -51,6 +55,20 @@ def test_a_long_sentence_and_a_refusal_leave_the_marker_in_sight(visit, writer, 
     expect(page.locator(".edit-chip .marker")).to_have_text("Fails")
     for name in ("Step", "Run"):
         expect(page.locator(".topbar").get_by_role("button", name=name, exact=True)).to_be_disabled()
+
+
+def test_a_small_board_needs_one_request_for_an_edit_with_its_forecast(visit, writer):
+    cluster = elsewhere(a_cluster, 2, 0, 0, "test")
+    page, paths = visit().log_in().open("/c/test/"), []
+    expect(page.locator("run-lanes")).to_have_attribute("aria-busy", "false")
+    page.wait_for_load_state("networkidle")
+    page.evaluate(BE_PATIENT)
+    page.on("request", lambda request: paths.append(urlsplit(request.url).path))
+    elsewhere(services.object_create, cluster.pk, a_pod("late"))
+    expect(page.locator("#status-sentence")).to_contain_text("default/late would go to node-")
+    expect(page.locator("#edit-menu .edit-outcome")).to_contain_text("default/late would go to node-")
+    expect(page.locator("node-rows")).to_contain_text("Forecast")
+    assert [path for path in paths if path.startswith("/c/") and "run.json" not in path] == ["/c/test/status/"]
 
 
 def test_the_admin_steps_and_runs_without_being_left(visit, writer, runner):

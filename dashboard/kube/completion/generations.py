@@ -81,7 +81,8 @@ def _load_histories(kind: str, keys: list[str], moment: Moment) -> defaultdict[s
     histories = defaultdict[str, _History](_History)
     if moment.is_mirror:  # its API server has counted the generations
         return histories
-    identity, latest_seq = store.identity_of(moment.cluster_id)
+    identity = store.get_identity(moment.cluster_id)
+    stored_seq = store.clip_seq(moment.cluster_id, moment.seq)  # a writer's moment may not be stored yet
     for key in keys:
         if (known := _long_histories.get((identity, key))) and _is_same_run(known, moment):
             histories[key] = _extend_history(kind, key, known, moment)
@@ -91,8 +92,7 @@ def _load_histories(kind: str, keys: list[str], moment: Moment) -> defaultdict[s
             _record_events(kind, histories, moment.log.filter(object_key__in=changed))
     for key, history in histories.items():
         if history.length >= _LONG_HISTORY:
-            reached_seq = max(history.seq, min(moment.seq, latest_seq))  # a writer's moment may not be stored yet
-            _long_histories.put((identity, key), replace(history, seq=reached_seq))
+            _long_histories.put((identity, key), replace(history, seq=max(history.seq, stored_seq)))
     if kind != "Pod" and (unchanged_keys := [key for key in keys if key not in histories]):
         histories.update(_load_last_reconciles(unchanged_keys, moment))
     return histories
