@@ -49,5 +49,5 @@ def answer_parts(request: HttpRequest, cluster: Cluster, line: StatusLine, bar: 
 def _call_view(view: _View, request: HttpRequest, cluster: Cluster, query: str) -> str:
     """The copy shares the request's user, cluster and edits."""
     part_request = copy(request)
-    part_request.GET = QueryDict(query)  # type: ignore[assignment]
+    part_request.GET = QueryDict(query)
     return cast(HttpResponse, view(part_request, cluster=cluster.name)).text

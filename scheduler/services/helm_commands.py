@@ -12,18 +12,18 @@ from scheduler.engine.events import Event, ObjectDeleted
 from scheduler.engine.objects.base import Manifest
 from scheduler.models.edit import Edit
 
-SESSION_PREFIX = "helm:"  # kubectl's sessions have no colon
+_SESSION_PREFIX = "helm:"  # kubectl's sessions have no colon
 _RECORD_TYPE = "helm.sh/release.v1"
 _RECORD_KEY = re.compile(r"Secret/([^/]+)/sh\.helm\.release\.v1\.(.+)\.v([0-9]+)")
 _OUTCOMES = ("deployed", "failed", "uninstalled")
 
 
 def name_open_session(actor: str) -> str:
-    return f"{SESSION_PREFIX}open:{sha256(actor.encode()).hexdigest()[:16]}"
+    return f"{_SESSION_PREFIX}open:{sha256(actor.encode()).hexdigest()[:16]}"
 
 
 def is_helm_session(session: str) -> bool:
-    return session.startswith(SESSION_PREFIX)
+    return session.startswith(_SESSION_PREFIX)
 
 
 def ends_command(manifest: Manifest, events: Sequence[Event]) -> bool:
@@ -36,7 +36,7 @@ def ends_command(manifest: Manifest, events: Sequence[Event]) -> bool:
 
 
 def close_session(cluster_id: int, session: str, seq: int) -> None:
-    Edit.objects.filter(cluster_id=cluster_id, session=session).update(session=f"{SESSION_PREFIX}{seq}")
+    Edit.objects.filter(cluster_id=cluster_id, session=session).update(session=f"{_SESSION_PREFIX}{seq}")
 
 
 def name_command(changes: Iterable[tuple[str, str]]) -> tuple[str, str] | None:
