@@ -5,7 +5,7 @@ import { isSaved } from './address.js';
 import { setAnswers } from './source.js';
 import { isStreaming } from './swap.js';
 
-const [MAX_NODES, MAX_PODS] = [24, 500];
+const [MAX_NODES, MAX_PODS] = [24, 200];
 const PATIENCE_MS = 800;
 
 /** @type {(() => string[])[]} */
