@@ -1,7 +1,7 @@
 """Counts the steps of a forecast for its bar, and ends it once its edit is no longer the last."""
 
 from datetime import datetime
-from time import monotonic
+from time import monotonic, thread_time
 
 from dashboard.load import GivingWay
 from scheduler import store
@@ -13,7 +13,7 @@ from scheduler.services.history import is_in_lineage
 from scheduler.store.cache import LRUCache
 
 _CHECK_SECONDS = 0.25
-_MAX_SHORT_STEPS = 200
+_SHORT_SECONDS = 0.2  # of CPU
 _steps: LRUCache[tuple[int, datetime, int], int] = LRUCache(16)
 
 
@@ -26,15 +26,14 @@ class TooLongError(Exception):
     """The forecast takes too long to keep the status line waiting."""
 
 
-class StepLimit:
-    """A progress callback that raises `TooLongError`."""
+class ShortLimit:
+    """A progress callback that raises `TooLongError` once this thread has used the time of a short forecast."""
 
     def __init__(self) -> None:
-        self._played = 0
+        self._end = thread_time() + _SHORT_SECONDS
 
     def __call__(self, stage: str, done: int, total: int) -> None:
-        self._played += 1
-        if self._played > _MAX_SHORT_STEPS:
+        if thread_time() > self._end:
             raise TooLongError
 
 

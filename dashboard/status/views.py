@@ -7,7 +7,7 @@ from django.http import Http404, HttpRequest, HttpResponse
 from dashboard.board.steps import read_phase
 from dashboard.common.forecasts import ForecastBar, build_forecast_bar
 from dashboard.common.views import cluster_view, get_edit_log, read_at_seq, read_number, show
-from dashboard.edits.forecast_progress import ForecastProgress, StepLimit, TooLongError, get_played_steps
+from dashboard.edits.forecast_progress import ForecastProgress, ShortLimit, TooLongError, get_played_steps
 from dashboard.edits.views import get_next_url
 from dashboard.status.parts import answer_parts
 from dashboard.status.presenters import needs_steps, present_forecast, present_status
@@ -76,7 +76,7 @@ def _complete_forecast(request: HttpRequest, cluster: Cluster, bar: ForecastBar,
         bar.played_steps = get_played_steps(cluster, bar.edits[-1])
         if "with" not in request.GET or bar.played_steps or not _is_forecast_needed(bar):
             return
-    progress = ForecastProgress(cluster, bar.edits[-1]) if waits else StepLimit()
+    progress = ForecastProgress(cluster, bar.edits[-1]) if waits else ShortLimit()
     try:
         bar.forecast, bar.is_new = forecasts.get_forecast(cluster, bar.edits, progress), True
     except TooLongError:

@@ -57,7 +57,8 @@ def test_a_long_sentence_and_a_refusal_leave_the_marker_in_sight(visit, writer, 
         expect(page.locator(".topbar").get_by_role("button", name=name, exact=True)).to_be_disabled()
 
 
-def test_a_small_board_needs_one_request_for_an_edit_with_its_forecast(visit, writer):
+def test_a_small_board_needs_one_request_for_an_edit_with_its_forecast(visit, writer, monkeypatch):
+    monkeypatch.setattr("dashboard.edits.forecast_progress._SHORT_SECONDS", 60)
     cluster = elsewhere(a_cluster, 2, 0, 0, "test")
     page, paths = visit().log_in().open("/c/test/"), []
     expect(page.locator("run-lanes")).to_have_attribute("aria-busy", "false")

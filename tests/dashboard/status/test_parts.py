@@ -7,6 +7,7 @@ import pytest
 
 from dashboard.board.poller import Viewer, read_status
 from dashboard.board.presenters.delta import encode_update
+from dashboard.edits import forecast_progress
 from scheduler import services, store
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
@@ -18,6 +19,11 @@ from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db
 FORECAST = [f"edits/forecast/{name}.json" for name in ("picture", "rows", "lanes")]
+
+
+@pytest.fixture(autouse=True)
+def short_on_any_machine(monkeypatch):
+    monkeypatch.setattr(forecast_progress, "_SHORT_SECONDS", 60)
 
 
 @pytest.fixture
@@ -72,7 +78,7 @@ def test_each_part_is_what_its_own_address_answers(ann, cluster, role):
 
 
 def test_a_long_forecast_is_awaited_and_then_brings_its_parts(ann, cluster, monkeypatch):
-    monkeypatch.setattr("dashboard.edits.forecast_progress._MAX_SHORT_STEPS", 2)
+    monkeypatch.setattr(forecast_progress, "_SHORT_SECONDS", 0)
     client, addresses = log_in(ann), list_addresses(deploy(ann, cluster))
     line, parts = load_status(client, addresses)
     assert "data-awaits-forecast" in line
