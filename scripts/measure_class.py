@@ -93,7 +93,7 @@ class _Student:
         self._request("GET", "")
         cookie = {"Cookie": f"sessionid={self.http.cookies['sessionid']}"}
         tls = ssl.create_default_context(cafile=self._team.certificate)
-        address = f"wss{self._team.url.removeprefix('https')}/ws/c/{self.cluster}/"
+        address = f"wss{self._team.url.removeprefix('https')}/ws/c/{self.cluster}/?marks=0"
         options: dict[str, Any] = {"origin": self._team.origin, "additional_headers": cookie, "proxy": None}
         with connect(address, ssl=tls, open_timeout=60, **options) as socket:
             watch = self._start_kubectl("get pods -w")

@@ -32,6 +32,7 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     """WebSocket consumer that sends a board `hello`, `news` (state changes) and `progress` messages.
 
     The browser replies with `{"type": "ack"}`, adding `seq` after it has fetched the state over HTTP.
+    `?marks=0` leaves out the timeline's marks, which no page draws.
     """
 
     feed: Feed | None = None
@@ -157,7 +158,8 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         if span := feed.take_news():
             self._introduced, self.seen = 0, status.heads[self.cluster_id]
             feed.rest(_LIVE_REST_SECONDS if self.cluster_id in status.live else 0)
-            await self.send(await status.build_news(self.cluster_id, *span))
+            with_marks = self.scope.get("query_string") != b"marks=0"
+            await self.send(await status.build_news(self.cluster_id, *span, with_marks))
         elif progress := feed.take_progress():
             if progress["cycle"] != self._introduced:
                 self._introduced = progress["cycle"]

@@ -51,10 +51,10 @@ class Status:
     allowed: set[Viewer]
     live: set[int] = field(default_factory=set)
     read_at: float = float("-inf")  # when the poll began, by `monotonic()`
-    _news: dict[tuple[int, int, int], "asyncio.Task[str]"] = field(default_factory=dict)
+    _news: dict[tuple[int, int, int, bool], "asyncio.Task[str]"] = field(default_factory=dict)
 
-    async def build_news(self, cluster_id: int, from_seq: int, seq: int) -> str:
-        key = (cluster_id, from_seq, seq)
+    async def build_news(self, cluster_id: int, from_seq: int, seq: int, with_marks: bool = True) -> str:
+        key = (cluster_id, from_seq, seq, with_marks)
         if key not in self._news:
             self._news[key] = asyncio.create_task(read_on_thread(encode_update, *key))
         return await asyncio.shield(self._news[key])

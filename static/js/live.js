@@ -21,7 +21,7 @@ export class Live {
     clearTimeout(this.timer);
     if (isSaved || (this.socket && this.socket.readyState <= WebSocket.OPEN)) return;
     const scheme = location.protocol === 'https:' ? 'wss' : 'ws';
-    const socket = new WebSocket(`${scheme}://${location.host}${ROOT}ws/${this.base.slice(ROOT.length)}`);
+    const socket = new WebSocket(`${scheme}://${location.host}${ROOT}ws/${this.base.slice(ROOT.length)}?marks=0`);
     this.socket = socket;
     socket.addEventListener('message', (event) => socket === this.socket && this.hear(JSON.parse(event.data)));
     socket.addEventListener('close', () => {

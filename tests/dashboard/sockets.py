@@ -25,8 +25,8 @@ class Socket(ApplicationCommunicator):
             application,
             {
                 "type": "websocket",
-                "path": path,
-                "query_string": b"",
+                "path": path.partition("?")[0],
+                "query_string": path.partition("?")[2].encode(),
                 "headers": [(key.encode(), value.encode()) for key, value in headers.items() if value],
                 "subprotocols": [],
                 "client": (client, self._peer.getsockname()[1]),

@@ -24,7 +24,7 @@ _building: dict[int, Lock] = {}
 _mutex = Lock()
 
 
-def encode_update(cluster_id: int, from_seq: int, seq: int) -> str:
+def encode_update(cluster_id: int, from_seq: int, seq: int, with_marks: bool = True) -> str:
     """Return the JSON of the WebSocket update from event `from_seq` to `seq`. May raise `Cluster.DoesNotExist`."""
     cluster = correct_run_state(Cluster.objects.get(pk=cluster_id))
     key = (
@@ -32,6 +32,7 @@ def encode_update(cluster_id: int, from_seq: int, seq: int) -> str:
         cluster.created,
         from_seq,
         seq,
+        with_marks,
         cluster.wanted,
         cluster.wanted_reason,
         cluster.speed,
@@ -41,7 +42,8 @@ def encode_update(cluster_id: int, from_seq: int, seq: int) -> str:
     )
     with _get_lock(cluster_id):  # sockets that need the same update wait for the first to build it
         if key not in _sent:
-            news = {"type": "news", "from_seq": from_seq, "seq": seq, "state": diff_state(cluster, from_seq, seq)}
+            state = diff_state(cluster, from_seq, seq, with_marks)
+            news = {"type": "news", "from_seq": from_seq, "seq": seq, "state": state}
             _sent[key] = msgspec.json.encode(news).decode()
             while len(_sent) > CACHE_SIZE:
                 _sent.popitem(last=False)
@@ -57,13 +59,13 @@ def load_unscored_view(cluster_id: int, number: int) -> CycleView | None:
     return load_cycle_view(cluster, replace(record, phase="PreScore")).view
 
 
-def diff_state(cluster: Cluster, from_seq: int, seq: int) -> StateUpdate:
+def diff_state(cluster: Cluster, from_seq: int, seq: int, with_marks: bool = True) -> StateUpdate:
     """Return the parts of the board that changed between two events, or all parts if the old state is not cached."""
     old, new = get_cached_snapshot(cluster, from_seq), build_snapshot(cluster, seq)
     news: StateUpdate = {"cluster": cluster_state(cluster, new)}
     if from_seq == seq:
         return news
-    if fresh := list_marks(cluster.pk, seq, after=from_seq):
+    if with_marks and (fresh := list_marks(cluster.pk, seq, after=from_seq)):
         news["marks"] = fresh
     if changed := [lane for lane in new.lanes if old is None or lane not in old.lanes]:
         news["lanes"] = changed

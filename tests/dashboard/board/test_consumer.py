@@ -338,6 +338,19 @@ async def test_news_checks_only_the_viewers_of_its_cluster(cluster, monkeypatch)
     await other.leave()
 
 
+async def test_only_a_socket_that_says_so_gets_no_marks(cluster):
+    browsers = [socket(), socket("/ws/c/demo/?marks=0")]
+    for browser in browsers:
+        await opened(browser)
+    await step(cluster)
+    await say(cluster, {"type": "news", "seq": cluster.seq})
+    whole, short = [(await browser.hear())["state"] for browser in browsers]
+    assert whole.pop("marks")
+    assert whole.keys() == short.keys()
+    for browser in browsers:
+        await browser.leave()
+
+
 async def test_a_browser_that_leaves_during_an_update_is_no_error(caplog):
     async def send_turns(_):
         raise ClientDisconnected

@@ -122,12 +122,12 @@ def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_q
         seq = client.post("/c/lab/commands/", {"command": "next"}, content_type="application/json").json()["seq"]
         assert read_status([viewer]).allowed == {viewer}
         with store.keep_summaries():
-            encode_update(cluster.pk, before, seq)
+            encode_update(cluster.pk, before, seq, with_marks=False)
         assert len(load_status(client, list_addresses(seq))[1]) == 3
         return seq
 
     seq = step_from(seq)
     for _ in range(6):
-        with django_assert_max_num_queries(80):
+        with django_assert_max_num_queries(75):
             seq = step_from(seq)
     assert cluster.events.filter(kind="CycleFinished").exists()
