@@ -97,8 +97,6 @@ def list_lacking(evidence: Evidence, state: Simulation) -> list[str]:
         lacking.append("usage metrics")
     if omitted := sum(notice.is_omission for notice in coverage.notices):
         lacking.append(f"what {count(omitted, 'warning')} about the input names")
-    return list(
-        dict.fromkeys(
-            [*lacking, *([] if state.configuration else ["the scheduler's configuration (defaults assumed)"])]
-        )
-    )
+    if not state.configuration and not coverage.has_unused_configuration:
+        lacking.append("the scheduler's configuration (defaults assumed)")
+    return list(dict.fromkeys(lacking))

@@ -167,6 +167,10 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     def is_redacted(self) -> bool:
         return any(notice.code == REDACTED_CODE for notice in self.notices)
 
+    @property
+    def has_unused_configuration(self) -> bool:
+        return any(notice.code == _UNUSED_CONFIGURATION for notice in self.notices)
+
     def find_profile_error(self, scheduler_name: str) -> str:
         """Return the error of the input's scheduler configuration that has this profile, or ""."""
         unused = (notice for notice in self.notices if notice.code == _UNUSED_CONFIGURATION)

@@ -117,6 +117,7 @@ def test_fewer_replicas_are_offered_only_if_no_other_node_is_meant_for_them(caps
 
 def test_an_invalid_configuration_in_a_config_map_is_the_cause(capsys):
     text = run(capsys, "diagnose", "-f", REPORTS / "invalid-config-unknown.yaml", "--add-nodes", 3).out
+    assert "defaults assumed" not in text
     assert re.search("scheduler spreader cannot start.*\n.*args.defaultingType", text)
 
 
