@@ -147,10 +147,11 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             status = await self._read_status(max(self.joined_at, monotonic() - POLL_SECONDS / 2))
             if feed.progress:  # notifications arrive, and news of the step's Pop would discard these scores
                 continue
-            if status.read_at <= self.changed_at:  # a notification has brought a later one
+            if status.read_at <= self.changed_at:  # the last update has read a later one
                 continue
             seen = status.heads[self.cluster_id]
             if self.seen[0] > feed.newest or seen[1:] != self.seen[1:]:
+                self.changed_at = monotonic()
                 feed.news(seen[0])
             self.seen = seen
 

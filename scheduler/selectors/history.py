@@ -17,7 +17,6 @@ from scheduler.services.starts import find_start_seq
 from scheduler.store.log import find_run_end
 
 _FIRST_WINDOW = 64  # events
-_USUAL_STEP = 16  # most steps have fewer events
 
 
 class Position(NamedTuple):
@@ -102,7 +101,7 @@ class History:
         """Return the position that Back goes to and the step from there, with its events up to here, or None."""
         if self.here.seq <= self.start.seq:
             return None
-        window = _USUAL_STEP
+        window = _FIRST_WINDOW
         while True:
             after = self._find_boundary(self.here.seq - window)
             previous = self.start if after == self.start.seq else None

@@ -1,6 +1,5 @@
 """Changes to the board between two events, computed once and shared by all WebSockets of the process."""
 
-from collections import OrderedDict
 from dataclasses import replace
 from threading import Lock
 from typing import Any
@@ -16,10 +15,11 @@ from dashboard.nodes.schemas import ClusterView, Tile
 from scheduler.models import Cluster
 from scheduler.selectors.cycles import cycle_record
 from scheduler.services.write_failures import correct_run_state
+from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 16
 
-_sent: OrderedDict[tuple[Any, ...], str] = OrderedDict()
+_sent: LRUCache[tuple[Any, ...], str] = LRUCache(CACHE_SIZE)
 _building: dict[int, Lock] = {}
 _mutex = Lock()
 
@@ -40,14 +40,13 @@ def encode_update(cluster_id: int, from_seq: int, seq: int, with_marks: bool = T
         cluster.is_live,
         cluster.until,
     )
+
+    def encode() -> str:
+        state = diff_state(cluster, from_seq, seq, with_marks)
+        return msgspec.json.encode({"type": "news", "from_seq": from_seq, "seq": seq, "state": state}).decode()
+
     with _get_lock(cluster_id):  # sockets that need the same update wait for the first to build it
-        if key not in _sent:
-            state = diff_state(cluster, from_seq, seq, with_marks)
-            news = {"type": "news", "from_seq": from_seq, "seq": seq, "state": state}
-            _sent[key] = msgspec.json.encode(news).decode()
-            while len(_sent) > CACHE_SIZE:
-                _sent.popitem(last=False)
-        return _sent[key]
+        return _sent.get_or_create(key, encode)
 
 
 def load_unscored_view(cluster_id: int, number: int) -> CycleView | None:

@@ -323,6 +323,18 @@ def test_the_queries_of_a_poll_do_not_grow_with_the_viewers(cluster):
     assert count_queries(range(2)) == count_queries(range(2, 10))
 
 
+async def test_each_unannounced_change_of_the_run_state_is_sent_once(cluster, monkeypatch):
+    monkeypatch.setattr(consumers, "POLL_SECONDS", 0.02)
+    browser = socket()
+    await opened(browser)
+    for speed in (2, 3):
+        await sync_to_async(services.run_speed)(cluster.pk, speed)
+        assert (await browser.hear())["state"]["cluster"]["speed"] == speed
+        await browser.say('{"type": "ack"}')
+    assert await browser.receive_nothing(0.3)
+    await browser.leave()
+
+
 async def test_news_checks_only_the_viewers_of_its_cluster(cluster, monkeypatch):
     await sync_to_async(a_cluster)(name="other")
     browser, other = socket(), socket("/ws/c/other/")
