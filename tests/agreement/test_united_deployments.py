@@ -76,6 +76,7 @@ READ_NO_WORKLOAD = {
     "token",
     "kubeconfig",
     "restrict",
+    "hand-out",
 }
 SCALE = {
     "action": "patch",

@@ -189,7 +189,7 @@ def share_repeated_work(monkeypatch):
         return
     permissions = remember_results(ModelBackend.get_all_permissions, lambda _, user, obj=None: (user.pk, obj))
     monkeypatch.setattr(ModelBackend, "get_all_permissions", permissions)
-    names = remember_results(restrictions._list_restricted_names, lambda user: user and user.pk)
+    names = remember_results(restrictions._list_restricted_names, lambda user, *only: (user and user.pk, only))
     monkeypatch.setattr(restrictions, "_list_restricted_names", names)
 
     def identify_error(request, *contents, **more):
