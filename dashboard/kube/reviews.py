@@ -9,10 +9,10 @@ from dashboard.kube.discovery import REVIEWS
 from dashboard.kube.errors import refuse_invalid
 from dashboard.kube.resources import list_resources
 from dashboard.kube.selection import dig
+from scheduler import store
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.manifests.admit import InvalidObject
-from scheduler.models.mirror import Mirror
 
 _READS = ("get", "list", "watch")
 _STANDS_FOR = {("pods", "eviction"): "delete", ("pods", "binding"): "update", ("bindings", ""): "update"}
@@ -52,7 +52,7 @@ def _may_act(call: Call, asked: Manifest) -> bool:
     verb, group, plural, part = (dig(asked, name, "") for name in ("verb", "group", "resource", "subresource"))
     if verb in _READS or (verb == "create" and plural in _REVIEW_PLURALS):
         return True
-    if Mirror.objects.filter(pk=call.cluster_id).exists() or (verb, plural) == ("create", "customresourcedefinitions"):
+    if store.is_mirror(call.cluster_id) or (verb, plural) == ("create", "customresourcedefinitions"):
         return False
     if verb == "create" and (plural, part) in _STANDS_FOR:
         return is_allowed(call.user, _STANDS_FOR[plural, part], "Pod")

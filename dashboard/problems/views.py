@@ -22,7 +22,6 @@ from scheduler.models import Cluster
 from scheduler.reports.diagnosis_text import ProblemReport
 from scheduler.reports.node_map import arrange_maps
 from scheduler.reports.problems import list_counters
-from scheduler.selectors.edits import load_edits
 from scheduler.selectors.past import as_of
 from scheduler.selectors.problems import get_audit, get_audit_with_warnings, get_remedies
 from scheduler.services.coverage import load_input_notices
@@ -44,7 +43,6 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     if audit.problem_count != 1:  # the map tells problems apart
         with store.reading(cluster.pk, cluster.seq) as simulation:
             node_map = arrange_maps(mark_findings(simulation, audit.findings))[0]
-    log = load_edits(cluster.pk, cluster.seq)
     text, counter = request.GET.get("q", "").strip().lower(), request.GET.get("show", "")
     page = paginate_rows(request, [pair for pair in enumerate(audit.findings, 1) if _matches(pair[1], text, counter)])
     return show(
@@ -53,7 +51,6 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         "problems",
         cluster,
         audit=audit,
-        edit_log=log,
         warned=audit.edit_warnings,
         counters=list_counters(audit),
         map=node_map,

@@ -21,7 +21,6 @@ from scheduler.engine.formatting import capitalize
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.moves import BOUND, GONE
 from scheduler.models import Cluster
-from scheduler.models.mirror import Mirror
 from scheduler.selectors.moves import (
     QUEUE_LABELS,
     SOURCES,
@@ -82,7 +81,7 @@ def diagram_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 
 
 def build_queues(simulation: Simulation, cluster: Cluster, after: int = 0) -> dict[str, Any]:
-    is_mirror = Mirror.objects.filter(pk=cluster.pk).exists()
+    is_mirror = store.is_mirror(cluster.pk)
     return {
         "diagram": load_diagram(simulation, cluster.pk, after, is_mirror=is_mirror),
         "flow": build_flow(simulation),

@@ -7,7 +7,6 @@ from django.db.models import QuerySet, Value
 
 from scheduler import store
 from scheduler.models import Cluster, Event, KubeObject, Node, Pod, UnitedDeployment
-from scheduler.models.mirror import Mirror
 
 TABLES = (KubeObject, Node, UnitedDeployment, Pod)
 """The models to export, ordered so that the objects that pods refer to come before the pods."""
@@ -29,7 +28,7 @@ def cluster_objects(cluster: Cluster) -> Iterator[dict[str, Any]]:
 def _find_additions(cluster_id: int) -> dict[str, int]:
     """Return the event that added each object, by key, or nothing for a mirror: its log is long and has no undo."""
     added: dict[str, int] = {}
-    if Mirror.objects.filter(pk=cluster_id).exists():
+    if store.is_mirror(cluster_id):
         return added
     events = Event.objects.filter(cluster_id=cluster_id, kind="ObjectAdded").order_by("seq")
     for after, last in store.lineage(cluster_id, store.identity_of(cluster_id)[1]):

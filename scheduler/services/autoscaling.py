@@ -5,6 +5,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler import store
 from scheduler.engine.autoscalers.karpenter.instance_types import get_supplied_catalog
 from scheduler.engine.commands import DeleteObject
 from scheduler.engine.events import Event, ProfileChanged
@@ -19,7 +20,6 @@ from scheduler.engine.simulation.autoscaler_inputs import (
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.instance_types.catalog import build_catalog
 from scheduler.manifests.instance_types.files import TypeFiles
-from scheduler.models.mirror import Mirror
 from scheduler.services.commit import Committed, write
 
 
@@ -54,4 +54,4 @@ def change_autoscaling(
             state.emit(ProfileChanged(state.configuration, msgspec.to_builtins(settings)))
         return [*state.take_emitted(), *(event for command in commands for event in state.handle(command))]
 
-    return write(cluster_id, decide, actor, by_run=Mirror.objects.filter(pk=cluster_id).exists())
+    return write(cluster_id, decide, actor, by_run=store.is_mirror(cluster_id))

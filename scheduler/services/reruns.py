@@ -18,7 +18,7 @@ from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
 from scheduler.services.clusters import cluster_reset
 from scheduler.services.commit import Committed, check_writable, write
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_marks import load_snapshot_seq
 from scheduler.services.edit_wording import KEEP_SETTINGS, describe_carried_edit, describe_change
 from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
@@ -113,7 +113,7 @@ def find_edit_start(cluster_id: int, seq: int, head: int) -> tuple[int, list[sto
     if not 0 < seq <= head:
         raise Refused(f"Event {seq} not found: the latest event is {head}.")
     seq = _list_ranges(cluster_id, seq)[-1].last
-    if seq < (snapshot := get_snapshot_seq(Cluster.objects.get(pk=cluster_id))):
+    if seq < (snapshot := load_snapshot_seq(cluster_id)):
         raise Refused(f"Event {seq} precedes the snapshot. Edits start at event {snapshot}.")
     run = _list_ranges(cluster_id, find_run_end(cluster_id, seq, head))  # it may have been undone or replaced
     seq = _finish_command(cluster_id, seq, next(last for _, last in run if seq <= last))

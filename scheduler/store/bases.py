@@ -13,7 +13,7 @@ from scheduler.store.pool import Identity
 _GAPS = (32, 256, 2_048)  # events between a new base and the state asked for, as Back asks for earlier ones next
 _MIN_BASES = 3
 _MAX_BASES = 24  # of one cluster
-_EMPTY_WEIGHT = 250  # a state without objects takes about as much memory as so many
+_EMPTY_WEIGHT = 250  # added to each base, which bounds the number of small ones
 _OBJECTS_PER_INDEX = 16  # a copy shares the objects, and its indexes take about a sixteenth of their memory
 _OBJECTS_PER_EVENT = 4  # decoded in the time that one event takes to replay
 

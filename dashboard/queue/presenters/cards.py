@@ -9,6 +9,7 @@ from typing import NamedTuple, cast
 from dashboard.common.colours import get_owner_key, get_sibling_key
 from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.schemas import Card, Lane, LaneName, QueuedWorkload
+from scheduler import store
 from scheduler.engine.events import Entry
 from scheduler.engine.explain.causes import describe_cause_for_plugin, format_cause, is_implicit_retry
 from scheduler.engine.explain.pending.text import sort_rejections
@@ -20,7 +21,6 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us, get_leftover_flush_us
 from scheduler.engine.state.termination import list_awaited_pods
-from scheduler.models.mirror import Mirror
 from scheduler.reports.short_names import shorten_names
 from scheduler.selectors.cycle_numbers import count_in_run
 from scheduler.selectors.rejections import Rejection, decide_rejections, get_last_rejections, get_latest_events
@@ -146,7 +146,7 @@ def _add_rejection_details(made: list[Lane], cluster_id: int, simulation: Simula
         refused[key]["plugins"] = found.sort_plugins(refused[key]["plugins"])
         if pod and (words := found.summarize(pod)):
             refused[key]["reason"] = words
-    is_mirror = not simulation.start_us and Mirror.objects.filter(pk=cluster_id).exists()
+    is_mirror = not simulation.start_us and store.is_mirror(cluster_id)
     if is_mirror:  # the real scheduler's timers cannot be seen
         for card in cards:
             card.pop("flush_us", None)

@@ -10,7 +10,7 @@ from dashboard.common.findings import present_findings
 from dashboard.common.links import NO_NAMESPACE, get_object_url
 from dashboard.common.manifests import load_yaml
 from dashboard.common.tries import may_try
-from dashboard.common.views import PageNotFound, describe_last_seen, past_view, show
+from dashboard.common.views import PageNotFound, describe_last_seen, get_edit_log, past_view, show
 from dashboard.workloads.presenters import page, survival
 from dashboard.workloads.presenters.placement import map_placement, present_fixes
 from dashboard.workloads.presenters.replicas import build_marked_bar
@@ -30,7 +30,7 @@ from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import is_ready
 from scheduler.models import Cluster
 from scheduler.selectors.edit_warnings import load_workload_warnings
-from scheduler.selectors.edits import list_simulated_pods, load_edits
+from scheduler.selectors.edits import list_simulated_pods
 from scheduler.selectors.evictions import preview_evictions
 from scheduler.selectors.inventory import get_workloads
 from scheduler.selectors.past import is_past
@@ -63,7 +63,7 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
     if (owner != key or kind == "UnitedDeployment") and (address := get_object_url(cluster, owner)):
         return redirect(address)
     workload, audit = get_workload(cluster, key), get_quick_audit(cluster)
-    log = load_edits(cluster.pk, cluster.seq)
+    log = get_edit_log(request, cluster, cluster.seq)
     simulated = list_simulated_pods(cluster, log, workload.pods)
     outcome = log.outcome if log.outcome and log.outcome.workload == key else None
     with store.reading(cluster.pk, cluster.seq) as simulation:
@@ -86,7 +86,6 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         workload=workload,
         kind=api_kind(kind),
         here=request.path,
-        edit_log=log,
         outcome=outcome,
         warned=[] if outcome else load_workload_warnings(cluster, log, key),
         heading=outcome.heading if outcome else page.write_heading(workload, findings),
