@@ -20,42 +20,15 @@ collect_ignore = ["cluster"]  # collected only when named, as `make test-cluster
 DATABASE_FIXTURES = {"db", "transactional_db", "django_db_reset_sequences", "live_server"}
 
 WITHOUT_DATABASE = ("tests/engine/", "tests/analysis/", "tests/fixes/", "tests/what_if/")  # as in the Makefile
-ABOVE_THE_STORE = (
-    "tests/dashboard/",
-    "tests/agreement/",
-    "tests/reports/",
-    "tests/manifests/test_import_command.py",
-    "tests/manifests/test_resume.py",
-    "tests/scheduler/mirror/test_recording.py",
-    "tests/scheduler/test_admin",
-    "tests/scheduler/test_both_stateful_sets.py",
-    "tests/scheduler/test_clean_output.py",
-    "tests/scheduler/test_controllers_tables.py",
-    "tests/scheduler/test_grace_periods.py",
-    "tests/scheduler/test_harmless_edits.py",
-    "tests/scheduler/test_lives.py",
-    "tests/scheduler/test_rerun_properties.py",
-    "tests/scheduler/test_run_until.py",
-    "tests/scheduler/test_steps.py",
-    "tests/scheduler/test_time_commands.py",
-    "tests/scheduler/test_what_if_command.py",
-)
-DATABASE_SPECIFIC = (  # locks, threads, sizes and SQL that differ between the databases
-    "tests/dashboard/imports/test_import_jobs.py",
-    "tests/dashboard/imports/test_import_uploads.py",
-    "tests/dashboard/imports/test_imports.py",
-    "tests/dashboard/accounts/test_login_limit.py",
-    "tests/dashboard/board/test_consumer.py",
-    "tests/dashboard/mirror/test_history_size.py::test_the_oldest_history",
-    "tests/dashboard/test_deployment.py",
-    "tests/dashboard/test_past_edits.py::test_a_step",
-    "tests/dashboard/what_if/test_what_if_jobs.py",
-)
 
 
 def needs_database(item) -> bool:
     names = set(getattr(item, "fixturenames", ()))
     return bool(names & DATABASE_FIXTURES) or item.get_closest_marker("django_db") is not None
+
+
+def _suits_either_database(item) -> bool:
+    return bool(item.get_closest_marker("above_the_store")) and not item.get_closest_marker("database_specific")
 
 
 def _mark_slow_cases(items):
@@ -77,11 +50,7 @@ def pytest_collection_modifyitems(items):
             raise pytest.UsageError(f"{item.nodeid} needs a database, but the run on PostgreSQL skips its folder.")
         if needs_database(item) and not item.get_closest_marker("sqlite_only"):
             item.add_marker(pytest.mark.database)
-            if (
-                not IS_FULL
-                and item.nodeid.startswith(ABOVE_THE_STORE)
-                and not item.nodeid.startswith(DATABASE_SPECIFIC)
-            ):
+            if not IS_FULL and _suits_either_database(item):
                 item.add_marker(pytest.mark.either_database)
     items.sort(key=lambda item: item.get_closest_marker("browser") is not None)
 

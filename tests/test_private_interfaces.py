@@ -1,9 +1,9 @@
 """The private parts of libraries that Podium uses. Raise a library's bound only if these tests pass with it.
 
-tests/scheduler/test_transport.py covers Celery's Django fixup, and Kombu's envelope and QoS.
-tests/scheduler/test_write_failures.py covers the wrappers around Django's commits and cursors.
-tests/scheduler/test_model_writes.py and test_rollbacks.py cover Django's list of commit hooks.
-tests/dashboard/test_past_edits.py covers the admin's `_changeform_view`.
+tests/scheduler/execution/test_transport.py covers Celery's Django fixup, and Kombu's envelope and QoS.
+tests/scheduler/services/test_write_failures.py covers the wrappers around Django's commits and cursors.
+tests/scheduler/services/test_model_writes.py and tests/scheduler/store/test_rollbacks.py cover Django's commit hooks.
+tests/dashboard/edits/test_past_edits.py covers the admin's `_changeform_view`.
 """
 
 import argparse

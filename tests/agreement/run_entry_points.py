@@ -24,7 +24,7 @@ from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
 from tests.scheduler.commands import written
-from tests.scheduler.running import turns
+from tests.scheduler.runner.running import turns
 from tests.what_if.asking import ask_command, read
 
 _numbers = count()

@@ -15,7 +15,7 @@ from scheduler.what_if.releases.merge import LAST_APPLIED
 from tests.agreement.what_if_entry_points import ask_everywhere
 from tests.dashboard.roles import ApiClient
 from tests.sampling import sample_cases
-from tests.scheduler.admin_page import errors, save
+from tests.scheduler.admin.admin_page import errors, save
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.builders import a_claim, a_storage_class
 from tests.what_if.manifests import deployment, node, pod_spec, workload

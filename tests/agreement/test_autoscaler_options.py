@@ -17,7 +17,7 @@ from scheduler.services.import_jobs import job_run
 from scheduler.services.mirrors import create_mirror
 from scheduler.what_if.question import Question
 from tests.autoscaler_inputs import a_machine, a_pool, a_status, encode, zone_nodes
-from tests.dashboard.import_page import home, sent  # noqa: F401
+from tests.dashboard.imports.import_page import home, sent  # noqa: F401
 from tests.dashboard.roles import ApiClient, create_user
 from tests.manifests.api_server import api  # noqa: F401
 from tests.manifests.custom_kinds import serve

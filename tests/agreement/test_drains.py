@@ -12,7 +12,7 @@ from scheduler.models.mirror import Mirror
 from scheduler.selectors import evictions
 from scheduler.what_if import preview
 from tests.agreement.what_if_entry_points import ask_everywhere
-from tests.scheduler.admin_page import run_action
+from tests.scheduler.admin.admin_page import run_action
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.sqlite_only]

@@ -26,7 +26,7 @@ from tests.agreement.change_cases import build_autoscaler, build_object, build_w
 from tests.agreement.run_entry_points import set_readiness
 from tests.dashboard.edits.forecasting import check_forecast_counts, finish_run, forecast_last
 from tests.dashboard.edits.test_edits import import_objects
-from tests.scheduler.admin_page import run_action
+from tests.scheduler.admin.admin_page import run_action
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run
 from tests.what_if.asking import ask, ask_command, judged

@@ -22,7 +22,7 @@ from scheduler.services.import_jobs import job_run
 from scheduler.services.pods import pods_clone
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.autoscaler_inputs import ZONE, a_machine, a_type, encode, zone_nodes
-from tests.dashboard.import_page import home, sent  # noqa: F401
+from tests.dashboard.imports.import_page import home, sent  # noqa: F401
 from tests.dashboard.roles import ApiClient
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run

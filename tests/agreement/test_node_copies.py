@@ -10,7 +10,7 @@ from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.models import Node
 from scheduler.services.fixes import fix_branch
 from tests.agreement.what_if_entry_points import ask_everywhere
-from tests.scheduler.admin_page import run_action
+from tests.scheduler.admin.admin_page import run_action
 from tests.scheduler.commands import run
 from tests.what_if.asking import load
 from tests.what_if.manifests import HOSTNAME, apart, node, pod, volume_and_claim

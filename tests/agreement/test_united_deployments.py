@@ -26,7 +26,7 @@ from tests.manifests.api_server import api
 from tests.sampling import sample_cases
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run, written
-from tests.scheduler.test_controllers_tables import run as run_seconds
+from tests.scheduler.services.test_controllers_tables import run as run_seconds
 from tests.what_if.manifests import node
 
 __all__ = ["api"]

@@ -25,7 +25,7 @@ from scheduler.execution import alive
 from scheduler.management.commands.web import UVICORN
 from tests.browser.looks import keep
 from tests.browser.pages import PATIENCE_MS, SharedPage, create_page
-from tests.scheduler.running import Started
+from tests.scheduler.runner.running import Started
 from tests.services import redis_socket, redis_url, shared_worker, start_worker, wait_until, worker_and_url
 
 __all__ = ["redis_socket", "redis_url", "shared_worker", "start_worker", "worker_and_url"]

@@ -13,7 +13,7 @@ from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE
 from tests.browser.pages import press_and_wait
 from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.fake_cycle import HeldScoring
+from tests.scheduler.execution.fake_cycle import HeldScoring
 
 PAINTED = "[data-plot=rows] .heatmaplayer image"
 

@@ -14,7 +14,7 @@ from scheduler.services.roles import create_roles
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.pages import press_and_wait
-from tests.scheduler.admin_page import ZONE
+from tests.scheduler.admin.admin_page import ZONE
 from tests.scheduler.builders import a_cluster
 
 PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"

@@ -9,7 +9,7 @@ from scheduler.execution import alive
 from scheduler.management.bootstrap import create_demo
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.pages import choose_speed
-from tests.scheduler.running import Started
+from tests.scheduler.runner.running import Started
 from tests.services import wait_until
 
 WAITING = "ml/embed-catalog"  # selects the GPU pool, but does not tolerate its taint

@@ -16,7 +16,7 @@ from tests.browser.looks import settle, violations
 from tests.browser.pages import choose_speed, press_and_wait
 from tests.sampling import IS_FULL, sample_cases
 from tests.scheduler.builders import STEPPED_DEMOS, a_cluster
-from tests.scheduler.running import Started
+from tests.scheduler.runner.running import Started
 
 
 @pytest.fixture

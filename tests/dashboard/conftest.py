@@ -1,8 +1,12 @@
-"""Tests of the dashboard need no collected files and no broker."""
+"""Tests of the dashboard need no collected files and no broker, and one database is enough for most."""
 
 import pytest
 from channels.layers import channel_layers
 from django.test import Client
+
+
+def pytest_itemcollected(item):
+    item.add_marker("above_the_store")
 
 
 @pytest.fixture(autouse=True)

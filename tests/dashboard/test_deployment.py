@@ -21,6 +21,8 @@ from scheduler import services
 from tests.dashboard.sockets import Socket, open_loopback_connection
 from tests.scheduler.builders import a_cluster
 
+pytestmark = pytest.mark.database_specific
+
 ROOT = Path(__file__).parents[2]
 
 

@@ -26,7 +26,7 @@ from scheduler.store.visibility import limit_values
 from tests import sensitive, twins
 from tests.dashboard.accounts import test_routes as routes
 from tests.dashboard.roles import create_user
-from tests.scheduler.admin_page import edited, opened, page
+from tests.scheduler.admin.admin_page import edited, opened, page
 from tests.scheduler.builders import a_cluster
 from tests.twins import FIRST, PERMISSION, SECOND
 from tests.what_if.custom_resources import rollout, stored

@@ -26,7 +26,7 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.autoscaler_inputs import a_pool
-from tests.scheduler.admin_page import edited, errors, fields_of, opened, page, save
+from tests.scheduler.admin.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster
 from tests.sensitive import CANARY, build_objects, build_pod, build_secret
 

@@ -10,7 +10,7 @@ from django.core.management import CommandError, call_command
 
 from scheduler.models import Cluster, KubeObject, Node, Pod, QueueEntry
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 
 NODE = {
     "apiVersion": "v1",

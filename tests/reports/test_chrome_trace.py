@@ -13,7 +13,7 @@ from scheduler.reports.chrome_trace import write_chrome_trace
 from scheduler.reports.event_log import write_event_log
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.above_the_store]
 
 
 @pytest.fixture

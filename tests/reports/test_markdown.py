@@ -14,6 +14,8 @@ from scheduler.what_if.result import ObjectProblem, Result
 from tests.dashboard.roles import create_user, log_in
 from tests.what_if.manifests import node, pod
 
+pytestmark = pytest.mark.above_the_store
+
 LINKS = ["https://example.com/auto", "www.example.com", "me@example.com", "@octocat", "#123", "org/repo#1", "GH-1"]
 MIXED = ["`me@example.com", "a|https://example.com|b", "[a](https://example.com)", "<https://example.com>\\", "*@a*`"]
 

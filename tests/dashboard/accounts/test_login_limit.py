@@ -12,7 +12,7 @@ from django.utils import timezone
 from dashboard.accounts.throttling import ADDRESS_LIMIT_FACTOR, Attempt
 from scheduler.models.access import LoginCounter
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]
 RIGHT = "a-right-password"
 
 

@@ -13,7 +13,7 @@ from django.test import Client
 from joserfc.jwk import RSAKey
 
 from dashboard.accounts import oidc
-from tests.dashboard.oidc_provider import CLIENT_ID, SECRET, Provider
+from tests.dashboard.accounts.oidc_provider import CLIENT_ID, SECRET, Provider
 from tests.dashboard.roles import ApiClient, create_user, log_in
 
 pytestmark = pytest.mark.django_db

@@ -15,7 +15,7 @@ from scheduler.models.mirror import Mirror
 from scheduler.services import import_jobs
 from scheduler.services.restrictions import get_visible_clusters, get_visible_jobs, may_view_cluster, restrict_cluster
 from scheduler.services.roles import create_roles
-from tests.dashboard.import_page import a_file, home, sent  # noqa: F401 - fixtures
+from tests.dashboard.imports.import_page import a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster, a_pod

@@ -8,7 +8,7 @@ from hypothesis import HealthCheck, Phase, given, seed
 from hypothesis import settings as hypothesis_settings
 
 from scheduler import services, store
-from tests.dashboard.import_page import home, sent  # noqa: F401 - fixtures
+from tests.dashboard.imports.import_page import home, sent  # noqa: F401 - fixtures
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_pod
 

@@ -26,7 +26,7 @@ from tests.dashboard.shapes import faults
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster
 
-pytestmark = pytest.mark.django_db(transaction=True)
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.database_specific]
 HERE = "http://127.0.0.1:8000"
 
 

@@ -15,7 +15,7 @@ from scheduler.services.reruns import edit_at
 from scheduler.what_if.forecast.report import complete_result
 from tests.dashboard.edits.forecasting import finish_run, get_last_edit, import_production
 from tests.sampling import IS_FULL
-from tests.scheduler.test_rerun_properties import (
+from tests.scheduler.services.test_rerun_properties import (
     list_decisions,
     make_random_edit,
     patch,

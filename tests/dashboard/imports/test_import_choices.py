@@ -7,7 +7,7 @@ import pytest
 
 from scheduler.models import Event, Job, QueueEntry
 from scheduler.services.import_jobs import job_run
-from tests.dashboard.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
+from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.manifests.api_server import PODS, TOKEN, api
 from tests.manifests.test_describe import NODE, POD
 from tests.manifests.test_input_forms import as_zip

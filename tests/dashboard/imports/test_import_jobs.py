@@ -16,9 +16,9 @@ from scheduler.models import Cluster, Job, UploadChunk
 from scheduler.services import import_jobs, job_files, tasks, uploads
 from scheduler.services.import_jobs import TASK, job_run
 from scheduler.services.staging import Staging
-from tests.dashboard.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
+from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]
 
 __all__ = ["browser", "home", "sent", "user"]
 

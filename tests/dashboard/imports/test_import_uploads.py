@@ -12,6 +12,8 @@ from dashboard import uploads
 from dashboard.uploads import MIB, BoundedBodies
 from scheduler.services import write_failures
 
+pytestmark = pytest.mark.database_specific
+
 SESSION = (b"cookie", b"a=b; sessionid=abc")
 INVENTED = (b"cookie", b"sessionid=invented")
 

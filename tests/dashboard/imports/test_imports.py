@@ -13,11 +13,11 @@ from scheduler.manifests.kinds import KUBECTL
 from scheduler.models import Cluster, Job, Node, Pod
 from scheduler.services import import_jobs
 from scheduler.services.import_jobs import job_run
-from tests.dashboard.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
+from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.test_keyed_draws import is_keyed
+from tests.scheduler.services.test_keyed_draws import is_keyed
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]
 
 __all__ = ["browser", "home", "sent", "user"]
 

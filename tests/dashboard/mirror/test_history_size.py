@@ -42,6 +42,7 @@ def grow(feed, rounds):
 
 
 @pytest.mark.slow
+@pytest.mark.database_specific
 def test_the_oldest_history_goes_when_the_limit_is_passed(feed):
     assert (grow(feed, 3).total < LIMIT, store.pruned_seq(feed.pk)) == (True, 0)
     for _ in range(2):

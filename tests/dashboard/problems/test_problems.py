@@ -22,7 +22,7 @@ from tests.diagnosis.test_subsets import build_node, build_united
 from tests.fixes import fix_cases
 from tests.scheduler.builders import a_pod
 from tests.scheduler.commands import run
-from tests.scheduler.test_diagnose_command import NODE, PINNED, REAL, build_workload, edit, own, report
+from tests.scheduler.management.test_diagnose_command import NODE, PINNED, REAL, build_workload, edit, own, report
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

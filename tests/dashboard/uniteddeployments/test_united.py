@@ -18,7 +18,7 @@ from scheduler.models import Cluster, Event, UnitedDeployment
 from tests.engine.test_controllers_adopting import an_orphan
 from tests.engine.workload_world import a_united_deployment, a_workload
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.test_controllers_tables import run
+from tests.scheduler.services.test_controllers_tables import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
 ADDRESS = "/c/demo/uniteddeployments/default/ud/"

@@ -8,7 +8,7 @@ from dashboard.uniteddeployments.presenters.summary import Moment, describe_repl
 from scheduler import services
 from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
 from tests.scheduler.builders import a_node
-from tests.scheduler.test_controllers_tables import run
+from tests.scheduler.services.test_controllers_tables import run
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

@@ -10,7 +10,7 @@ from tests.dashboard.uniteddeployments.test_united import ADDRESS
 from tests.engine.builders import a_node
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.test_controllers_tables import run
+from tests.scheduler.services.test_controllers_tables import run
 
 pytestmark = pytest.mark.django_db(transaction=True)
 SECOND = 1_000_000

@@ -5,7 +5,7 @@ import pytest
 from scheduler.models import Pod
 from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
 from tests.engine.test_in_place import change_container
-from tests.scheduler.test_controllers_tables import run
+from tests.scheduler.services.test_controllers_tables import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
 

@@ -13,7 +13,7 @@ from scheduler.engine.controllers.united_deployments import existing_subsets
 from scheduler.engine.state.objects import owners_of
 from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
 from tests.engine.workload_world import a_united_deployment
-from tests.scheduler.test_controllers_tables import run
+from tests.scheduler.services.test_controllers_tables import run
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

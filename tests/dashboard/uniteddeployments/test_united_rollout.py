@@ -15,7 +15,7 @@ from tests.dashboard.uniteddeployments.test_united_history import told
 from tests.engine.test_controllers_united import in_zone
 from tests.engine.workload_world import a_united_deployment
 from tests.sampling import sample_cases
-from tests.scheduler.test_controllers_tables import run
+from tests.scheduler.services.test_controllers_tables import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
 

@@ -14,7 +14,7 @@ from scheduler.services.imports import cluster_import
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.what_if.question import Question
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.test_diagnose_command import REAL
+from tests.scheduler.management.test_diagnose_command import REAL
 from tests.what_if.manifests import ZONE, budget, deployment, running, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

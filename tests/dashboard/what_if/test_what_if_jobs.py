@@ -19,7 +19,7 @@ from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.what_if.custom_resources import CANARY, CNPG, resource, rollout, running_rollout
 from tests.what_if.manifests import ZONE, deployment, pod, running, zoned_nodes
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]
 DRAIN = {"kind": "drain", "nodes": ["a1"], "seeds": 1}
 EACH_ZONE = {"kind": "outage", "each": ZONE, "seeds": 1}
 

@@ -22,7 +22,7 @@ from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import NO_CPU, RESOURCES, Feed, bound, change_randomly, failing
 from tests.sensitive import CANARY, build_pod
 
-pytestmark = pytest.mark.django_db
+pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 
 
 @pytest.fixture
