@@ -5,6 +5,7 @@ from django.urls import include, path
 from dashboard.accounts import urls as accounts
 from dashboard.board import urls as board
 from dashboard.clusters import urls as clusters
+from dashboard.compat import urls as compat
 from dashboard.cycles import urls as cycles
 from dashboard.edits import urls as edits
 from dashboard.imports import urls as imports
@@ -29,6 +30,7 @@ from dashboard.workloads import urls as workloads
 cluster_patterns = [
     *board.cluster_patterns,
     *clusters.cluster_patterns,
+    *compat.cluster_patterns,
     *cycles.cluster_patterns,
     *edits.cluster_patterns,
     *kube.cluster_patterns,
@@ -52,6 +54,7 @@ urlpatterns = [
     path("c/<slug:cluster>/", include(cluster_patterns)),
     *accounts.urlpatterns,
     *clusters.urlpatterns,
+    *compat.urlpatterns,
     *imports.urlpatterns,
     *learn.urlpatterns,
     *metrics.urlpatterns,

@@ -12,6 +12,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 
+from scheduler.aliases import load_aliases
 from scripts.record_public_names import PACKAGES, ROOT, Function, describe_body
 
 _WORD = re.compile(r"\w+")
@@ -43,6 +44,8 @@ def _read_released_names(root: Path) -> defaultdict[str, set[str]]:
     for path in root.glob("tests/release/names-*.json.gz"):
         for module, names in json.loads(gzip.decompress(path.read_bytes())).items():
             released[module].update(names)
+    for old, new in load_aliases()["modules"].items():
+        released[new].update(released[old])
     return released
 
 

@@ -149,9 +149,9 @@ def fast_password_hashing():
 @pytest.fixture(scope="session", autouse=True)
 def patient_edits():
     """On a slow machine, an edit's run would move to its progress page."""
-    from dashboard.common import edits
+    from dashboard.compat import settling
 
-    edits.WAIT_SECONDS = 600
+    settling.WAIT_SECONDS = 600
 
 
 @pytest.fixture(scope="session", autouse=True)

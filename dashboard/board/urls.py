@@ -13,7 +13,6 @@ cluster_patterns = [
     path("step.json", steps.get_step, name="step"),
     path("position.json", steps.find_position, name="position"),
     path("changing.json", changing.get_changing_nodes, name="changing"),
-    path("marks.json", views.marks_json, name="marks"),
     path("lanes/<slug:lane>.json", views.lane_json, name="lane"),
     path("commands/", commands.commands, name="commands"),
     path("pods/<str:namespace>/<str:name>/answers.json", views.answers_json, name="pod-answers"),

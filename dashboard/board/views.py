@@ -8,7 +8,6 @@ from django.utils.http import quote_etag
 from dashboard.board.presenters.pod_fit import preview_pod_fit
 from dashboard.board.presenters.state import board_state
 from dashboard.board.steps import read_phase
-from dashboard.clusters.presenters.timeline import list_marks
 from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, show
 from dashboard.queue.presenters import cards as building
@@ -44,19 +43,6 @@ def state_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     response = json_response(board_state(cluster, at, can_write=writes, phase=read_phase(request)))
     response["ETag"] = etag
     return response
-
-
-@cluster_view
-def marks_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return the latest timeline marks as JSON, or the latest ones before the event `?before=`."""
-    last = min(cluster.seq, read_number(request, "before", cluster.seq + 1) - 1)
-    return json_response(
-        {
-            "marks": list_marks(cluster.pk, last),
-            "head_seq": cluster.seq,
-            "first_seq": store.find_creation_seq(cluster.pk),
-        }
-    )
 
 
 @cluster_view

@@ -10,8 +10,9 @@ from django.urls import reverse
 from django.utils.html import format_html
 from django.views.decorators.http import require_http_methods
 
-from dashboard.common.edits import asks_to_settle, render_undo_button, settle_and_redirect
+from dashboard.common.edits import render_undo_button
 from dashboard.common.views import PageNotFound, View, cluster_or_404, describe_last_seen
+from dashboard.compat.settling import asks_to_settle, settle_and_redirect
 from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster, Node

@@ -136,14 +136,6 @@ class Tie(TypedDict):
     overruled: NotRequired[str]  # the node that the draw gave, if a user chose another
 
 
-class OtherDraw(TypedDict):
-    """The result of the random tie-break with a different seed."""
-
-    seed: int
-    lot: int  # index into the full list of ties
-    node: str
-
-
 class PodiumPlace(TypedDict):
     place: int
     node: str

@@ -13,9 +13,6 @@ cluster_patterns = [
     path("cycles/<int:number>.csv", detail.cycle_csv, name="cycle-csv"),
     path("cycles/<int:number>/explain.json", detail.explain_json, name="explain"),
     path("cycles/<int:number>/nodes.json", detail.nodes_json, name="cycle-nodes"),
-    path("cycles/<int:number>/rows.json", detail.rows_json, name="cycle-rows"),
     path("cycles/<int:number>/scores.json", detail.scores_json, name="cycle-scores"),
-    path("cycles/<int:number>/map-reduce.json", detail.map_reduce_json, name="cycle-map-reduce"),
-    path("cycles/<int:number>/draws.json", detail.draws_json, name="cycle-draws"),
     path("cycles/<int:number>/topology.json", detail.topology_json, name="cycle-topology"),
 ]

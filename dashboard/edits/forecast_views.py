@@ -2,13 +2,11 @@
 
 from functools import partial
 
-from django.contrib import messages
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST
 
-from dashboard.board.commands import NO_RUNNER
 from dashboard.common.actions import apply_and_redirect, require_write_access
 from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.views import (
@@ -27,15 +25,14 @@ from dashboard.rows.edit_picture import present_forecast_picture
 from dashboard.rows.forecast import present_forecast_rows
 from dashboard.rows.views import read_row_query
 from dashboard.what_if.presenters import PAGE_ROWS, present_answer
-from scheduler import execution, store
-from scheduler.engine.errors import PodiumError, Refused
+from scheduler import store
+from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count, strip_markup
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services import forecasts
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.edit_wording import describe_edit
-from scheduler.services.runs import run_to_end
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.forecast.report import complete_result, list_effects
 
@@ -77,20 +74,6 @@ def _get_drawn_pair(request: HttpRequest, cluster: Cluster) -> tuple[Edit, RunPa
     if pair.undecided:
         raise Http404("No forecast: another scheduler decides where pods go.")
     return bar.edits[-1], pair
-
-
-@require_POST
-def start_run(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Run to the end at once, and open the board."""
-    require_write_access(request)
-    row = cluster_or_404(cluster)
-    try:
-        if execution.alive("runner") is False:
-            raise Refused(NO_RUNNER)
-        run_to_end(row.pk)
-    except Refused as error:
-        messages.error(request, str(error))
-    return redirect("board", row.name)
 
 
 @require_POST

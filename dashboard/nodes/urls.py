@@ -13,5 +13,4 @@ cluster_patterns = [
     path("nodes/<str:name>/drain/", drain.node_drain, name="node-drain"),
     path("nodes/<str:name>/delete/", drain.node_delete, name="node-delete"),
     path("nodes/<str:name>/clone/", edit.node_clone, name="node-clone"),
-    path("nodes/<str:name>/edit/", edit.node_edit, name="node-edit"),
 ]

@@ -9,5 +9,4 @@ cluster_patterns = [
     path("problems/count.json", views.count_problems, name="problem-count"),
     path("problems/report.html", views.download_report, name="problems-report"),
     path("problems/<slug:finding>/fix/", views.show_fix, name="problem-fix"),
-    path("problems/<slug:finding>/result/", views.show_result, name="problem-result"),
 ]

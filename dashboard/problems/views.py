@@ -1,31 +1,24 @@
-"""Problems by root cause: the page, each finding's simulated fixes and their results, and the report."""
+"""Problems by root cause: the page, each finding's simulated fixes, and the report."""
 
 from dataclasses import replace
 
-from django.contrib import messages
-from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
-from django.shortcuts import redirect, render
-from django.views.decorators.http import require_POST
+from django.shortcuts import render
 
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.findings import present_finding
-from dashboard.common.results import may_branch, simulate_branch
 from dashboard.common.tries import may_try
-from dashboard.common.views import cluster_or_404, json_response, paginate_rows, past_view, read_at_seq, show
+from dashboard.common.views import json_response, paginate_rows, past_view, show
 from scheduler import store
 from scheduler.diagnosis.findings import Extent, Finding
 from scheduler.diagnosis.problem_tiles import mark_findings
-from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
 from scheduler.reports.diagnosis_text import ProblemReport
 from scheduler.reports.node_map import arrange_maps
 from scheduler.reports.problems import list_counters
-from scheduler.selectors.past import as_of
 from scheduler.selectors.problems import get_audit, get_audit_with_warnings, get_remedies
 from scheduler.services.coverage import load_input_notices
-from scheduler.services.fixes import branch_with_remedy
 from scheduler.services.mirrors import get_context
 
 SIMULATED_IN_REPORT = 20
@@ -70,36 +63,17 @@ def _matches(finding: Finding, text: str, counter: str) -> bool:
     return any(text in "{} {}/{} {}".format(*symptom.subject, title).lower() for symptom in finding.symptoms)
 
 
-def _find_finding(cluster: Cluster, finding_id: str) -> Finding | None:
+def find_finding(cluster: Cluster, finding_id: str) -> Finding | None:
     return next((finding for finding in get_audit(cluster).findings if finding.id == finding_id), None)
 
 
 @past_view
 def show_fix(request: HttpRequest, cluster: Cluster, finding: str) -> HttpResponse:
     """Return a finding's fixes with their simulated results, as a fragment of a page."""
-    found = _find_finding(cluster, finding)
+    found = find_finding(cluster, finding)
     row = found and present_finding(found, get_context(cluster.pk), tried=get_remedies(cluster, found))
     context = {"row": row, "cluster": cluster, "may_try": may_try(request, cluster)}
     return render(request, "problems/fixes.html", context | {"fix_query": f"event={cluster.seq}&finding={finding}"})
-
-
-@require_POST
-def show_result(request: HttpRequest, cluster: str, finding: str) -> HttpResponseBase:
-    """Apply the posted `remedy` of a finding at event `?at=` to a branch, run it, and redirect to its result."""
-    if not may_branch(request):
-        raise PermissionDenied("You do not have permission to create branches.")
-    latest = cluster_or_404(cluster)
-    then = as_of(latest, read_at_seq(request, latest) or latest.seq)
-    found, asked = _find_finding(then, finding), request.POST.get("remedy")
-    remedies = get_remedies(then, found) if found else []
-    try:
-        if (remedy := next((fix for fix in remedies if fix.id == asked and fix.is_playable), None)) is None:
-            raise Refused("This fix no longer applies.")
-        branch = branch_with_remedy(then.pk, then.seq, remedy, request.user.get_username())
-        return redirect(simulate_branch(request, branch, remedy.workload))
-    except PodiumError as error:
-        messages.error(request, strip_markup(str(error)))
-        return redirect("problems", cluster)
 
 
 @past_view

@@ -8,7 +8,6 @@ cluster_patterns = [
     path("queue/", views.queue_page, name="queue"),
     path("queue/counts/", views.queue_counts, name="queue_counts"),
     path("queue/diagram.json", views.diagram_json, name="queue_diagram"),
-    path("flow.json", views.flow_json, name="flow"),
     path("moves/", views.move_page, name="moves"),
     path("moves.json", views.moves_json, name="moves-json"),
     path("moves.csv", views.move_table, name="moves-csv"),

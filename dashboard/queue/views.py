@@ -108,20 +108,6 @@ def _read_chart_view(request: HttpRequest) -> str:
     return asked if asked in VIEWS else "time"
 
 
-@cluster_view
-def flow_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return the queue diagram's counts, the queue settings and the next pod as JSON, as of event `?at=`."""
-    with store.reading(cluster.pk, read_at_seq(request, cluster)) as simulation:
-        return json_response(
-            {
-                "flow": build_flow(simulation),
-                "rules": build_rules(simulation),
-                "next": describe_next_pod(simulation),
-                "title": summarize_queue(simulation),
-            }
-        )
-
-
 def parse_move_filters(request: HttpRequest) -> MoveFilter:
     """Parse the queue move filters `pod`, `lane`, `from`, `to`, `event` and `plugin`.
     Raise `Http404` for unknown queues.

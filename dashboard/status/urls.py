@@ -7,6 +7,4 @@ from dashboard.status import views
 cluster_patterns = [
     path("status/", views.show_status, name="status"),
     path("status/wait/", views.show_status, {"waits": True}, name="status-wait"),
-    path("edits/forecast/", views.show_forecast, name="edit-forecast"),
-    path("edits/forecast/wait/", views.show_forecast, {"waits": True}, name="edit-forecast-wait"),
 ]

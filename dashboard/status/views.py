@@ -10,7 +10,7 @@ from dashboard.common.views import cluster_view, get_edit_log, read_at_seq, read
 from dashboard.edits.forecast_progress import ForecastProgress, ShortLimit, TooLongError, get_played_steps
 from dashboard.edits.views import get_next_url
 from dashboard.status.parts import answer_parts
-from dashboard.status.presenters import needs_steps, present_forecast, present_status
+from dashboard.status.presenters import needs_steps, present_status
 from dashboard.status.schemas import PageKind, StatusLine, StatusPage
 from scheduler.engine.errors import PodiumError
 from scheduler.models import Cluster
@@ -28,7 +28,7 @@ def show_status(request: HttpRequest, cluster: Cluster, waits: bool = False) -> 
 
     A page that asks for other parts `?with=` the line also gets a short forecast at once.
     """
-    page, at, log, bar = _load_line(request, cluster, waits)
+    page, at, log, bar = load_line(request, cluster, waits)
     past = Position(at, read_phase(request)) if at else None
     has_ended, steps = "ended" in request.GET, None
     if has_ended or needs_steps(cluster, page, log, bar, past):
@@ -39,19 +39,10 @@ def show_status(request: HttpRequest, cluster: Cluster, waits: bool = False) -> 
             with_progress=True,
         )
     line = present_status(cluster, page, log, bar, past, steps)
-    return _render_line(request, cluster, line, at, answer_parts(request, cluster, line, bar))
+    return render_line(request, cluster, line, at, answer_parts(request, cluster, line, bar))
 
 
-@cluster_view
-def show_forecast(request: HttpRequest, cluster: Cluster, waits: bool = False) -> HttpResponse:
-    """Render the latest edit's forecast, also after later steps. Only with `waits` is it computed."""
-    page, at, log, bar = _load_line(request, cluster, waits)
-    if bar is None:
-        return HttpResponse()
-    return _render_line(request, cluster, present_forecast(cluster, page, log, bar), at, {})
-
-
-def _load_line(
+def load_line(
     request: HttpRequest, cluster: Cluster, waits: bool
 ) -> tuple[StatusPage, int | None, EditLog, ForecastBar | None]:
     """Return the page that asks, the past event that it shows, and the edits and the forecast there."""
@@ -95,7 +86,7 @@ def _is_forecast_needed(bar: ForecastBar) -> bool:
     return bar.forecast is None and not is_in_menu
 
 
-def _render_line(
+def render_line(
     request: HttpRequest, cluster: Cluster, line: StatusLine, at: int | None, parts: dict[str, str]
 ) -> HttpResponse:
     return show(request, "status/_answer.html", "", cluster, line=line, at=at, parts=parts)

@@ -1,37 +1,29 @@
-"""Views that open a what-if analysis as a branch, compare two cluster states, and replay a branch."""
+"""Compares two cluster states."""
 
 from typing import Any
 from urllib.parse import urlencode
 
 import msgspec
-from django.contrib import messages
-from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
-from django.views.decorators.http import require_POST
 
 from dashboard.access import may_read_imported
-from dashboard.common import actions
-from dashboard.common.branches import announce_branch
-from dashboard.common.results import may_branch, redirect_to_replay, simulate_branch
-from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, read_number, show
+from dashboard.common.views import PageNotFound, cluster_view, read_number, show
 from dashboard.what_if import presenters
-from dashboard.what_if.views import get_job, read_seq
+from dashboard.what_if.views import read_seq
 from scheduler import store
 from scheduler.analysis.caveats import Level, list_texts
-from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.edit_warnings import list_edit_warnings
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
-from scheduler.services import what_if
 from scheduler.services.forecasts import is_forecastable, list_edits_since
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.settling import MAX_STEPS
-from scheduler.services.undo import undo_to
 from scheduler.services.withholding import screen_job
 from scheduler.what_if.comparison import awaits_controllers, compare_states, compare_with_settled
 from scheduler.what_if.edit_outcome import EditOutcome
@@ -40,58 +32,11 @@ from scheduler.what_if.result import VERDICTS, Result, list_caveats
 from scheduler.what_if.unchecked import judge_node_changes
 
 
-@require_POST
-def open_branch(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
-    """Create a branch with the job's change. With `play`, run it and show its result instead of its board."""
-    if not may_branch(request):
-        raise PermissionDenied("You do not have permission to create branches.")
-    job = get_job(request, cluster_or_404(cluster), number)
-    domain, plays = request.POST.get("domain", ""), "play" in request.POST
-    try:
-        branch = what_if.open_branch(job, domain, request.user.get_username(), named=plays)
-        address = simulate_branch(request, branch, job=job.pk, domain=domain) if plays else branch.get_absolute_url()
-    except PodiumError as error:
-        messages.error(request, str(error))
-        return redirect("what-if-job", cluster, number)
-    if not plays:
-        announce_branch(request, cluster, branch)
-    _warn_of_differences(request, job)
-    return redirect(address)
-
-
-@require_POST
-def replay_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
-    row = cluster_or_404(cluster)
-    job = get_job(request, row, number)
-    over_time = (job.result or {}).get("over_time")
-    profile = request.POST.get("profile", over_time["recommended"] or "current") if over_time else ""
-    identity = ("job", job.pk, profile) if profile else ("job", job.pk)
-
-    def create_branch() -> Cluster:
-        branch = what_if.open_branch(job, profile, actor=request.user.get_username(), named=True)
-        _warn_of_differences(request, job)
-        return branch
-
-    way_back = reverse("what-if-job", args=(cluster, number))
-    return redirect_to_replay(request, row, identity, create_branch, way_back)
-
-
-def _warn_of_differences(request: HttpRequest, job: WhatIfJob) -> None:
-    if what_if.has_dropped_values(job):
-        messages.warning(request, "The branch has placeholders instead of the release's sensitive values.")
-    if "over_time" in job.result:
-        messages.info(request, "The branch plays one run, without consolidation. Its ties may be broken differently.")
-    if job.result["depends_on_ties"]:
-        messages.warning(
-            request, "This verdict depends on ties. The branch plays the first seed, which may end differently."
-        )
-
-
 @cluster_view
 def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     """Compare `base` at `base_event` with this cluster at `event`. Redirects to the address that names both events.
 
-    `start` marks the result of a branch that was run from that event, for a `workload` or a `job` and its `domain`.
+    Released routes add `start`, for a branch that was run from that event, and a `workload` or a `job` and `domain`.
     With `origin`, `base_event` defaults to where this cluster began instead of to the latest. `origin=runs` prefers
     the comparison of the runs with and without the edits since then.
     """
@@ -196,18 +141,3 @@ def _load_state(cluster: Cluster, seq: int) -> Simulation:
         return store.state_at(cluster.pk, seq)
     except (LookupError, Refused) as error:
         raise PageNotFound(str(error)) from None
-
-
-@require_POST
-def replay(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    """Take a branch back to event `start`, where its change was made, unless it has changed since event `end`."""
-    actions.require_write_access(request)
-    row = cluster_or_404(cluster)
-    start, end = (read_seq(row, request.POST.get(name, "")) for name in ("start", "end"))
-    try:
-        if start < end:
-            undo_to(row.pk, start, request.user.get_username(), end)
-        messages.success(request, "The change is made, and nothing has been scheduled yet. Step or run to see it.")
-    except PodiumError as error:
-        messages.error(request, str(error))
-    return redirect("board", row.name)

@@ -1,4 +1,4 @@
-"""Views that try a fix, compare the cluster without and with it, or replay it in a branch.
+"""Views that try a fix, or compare the cluster without and with it.
 
 The query names the fix: `event`, and either `pod` and `fix`, or `remedy` with `finding` or `placement`.
 The last is a workload, as KIND/NAMESPACE/NAME.
@@ -12,7 +12,6 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from dashboard.common.links import NO_NAMESPACE
-from dashboard.common.results import redirect_to_replay
 from dashboard.common.tries import may_try, try_and_open_board
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, read_at_seq, show
 from dashboard.what_if import presenters
@@ -28,7 +27,6 @@ from scheduler.reports.what_if_page import FixRow
 from scheduler.selectors.past import as_of
 from scheduler.selectors.problems import get_audit, get_remedies
 from scheduler.services.fixes import (
-    branch_with_remedy,
     build_fix_change,
     find_placement_remedy,
     find_pod_remedy,
@@ -43,7 +41,7 @@ from scheduler.what_if.result import SuggestedFix
 def show_fix_result(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     seq, source = read_seq(cluster, request.GET.get("event", "")), _find_source(request, cluster)
     try:
-        remedy, *others = _find_remedies(request, cluster, seq)
+        remedy, *others = find_remedies(request, cluster, seq)
         result = simulate_remedy(cluster.pk, seq, remedy)
     except PodiumError as error:
         raise PageNotFound(str(error), source) from None
@@ -74,7 +72,7 @@ def try_fix(request: HttpRequest, cluster: str) -> HttpResponseBase:
 
     def build_change() -> TriedChange:
         try:
-            remedy = _find_remedies(request, row, seq)[0]
+            remedy = find_remedies(request, row, seq)[0]
         except Refused as error:
             raise Outdated(str(error)) from None
         findings = _list_findings(request, as_of(row, seq)) if "finding" in request.GET else []
@@ -82,18 +80,6 @@ def try_fix(request: HttpRequest, cluster: str) -> HttpResponseBase:
         return build_fix_change(row, seq, remedy, others)
 
     return try_and_open_board(request, row, build_change, source_url, source_url)
-
-
-@require_POST
-def replay_fix(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    row = cluster_or_404(cluster)
-    seq = read_seq(row, request.GET.get("event", ""))
-
-    def create_branch() -> Cluster:
-        return branch_with_remedy(row.pk, seq, _find_remedies(request, row, seq)[0], request.user.get_username())
-
-    identity = ("fix", str(seq), *(request.GET.get(name, "") for name in ("finding", "remedy", "pod", "fix")))
-    return redirect_to_replay(request, row, identity, create_branch, reverse("problems", args=(cluster,)))
 
 
 def _find_source(request: HttpRequest, cluster: Cluster) -> tuple[str, str]:
@@ -118,7 +104,7 @@ def _list_findings(request: HttpRequest, cluster: Cluster) -> list[Finding]:
     return [finding for finding in get_audit(cluster).findings if finding.id == request.GET.get("finding")]
 
 
-def _find_remedies(request: HttpRequest, cluster: Cluster, seq: int) -> list[Remedy]:
+def find_remedies(request: HttpRequest, cluster: Cluster, seq: int) -> list[Remedy]:
     """Return the fix that the query names, then its finding's other fixes that have a result. Raises Refused."""
     if seq < store.pruned_seq(cluster.pk):
         raise Refused(f"This fix is older than the history that `{cluster.name}` keeps.")

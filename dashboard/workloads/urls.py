@@ -8,8 +8,6 @@ _WORKLOAD = "workloads/<str:kind>/<str:namespace>/<str:name>/"
 
 cluster_patterns = [
     path("workloads/", listing.list_workloads, name="workloads"),
-    path("workloads/controllers/", listing.enable_controllers, name="enable-controllers"),
-    path("workloads/new/", edit.add_deployment, name="workload-add"),
     path(_WORKLOAD, detail.show_workload, name="workload"),
     path(f"{_WORKLOAD}eviction/", detail.show_eviction, name="workload-eviction"),
     path(f"{_WORKLOAD}placement/", detail.show_placement, name="workload-placement"),

@@ -16,7 +16,7 @@ from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.admit import Admission
 from scheduler.models import Cluster
-from scheduler.services.edit_runs import load_unsimulated
+from scheduler.services.forecasts import load_unsimulated
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.steps import load_snapshot_facts
 from scheduler.services.withholding import WITHHELD_OUTCOME, outcome_reads_values

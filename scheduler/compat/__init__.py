@@ -1,1 +1,1 @@
-"""Adapters for the Python interfaces of earlier releases. Only `scheduler/aliases.toml` refers to them."""
+"""Code that only the Python names and routes of earlier releases need."""

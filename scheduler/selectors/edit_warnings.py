@@ -14,8 +14,8 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits, select_warned
-from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.edit_wording import describe_edit
+from scheduler.services.forecasts import load_unsimulated
 from scheduler.services.history import is_in_lineage
 from scheduler.services.withholding import screen_outcome
 from scheduler.store.cache import LRUCache

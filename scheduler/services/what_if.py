@@ -1,4 +1,4 @@
-"""Validates what-if questions, manages the background jobs that answer them, and opens their results as branches.
+"""Validates what-if questions, and manages the background jobs that answer them.
 
 A job only reads its cluster, so it also works on a mirror. `what_if_tasks` runs the tasks.
 """
@@ -15,7 +15,6 @@ from django.db.models import QuerySet
 from msgspec.structs import replace
 
 from scheduler import store
-from scheduler.analysis.caveats import format_title
 from scheduler.engine.config.presets import PRESET_NAMES, get_preset
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count, join_words
@@ -25,7 +24,7 @@ from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, read_digests
 from scheduler.engine.objects.karpenter import CatalogSpec
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, fill_placeholders, mask_placeholders
-from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
+from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.configuration import remove_extender_credentials
 from scheduler.manifests.configuration_reader import read_configuration_text
@@ -42,13 +41,11 @@ from scheduler.models import Cluster
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState
 from scheduler.services import what_if_tasks
 from scheduler.services.access import may_view_sensitive
-from scheduler.services.branch import BranchEdit, cluster_branch
 from scheduler.services.coverage import list_unlogged_omissions
 from scheduler.services.what_if_storage import UNREAD_TYPES
 from scheduler.services.withholding import WITHHELD, may_view_inputs
 from scheduler.store.visibility import limit_values, reveal_values
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.branch import start_branch
 from scheduler.what_if.option import Names
 from scheduler.what_if.question import (
     MAX_PROFILES,
@@ -389,34 +386,15 @@ def _mask_question(question: dict[str, Any]) -> dict[str, Any]:
     return mask_values(question)
 
 
-def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: bool = False) -> Cluster:
-    """Create a paused branch of the cluster with the job's what-if change applied and no pod scheduled yet.
-
-    `target` selects one of the analyzed failure domains or profiles. With `named`, the branch is named after the
-    question. Raises Refused.
-    """
-    question, steps = _read_case(job, target)
-    if not steps and job.verdict == "unknown":
-        raise Refused("This analysis made no change that a branch could repeat.")
-    _check_placeholders(job, steps)
-    question, steps = _unmask_case(job, question, steps)
-    title = f"{job.title} ({target})" if target else job.title
-    inputs, change = question.autoscaler_inputs, f"{question.kind} {target}" if named else ""
-    edit = BranchEdit(
-        lambda state: start_branch(state, steps, "what-if", inputs, question.scenario), title, f"What-if: {title}"[:120]
-    )
-    return cluster_branch(job.cluster_id, job.seq, actor=actor, change=change, edit=edit)
-
-
 def load_case(job: WhatIfJob, target: str = "") -> tuple[Question, list[Step]]:
     """Return the question, and the steps of the run that its result shows or `target` names. Raises Refused.
 
     They have the real values even if the job was masked, so they must not be shown.
     """
-    return _unmask_case(job, *_read_case(job, target))
+    return unmask_case(job, *read_case(job, target))
 
 
-def _read_case(job: WhatIfJob, target: str) -> tuple[Question, list[Step]]:
+def read_case(job: WhatIfJob, target: str) -> tuple[Question, list[Step]]:
     if job.is_withheld:
         raise Refused(WITHHELD)
     tasks = job.tasks.filter(target=[target], seed=0) if target else job.tasks.filter(is_main=True)
@@ -426,7 +404,7 @@ def _read_case(job: WhatIfJob, target: str) -> tuple[Question, list[Step]]:
     return msgspec.convert(job.question, Question), msgspec.convert(task.steps, list[Step])
 
 
-def _unmask_case(job: WhatIfJob, question: Question, steps: list[Step]) -> tuple[Question, list[Step]]:
+def unmask_case(job: WhatIfJob, question: Question, steps: list[Step]) -> tuple[Question, list[Step]]:
     if not job.is_masked:
         return question, steps
     scenario = question.scenario and _unmask_scenario(job, question, question.scenario)
@@ -460,28 +438,3 @@ def _unmask_scenario(job: WhatIfJob, question: Question, scenario: Scenario) -> 
     for index, update in zip(updates, _unmask_steps(job, question, list(updates.values())), strict=True):
         steps[index] = replace(steps[index], manifest=update.body)
     return replace(scenario, steps=steps)
-
-
-def _check_placeholders(job: WhatIfJob, steps: list[Step]) -> None:
-    """Raise Refused if the steps update an object with masked values while its stored version has sensitive values too.
-
-    The masks come from a masked download, or from a job that dropped its values. Whether the two were equal decides
-    whether pods are replaced, and is not known. A mirror stores no such values, but its branches can.
-    """
-    keys = [step.key for step in steps if step.action == "update" and MASK.encode() in msgspec.json.encode(step.body)]
-    if not keys:
-        return
-    with store.reading(job.cluster_id, job.seq) as state:
-        for key in keys:
-            stored = state.get_manifest(key) if state.cluster.get(*key) else {}
-            has_values, has_masks = has_sensitive_values(stored), MASK.encode() in msgspec.json.encode(stored)
-            if has_values and not (has_masks or job.drops_values):
-                raise Refused(
-                    f"The release would replace values of {format_title(key)} with {MASK}. "
-                    "Give the real values, or edit it in a branch."
-                )
-            if job.drops_values and (has_values or has_masks):
-                raise Refused(
-                    f"When this analysis ended, it dropped the sensitive values of {format_title(key)}, so a branch "
-                    "could play out differently. Create a branch and apply the release to it instead."
-                )

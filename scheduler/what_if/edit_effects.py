@@ -1,5 +1,7 @@
 """Says whether an edit that is meant as a fix has helped, in the words of `try_changes`."""
 
+from typing import Protocol
+
 from scheduler.analysis.caveats import format_title
 from scheduler.analysis.health import Health
 from scheduler.analysis.workload_changes import WorkloadChange
@@ -8,8 +10,6 @@ from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.what_if.assessment import describe_shortfall, list_all_workloads
 from scheduler.what_if.edit_assessment import EditAssessment
-from scheduler.what_if.edits import EditRun
-from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.result import FAILING, Result, WorkloadResult, merge_by_owner
 
 _HARMS, _GAINS, _CUTS = ("worse", "unknown", "not fixed"), ("better", "fixed"), ("scaled down", "removed")
@@ -17,7 +17,11 @@ _EFFECTS = (*_HARMS, *_GAINS, *_CUTS, "created", "changed", "still short", "not 
 _MAX_EXPLAINED = 3
 
 
-def weigh_edit(run: RunPair | EditRun, result: Result) -> tuple[str, list[tuple[str, WorkloadResult]], str]:
+class _AssessedRun(Protocol):
+    assessment: EditAssessment
+
+
+def weigh_edit(run: _AssessedRun, result: Result) -> tuple[str, list[tuple[str, WorkloadResult]], str]:
     """Return the verdict, each affected or short workload after its effect, and those whose fix cannot be tested."""
     assessment = run.assessment
     rows, namespaces = list_all_workloads(assessment.baseline, result.workloads), {key[1] for key in assessment.edited}

@@ -9,6 +9,8 @@ from unittest.mock import patch
 
 from scheduler import services, store
 from scheduler.analysis.expansion import list_unapplied
+from scheduler.compat.settled_edits import settle_edit
+from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.commands import InitializeObjects
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.kinds import identify_manifest
@@ -17,11 +19,9 @@ from scheduler.engine.state.disruption import is_ready
 from scheduler.management import simulating
 from scheduler.runner import Runner
 from scheduler.services.branch import BranchEdit
-from scheduler.services.edit_runs import settle_edit
 from scheduler.services.projection import differences
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
-from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
 from tests.scheduler.commands import written
 from tests.scheduler.runner.running import turns

@@ -8,13 +8,13 @@ from scheduler import services, store
 from scheduler.analysis.health import Health
 from scheduler.analysis.rollout import get_pod_subsets, simulate_rollout
 from scheduler.analysis.workloads import count_all_replicas, summarize_workload
+from scheduler.compat import settled_edits
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.fixes.change import Patch, Put
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.fixes.trial import simulate_fix
 from scheduler.management.assistant.changes import ChangesArguments, try_changes
-from scheduler.services import edit_runs
 from scheduler.services.forecasts import list_edits_since, play_edits
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
@@ -50,7 +50,7 @@ class Answers:
         objects = [merge_patch(item, HELM) if item in released else item for item in (*case.objects, ANCHOR)]
         self.cluster = cluster = import_objects(folder, objects)
         if case.is_running:
-            edit_runs.settle_edit(cluster.pk, edit_runs.request_run(cluster.pk))
+            settled_edits.settle_edit(cluster.pk, settled_edits.request_run(cluster.pk))
         self.before = store.state_at(cluster.pk)
         self.tried_error = ""
         self.what_if, self.tried = self._ask_what_if(), self._try_changes()
@@ -242,6 +242,6 @@ def test_a_deleted_object_is_not_taken_for_one_that_the_input_lacks(needed, caus
 
 def test_a_preview_names_the_replicas_that_an_adaptive_strategy_gives_up(tmp_path, admin_client):
     cluster = import_objects(tmp_path, [*NODES, build_workload("UnitedDeployment", "app", 1, "3", is_adaptive=True)])
-    edit_runs.settle_edit(cluster.pk, edit_runs.request_run(cluster.pk))
+    settled_edits.settle_edit(cluster.pk, settled_edits.request_run(cluster.pk))
     page = admin_client.get("/c/test/uniteddeployments/default/app/?replicas=4")
     assert page.context["sentence"].endswith("only 3 of 4 would be ready.")

@@ -11,6 +11,7 @@ from django.test import Client
 from dashboard.nodes.presenters import rows as node_rows
 from dashboard.nodes.presenters import tiles
 from scheduler import services, store
+from scheduler.compat.settled_edits import request_run, settle_edit
 from scheduler.engine.commands import Schedule, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.settings import Settings
@@ -19,7 +20,6 @@ from scheduler.models import Checkpoint, Cluster, Event, Job, KubeObject, Node, 
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.cases import case_create
 from scheduler.services.commit import execute
-from scheduler.services.edit_runs import request_run, settle_edit
 from scheduler.services.tokens import create_api_token
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.store.visibility import limit_values

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.engine.explain.history import build_pod_history
+from scheduler.compat.pod_history import build_pod_history
 from scheduler.engine.explain.requeue import HintAnswer, list_hint_answers
 from scheduler.engine.settings import CLASSIC, Settings
 from scheduler.engine.simulation.codec import codec

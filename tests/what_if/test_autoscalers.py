@@ -7,12 +7,12 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import POOL_LABEL, CatalogSpec
 from scheduler.engine.simulation.driver import Driver
 from scheduler.reports.what_if_text import format_table
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import TYPE, a_node_class, a_pool, require

@@ -2,9 +2,9 @@
 
 import pytest
 
+from scheduler.compat.edit_run import simulate_edit
 from scheduler.engine.commands import CreateObject, DeleteObject
 from scheduler.engine.simulation.fork import fork
-from scheduler.what_if.edits import simulate_edit
 from tests.what_if.asking import load
 from tests.what_if.manifests import deployment, mounting, node, pod, priority_class, running, volume_and_claim, workload
 

@@ -6,6 +6,7 @@ import random
 import pytest
 
 from scheduler.analysis.settling import play_to_end
+from scheduler.compat.what_if_branch import start_branch
 from scheduler.conformance.cases import cases_of
 from scheduler.engine.config.policy import convert_policy
 from scheduler.engine.config.presets import get_preset
@@ -17,7 +18,6 @@ from scheduler.manifests.scenario import ScenarioError, read_scenario
 from scheduler.manifests.what_if_scenarios import plan_scenario
 from scheduler.reports.profile_comparison import build_metrics_table, export_profile
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.branch import start_branch
 from scheduler.what_if.over_time.meter import Meter
 from scheduler.what_if.over_time.recommendation import recommend_profile
 from scheduler.what_if.over_time.timeline import extend_means

@@ -3,10 +3,10 @@
 import msgspec
 import pytest
 
+from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.errors import Refused
 from scheduler.engine.settings import set_version
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
 from scheduler.what_if.rerun import build_rerun
 from scheduler.what_if.solver import Task

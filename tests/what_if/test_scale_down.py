@@ -2,6 +2,7 @@
 
 import pytest
 
+from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import CatalogSpec, Offering
@@ -9,7 +10,6 @@ from scheduler.engine.simulation.driver import Driver
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.values.cron import find_last_start
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import POOL, TYPE, a_pool, require

@@ -1,7 +1,5 @@
 """Builds the view model of a scheduling cycle for the board and the cycle page."""
 
-from copy import copy
-
 import numpy as np
 
 from dashboard.cycles.presenters.filters import build_funnel, get_winner, group_rejections
@@ -15,18 +13,15 @@ from dashboard.cycles.presenters.phases import (
 )
 from dashboard.cycles.presenters.pod_needs import list_pod_needs
 from dashboard.cycles.presenters.preemption import build_preemption_view
-from dashboard.cycles.presenters.scores import ScoreMatrix, compute_ranks, row_order, score_rows, search_score_rows
+from dashboard.cycles.presenters.scores import ScoreMatrix, compute_ranks, row_order, score_rows
 from dashboard.cycles.presenters.summary import summarize_cycle
-from dashboard.cycles.schemas import CycleView, OtherDraw, PodiumPlace, ScoreRows, Tie
+from dashboard.cycles.schemas import CycleView, PodiumPlace, Tie
 from scheduler.engine.cycle.decision import LISTED_TIES
 from scheduler.engine.cycle.phases import PHASES
-from scheduler.engine.cycle.scores import Scores, select_node
+from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.placement import describe_score_errors
 from scheduler.engine.explain.plugin_names import abbreviate_plugin
 from scheduler.selectors.attempts import Attempt
-
-SEEDS = 10
-
 
 PLACES = 3
 
@@ -77,11 +72,6 @@ def _build_base_view(made: Attempt) -> CycleView:
         "unschedulable_plugins": list(record.decision.unschedulable_plugins) if record.decision else [],
         "note": made.report.get("note", ""),
     }
-
-
-def search_scores(made: Attempt, search: str, limit: int) -> ScoreRows:
-    """Return the score rows of up to `limit` nodes whose names contain `search`, regardless of their rank."""
-    return search_score_rows(build_score_matrix(made), search, limit)
 
 
 def build_score_matrix(made: Attempt) -> ScoreMatrix:
@@ -151,19 +141,3 @@ def _list_score_gaps(names: list[str], own: list[int | None], best: list[int | N
     pairs = zip(names, own, best, strict=True)
     gaps = ((abbreviate_plugin(name), (mine or 0) - (theirs or 0)) for name, mine, theirs in pairs)
     return [{"algorithm": short, "by": gap} for short, gap in gaps if gap]
-
-
-def redraw_tie(made: Attempt) -> list[OtherDraw]:
-    """Return the node that would win the random tie-break with each of the next ten seeds,
-    or [] without a tie-break.
-    """
-    scores = made.scores
-    if scores is None or len(scores.tied) < 2 or not made.shows("Select") or made.record.observation:
-        return []
-    drawn: list[OtherDraw] = []
-    for seed in range(made.cycle.seed + 1, made.cycle.seed + 1 + SEEDS):
-        other = copy(made.cycle)
-        other.seed, other.tie_choice = seed, None
-        found = select_node(other, scores.raw, scores.normalized, scores.weights, scores.totals)
-        drawn.append({"seed": seed, "lot": found.drawn, "node": made.feasible_names[found.winner]})
-    return drawn

@@ -6,7 +6,7 @@ from dashboard.cycles.presenters.cycle import build_score_matrix, build_tie
 from dashboard.cycles.presenters.explain import explain_cell
 from dashboard.cycles.presenters.phases import list_plugin_columns, list_tasks
 from dashboard.cycles.presenters.scores import ScoreMatrix, pick_rows, row_order
-from dashboard.cycles.presenters.today import compare_with_today, recompute_today
+from dashboard.cycles.presenters.today import compare_with_today
 from dashboard.cycles.schemas import MapRange, MapReduceView, ScoreColumn, Task, TieBreak, TiedNode
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.scores import list_draws
@@ -79,14 +79,6 @@ def build_map_reduce(
         "tie_break": _build_tie_break(made, picked),
         "today": compare_with_today(made),
     }
-
-
-def build_today(attempt: Attempt, limit: int = SAMPLED_ROWS) -> MapReduceView | None:
-    """Return the view of this cycle as the default version's scheduler would score it, with every column."""
-    view = build_map_reduce(recompute_today(attempt), limit, "Computed in process.", every_column=True)
-    if view is not None:
-        view["is_choosable"] = False
-    return view
 
 
 def _get_winner(attempt: Attempt, scores: ScoreMatrix) -> str:

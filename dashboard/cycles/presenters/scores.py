@@ -69,14 +69,6 @@ def score_rows(scores: ScoreMatrix) -> ScoreRows:
     }
 
 
-def search_score_rows(scores: ScoreMatrix, search: str, limit: int) -> ScoreRows:
-    """Return unbinned rows for the best `limit` nodes whose names contain `search`, with their overall ranks."""
-    needle = search.casefold()
-    return pick_rows(
-        scores, [row for row in row_order(scores).tolist() if needle in scores.names[row].casefold()][:limit]
-    )
-
-
 def pick_rows(scores: ScoreMatrix, picked: list[int]) -> ScoreRows:
     """Return unbinned rows for the nodes at these indexes, with their overall ranks."""
 

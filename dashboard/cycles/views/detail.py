@@ -12,10 +12,9 @@ from django.urls import reverse
 from dashboard.board.views import show_board
 from dashboard.common.downloads import write_csv
 from dashboard.common.views import PageNotFound, cluster_view, json_response, past_view, read_at_seq, read_number
-from dashboard.cycles.presenters.cycle import build_score_matrix, redraw_tie, search_scores
+from dashboard.cycles.presenters.cycle import build_score_matrix
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.loading import load_cycle_view, open_attempt
-from dashboard.cycles.presenters.map_reduce import SAMPLED_ROWS, build_map_reduce, build_today
 from dashboard.cycles.presenters.node_results import list_node_results, list_rejected_nodes
 from dashboard.cycles.presenters.scores import pick_rows, score_table
 from dashboard.cycles.presenters.today import recompute_today
@@ -30,7 +29,6 @@ from scheduler.selectors.history import History, Position
 from scheduler.selectors.past import as_of
 
 MAX_NODES = 500
-MAX_SEARCH_RESULTS = 200
 
 
 def get_cycle_or_404(cluster: Cluster, number: int) -> CycleRecord:
@@ -86,11 +84,13 @@ def cycle_csv(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespon
 
 @past_view
 def explain_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    """Explain the score that the plugin `?algorithm=` gave to `?node=`, or the node's
-    filter results without a plugin. `?version=` and `?ahead=` are as in `map_reduce_json`.
+    """Explain the score that the plugin `?algorithm=` gave to `?node=`, or the node's filter results without a plugin.
+
+    `?version=today` scores the cycle with the default version. `?ahead=1` includes the scores that the workers of an
+    open cycle have yet to return.
     """
     node, plugin = request.GET.get("node", ""), request.GET.get("algorithm")
-    with open_attempt(cluster, _look_ahead(request, get_cycle_or_404(cluster, number))) as attempt:
+    with open_attempt(cluster, look_ahead(request, get_cycle_or_404(cluster, number))) as attempt:
         made = recompute_today(attempt) if request.GET.get("version") == "today" else attempt
         try:
             if plugin is None:
@@ -120,13 +120,6 @@ def page_rejected_nodes(request: HttpRequest, attempt: Attempt) -> RefusedNodes:
 
 
 @past_view
-def rows_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    """Return the scores of up to 200 nodes whose names contain `?q=` as JSON, best first."""
-    with open_attempt_or_404(cluster, number) as made:
-        return json_response(search_scores(made, request.GET.get("q", "").strip(), MAX_SEARCH_RESULTS))
-
-
-@past_view
 def scores_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
     """Return the scores of every feasible node as JSON, in the order found."""
     with open_attempt_or_404(cluster, number) as attempt:
@@ -134,36 +127,10 @@ def scores_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResp
         return json_response(pick_rows(scores, list(range(len(scores.names)))))
 
 
-@past_view
-def map_reduce_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    """Return the map and reduce view with about `?limit=` nodes, up to 500, as JSON. `view` is null without scores.
-
-    `?columns=all` includes plugins that give every node the same score. `?version=today` scores the cycle with the
-    default version. `?ahead=1` includes the scores that the workers of an open cycle have yet to return.
-    """
-    limit = min(MAX_NODES, read_number(request, "limit", SAMPLED_ROWS))
-    record = get_cycle_or_404(cluster, number)
-    ahead = _look_ahead(request, record)
-    with open_attempt(cluster, ahead) as made:
-        if request.GET.get("version") == "today":
-            return json_response({"view": build_today(made, limit)})
-        view = build_map_reduce(made, limit, every_column=request.GET.get("columns") == "all")
-    if view is not None and ahead is not record:
-        view["phase"], view["execution"] = record.phase or "Pop", ""
-    return json_response({"view": view})
-
-
-def _look_ahead(request: HttpRequest, record: CycleRecord) -> CycleRecord:
+def look_ahead(request: HttpRequest, record: CycleRecord) -> CycleRecord:
     """With `?ahead=1`, return an open cycle's record as it will be after Reduce."""
     is_early = record.decision is None and record.phase not in PHASES[PHASES.index("Reduce") :]
     return replace(record, phase="Reduce") if is_early and request.GET.get("ahead") == "1" else record
-
-
-@past_view
-def draws_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    """Return the results of the random tie-break with other seeds as JSON."""
-    with open_attempt_or_404(cluster, number) as made:
-        return json_response({"draws": redraw_tie(made)})
 
 
 @past_view

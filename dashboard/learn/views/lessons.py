@@ -17,10 +17,8 @@ from django.views.decorators.http import require_POST, require_safe
 from dashboard.common.colours import OwnerStyles
 from dashboard.common.views import PageNotFound, json_response, show
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
-from dashboard.cycles.presenters.map_reduce import build_map_reduce, build_today
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.schemas import RowsView
-from dashboard.learn.bounds import SIZE_LIMITS
 from dashboard.learn.journey import load_journey
 from dashboard.learn.lesson import THEMES, Lesson, load_library
 from dashboard.learn.lookup import CaseError, Found, find_lesson, find_neighbours, search_lessons
@@ -44,9 +42,8 @@ from scheduler.services.restrictions import Reader, get_visible_cases, inherit_r
 from scheduler.services.scenarios import scenario_load
 
 STAGES = ("filter", "score", "pick", "answer")
-_IN_PROCESS = "Lessons are scored in process."
+IN_PROCESS = "Lessons are scored in process."
 _MAX_MATCHES, _MAX_QUERY_LENGTH = 4, 200
-_MAX_ROWS = SIZE_LIMITS["nodes"]
 
 
 @require_safe
@@ -130,13 +127,13 @@ def _build_stage_rows(attempt: Attempt) -> dict[str, RowsView]:
 
 def _build_rows(attempt: Attempt, phase: str, query: RowQuery | None = None) -> RowsView:
     shown = replace(attempt, reached=min(attempt.reached, PHASES.index(phase)))
-    return build_cycle_rows(shown, OwnerStyles(), query, _IN_PROCESS)
+    return build_cycle_rows(shown, OwnerStyles(), query, IN_PROCESS)
 
 
 @require_safe
 def get_rows(request: HttpRequest, slug: str) -> HttpResponse:
     """Return a lesson's rows as JSON after the phase `?upto=`. `?version=today` asks for the default version."""
-    attempt = _get_attempt_or_404(request, slug)
+    attempt = get_attempt_or_404(request, slug)
     if request.GET.get("version") == "today":
         attempt = recompute_today(attempt)
     phase = request.GET.get("upto", "Bind")
@@ -146,24 +143,9 @@ def get_rows(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 @require_safe
-def journey_json(request: HttpRequest, slug: str) -> HttpResponse:
-    """Return the way of a lesson's pod through the queues as JSON."""
-    return json_response({"frames": load_journey(get_lesson_or_404(slug, request.user).lesson)})
-
-
-@require_safe
-def map_reduce_json(request: HttpRequest, slug: str) -> HttpResponse:
-    """Return a lesson's map and reduce view as JSON, or with `?version=today` that of the default version."""
-    attempt = _get_attempt_or_404(request, slug)
-    if request.GET.get("version") == "today":
-        return json_response({"view": build_today(attempt, _MAX_ROWS)})
-    return json_response({"view": build_map_reduce(attempt, _MAX_ROWS, _IN_PROCESS, every_column=True)})
-
-
-@require_safe
 def explain_json(request: HttpRequest, slug: str) -> HttpResponse:
     """Explain the score that `?algorithm=` gave to `?node=`, or else its filters. `?version=` is as in `get_rows`."""
-    attempt = _get_attempt_or_404(request, slug)
+    attempt = get_attempt_or_404(request, slug)
     if request.GET.get("version") == "today":
         attempt = recompute_today(attempt)
     try:
@@ -174,7 +156,7 @@ def explain_json(request: HttpRequest, slug: str) -> HttpResponse:
         raise Http404(str(error)) from None
 
 
-def _get_attempt_or_404(request: HttpRequest, slug: str) -> Attempt:
+def get_attempt_or_404(request: HttpRequest, slug: str) -> Attempt:
     last = load_outcome(get_lesson_or_404(slug, request.user).lesson).decisive
     if last is None:
         raise Http404("This lesson has no scheduling attempt to show.")

@@ -4,21 +4,16 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from django.urls import reverse
-from django.utils.html import format_html, strip_tags
+from django.utils.html import format_html
 
 from dashboard.common.ages import render_age, render_countdown
 from dashboard.common.formatting import SECOND_US, count, join_words
-from dashboard.cycles.presenters.loading import open_attempt
-from dashboard.pods.presenters.comparison import compare_nodes
-from dashboard.pods.presenters.constraints import list_constraints
 from dashboard.pods.presenters.devices import DeviceReport, add_evictions, preview_devices
 from dashboard.pods.presenters.evidence import Evidence, load_evidence, preview_evidence
-from dashboard.pods.presenters.history import Line, load_history
 from dashboard.pods.presenters.message import format_messages
-from dashboard.pods.presenters.reasons import build_node_columns, list_reasons
-from dashboard.pods.presenters.requests import break_down_requests
+from dashboard.pods.presenters.reasons import list_reasons
 from dashboard.pods.presenters.status import Last, PodStatus, describe_past_attempt, describe_status, list_timers
-from dashboard.pods.schemas import Form, HistoryLine, RequestLine, Versus, Why, WhyAttempt, WhyReason
+from dashboard.pods.schemas import Form, WhyAttempt, WhyReason
 from scheduler import store
 from scheduler.analysis.own_schedulers import is_own_pod
 from scheduler.analysis.preview import preview_filters
@@ -226,17 +221,6 @@ def _describe_eviction(cluster: Cluster, eviction: Eviction) -> str:
     return format_html(template, list_some(eviction["victims"]), eviction["node"], address, number)
 
 
-def compare_with_node(cluster: Cluster, one: PodPage, other: str) -> Versus | None:
-    """Compare the pod's chosen node with `other`, or with the runner-up if it is "". Return None if not scheduled.
-
-    Raise `LookupError` if `other` did not exist at the time.
-    """
-    if one.chosen is None or not one.placed:
-        return None
-    with open_attempt(cluster, one.chosen) as made:
-        return compare_nodes(made, other)
-
-
 def attempt_lines(records: list[CycleRecord]) -> list[WhyAttempt]:
     return [
         {
@@ -248,59 +232,6 @@ def attempt_lines(records: list[CycleRecord]) -> list[WhyAttempt]:
         }
         for record in records
     ]
-
-
-def _list_request_lines(pod: TypedPod) -> list[RequestLine]:
-    counted = break_down_requests(pod)
-    return [
-        {
-            "part": line.part,
-            "note": line.note,
-            "amounts": dict(zip(counted.resources, line.amounts, strict=True)),
-            "state": line.state,
-        }
-        for line in counted.lines
-    ]
-
-
-def _history_line(line: Line) -> HistoryLine:
-    return {"seq": line.seq, "at_us": line.at_us, "text": line.text, "detail": line.detail, "cycle": line.cycle}
-
-
-def export_pod_page(cluster: Cluster, one: PodPage, versus: Versus | None) -> Why:
-    """Return the content of a pod's page as JSON data."""
-    made: Why = {
-        "pod": one.row.key,
-        "seq": cluster.seq,
-        "status": one.row.status,
-        "reason": one.diagnosis.reason if one.diagnosis else "",
-        "owner": one.owner,
-        "diagnosis": [{"label": label, "text": text} for label, text in one.details],
-        "sentence": one.sentence,
-        "detail": one.detail,
-        "now": one.now,
-        "facts": [strip_tags(fact) for fact in one.stands.facts],
-        "attempts": attempt_lines(one.records),
-        "attempt": one.chosen.attempt if one.chosen is not None else None,
-        "cycle": one.chosen.number if one.chosen is not None else None,
-        "messages": one.messages,
-        "resources": one.found.resources if one.found is not None else [],
-        "conflict": one.found.conflict if one.found is not None else None,
-        "free": one.found.free if one.found is not None else None,
-        "reasons": one.reasons,
-        "nodes": build_node_columns(one.found, one.before) if one.found is not None else None,
-        "preemption": one.found.preemption if one.found is not None else None,
-        "popped_us": one.chosen.popped_us if one.chosen is not None else None,
-        "popped_seq": one.chosen.popped_seq if one.chosen is not None else None,
-        "request": _list_request_lines(one.pod),
-        "demands": [
-            {"plugin": each.plugin, "must": each.must, "text": each.text} for each in list_constraints(one.pod)
-        ],
-        "history": [_history_line(line) for line in load_history(cluster.pk, one.row.key, cluster.seq)],
-    }
-    if versus is not None:
-        made["versus"] = versus
-    return made
 
 
 def check_current_fit(simulation: Simulation, key: str, last: CycleRecord | None) -> CurrentFit:

@@ -4,10 +4,8 @@ from collections import Counter
 
 from dashboard.pods.presenters.columns import Columns, Reason
 from dashboard.pods.presenters.evidence import Evidence
-from dashboard.pods.schemas import NodeResource, WhyNodes, WhyReason
+from dashboard.pods.schemas import WhyReason
 from scheduler.engine.formatting import list_some
-from scheduler.engine.framework.reasons import decode_reason
-from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 
 NEW = -1
 """A placeholder reason index for a node that did not exist at the previous attempt."""
@@ -41,34 +39,6 @@ def _count_reasons(table: Columns) -> Counter[Reason]:
     return Counter(table.reasons[number] for numbers in table.of for number in numbers)
 
 
-def build_node_columns(found: Evidence, before: Evidence | None) -> WhyNodes | None:
-    """Return the attempt's per-node results as JSON columns in display order, or None if there are none."""
-    table = found.columns
-    if table is None:
-        return None
-    order, known = table.order, list(table.reasons)
-    earlier = (
-        _list_previous_reasons(table, before.columns, known)
-        if before is not None and before.columns is not None
-        else None
-    )
-    return {
-        "names": [table.names[row] for row in order],
-        "zones": [table.zones[row] for row in order],
-        "types": [table.types[row] for row in order],
-        "verdicts": table.verdicts[order].tolist(),
-        "totals": [table.totals.get(row) for row in order] if table.totals is not None else None,
-        "reasons": [list(one) for one in known],
-        "summaries": [decode_reason(reason, plugin).summary for plugin, reason in known],
-        "insufficient": [decode_reason(reason, plugin).params.get("resource", "") for plugin, reason in known],
-        "of": [table.of[row] for row in order],
-        "before": earlier,
-        "distance": [table.distance[row] for row in order],
-        "kept": [", ".join(table.kept.get(row, ())) for row in order] if table.kept else None,
-        "resources": [_present_resource(one, order) for one in table.rooms],
-    }
-
-
 def list_changed_nodes(found: Evidence | None, before: Evidence | None) -> list[str]:
     """Describe the nodes whose reasons differ from the previous attempt's. Nodes that changed alike share a line."""
     table, earlier = found and found.columns, before and before.columns
@@ -76,7 +46,7 @@ def list_changed_nodes(found: Evidence | None, before: Evidence | None) -> list[
         return []
     known = list(table.reasons)
     changed: dict[tuple[tuple[int, ...], tuple[int, ...]], list[str]] = {}
-    for row, had in zip(table.order, _list_previous_reasons(table, earlier, known), strict=True):
+    for row, had in zip(table.order, list_previous_reasons(table, earlier, known), strict=True):
         if had is not None:
             changed.setdefault((tuple(had), tuple(table.of[row])), []).append(f"`{table.names[row]}`")
 
@@ -91,16 +61,7 @@ def list_changed_nodes(found: Evidence | None, before: Evidence | None) -> list[
     ]
 
 
-def _present_resource(room: FreeCapacity, order: list[int]) -> NodeResource:
-    return {
-        "name": room.resource,
-        "asked": room.asked,
-        "free": room.free[order].tolist(),
-        "allocatable": room.allocatable[order].tolist(),
-    }
-
-
-def _list_previous_reasons(table: Columns, earlier: Columns, known: list[Reason]) -> list[list[int] | None]:
+def list_previous_reasons(table: Columns, earlier: Columns, known: list[Reason]) -> list[list[int] | None]:
     """Return each node's reason indices at the previous attempt: None if unchanged, or [NEW] if the node is new.
 
     Reasons that occurred only in the previous attempt are appended to `known`.

@@ -6,7 +6,6 @@ from typing import Any, TextIO
 
 import yaml
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
-from django.shortcuts import redirect
 from django.urls import reverse
 from django.utils.crypto import salted_hmac
 from django.utils.http import urlencode
@@ -24,7 +23,6 @@ from dashboard.common.views import (
     read_number,
     show,
 )
-from dashboard.cycles.presenters.explain import NoSuchCell, explain_node
 from dashboard.lanes.schemas import Picture
 from dashboard.load import take_wait
 from dashboard.pods.presenters.constraints import list_constraints
@@ -32,14 +30,13 @@ from dashboard.pods.presenters.deleted import find_deletion_seq
 from dashboard.pods.presenters.export import node_table, sort_nodes, write_bug_report
 from dashboard.pods.presenters.findings import sort_findings
 from dashboard.pods.presenters.message import FORMS, parse_format
-from dashboard.pods.presenters.page import PodPage, build_pod_page, compare_with_node, export_pod_page
-from dashboard.pods.presenters.reasons import build_node_columns, list_changed_nodes
+from dashboard.pods.presenters.page import PodPage, build_pod_page
+from dashboard.pods.presenters.reasons import list_changed_nodes
 from dashboard.pods.presenters.requests import break_down_requests, summarize_requests
 from dashboard.pods.presenters.reschedule import build_reschedule_preview
 from dashboard.pods.presenters.retries import build_retry_history
 from dashboard.pods.presenters.rows import locate_attempt, place_attempt
 from dashboard.pods.presenters.story import load_pod_life
-from dashboard.pods.schemas import Versus
 from scheduler import store
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.framework.reasons import decode_fit_error
@@ -47,7 +44,6 @@ from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.objects import decode
 from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster, Event, Pod
-from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, cycle_records, find_finished_record
 from scheduler.selectors.past import is_past, rows_of
 from scheduler.selectors.problems import describe_absent_pod
@@ -210,37 +206,6 @@ def _build_message_context(request: HttpRequest, one: PodPage) -> dict[str, Any]
 
 
 @past_view
-def pod_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
-    """Return the content of the pod's page as JSON. `?vs=` names the node to compare with, by default the runner-up."""
-    one = load_pod_page(request, cluster, namespace, name)
-    try:
-        found: Versus | None = compare_with_node(cluster, one, request.GET.get("vs", "").strip())
-    except LookupError as error:
-        raise Http404(str(error)) from None
-    return json_response(export_pod_page(cluster, one, found))
-
-
-@past_view
-def list_pod_nodes(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
-    """Return only the `nodes` of `pod_json`, which need no dry run of the queue."""
-    one = load_pod_page(request, cluster, namespace, name, wait=False)
-    return json_response({"nodes": build_node_columns(one.found, one.before) if one.found is not None else None})
-
-
-@past_view
-def explain_filters(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
-    """Return what each filter says now about a queued pod on `?node=`, as JSON."""
-    with store.reading(cluster.pk, cluster.seq) as simulation:
-        made = preview_attempt(simulation, f"{namespace}/{name}")
-        if made is None:
-            raise Http404(f"Pod {namespace}/{name} is not queued, or its filters cannot run.")
-        try:
-            return json_response(explain_node(made, request.GET.get("node", "")))
-        except NoSuchCell as error:
-            raise Http404(str(error)) from None
-
-
-@past_view
 def pod_csv(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponseBase:
     """Download the attempt's nodes as CSV, with all rejection reasons of each."""
     one = load_pod_page(request, cluster, namespace, name, wait=False)
@@ -257,13 +222,6 @@ def pod_issue(request: HttpRequest, cluster: Cluster, namespace: str, name: str)
     one = load_pod_page(request, cluster, namespace, name)
     text = write_bug_report(cluster, one, parse_format(request.GET.get("form", "")))
     return HttpResponse(text, content_type="text/markdown; charset=utf-8")
-
-
-@cluster_view
-def pod_why(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
-    """Redirect the `/why` alias to the pod's page, keeping the query string."""
-    query = request.GET.urlencode()
-    return redirect(reverse("pod", args=(cluster.name, namespace, name)) + (f"?{query}" if query else ""))
 
 
 def pod_or_404(cluster: Cluster, namespace: str, name: str) -> Pod:

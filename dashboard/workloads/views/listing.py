@@ -1,20 +1,14 @@
-"""All workloads with their replica counts, and the switch that enables their controllers."""
+"""All workloads with their replica counts."""
 
-from functools import partial
+from django.http import HttpRequest, HttpResponse
 
-from django.http import HttpRequest, HttpResponse, HttpResponseBase
-from django.urls import reverse
-from django.views.decorators.http import require_POST
-
-from dashboard.common import actions
-from dashboard.common.views import cluster_or_404, paginate_rows, past_view, show
+from dashboard.common.views import paginate_rows, past_view, show
 from dashboard.workloads.presenters.replicas import build_bar
-from scheduler import services, store
+from scheduler import store
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.health import Health
 from scheduler.models import Cluster
 from scheduler.selectors.inventory import get_workloads
-from scheduler.services.addresses import sanitize_redirect
 
 
 @past_view
@@ -40,13 +34,3 @@ def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         has_unknown=not all(workload.is_desired_known for workload in page),
         is_unsettled=is_unsettled,
     )
-
-
-@require_POST
-def enable_controllers(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    actions.require_write_access(request)
-    row = cluster_or_404(cluster)
-    enable = partial(services.controllers_switch, row.pk, request.user.get_username(), on=True)
-    message = "Controllers enabled. Run the simulation to create the missing pods."
-    address = sanitize_redirect(request.POST.get("next", "")) or reverse("workloads", args=(row.name,))
-    return actions.apply_and_redirect(request, row, enable, message, address)

@@ -6,6 +6,7 @@ from django.contrib.auth.models import User
 from dashboard.clusters.presenters.recent_actions import list_recent_actions
 from dashboard.pods.presenters.history import load_history
 from scheduler.admin.node_actions import taint
+from scheduler.compat.settled_edits import settle_edit
 from scheduler.models import Event, Node, Pod
 from scheduler.services import (
     cluster_reset,
@@ -16,7 +17,6 @@ from scheduler.services import (
     objects_delete,
     take_step,
 )
-from scheduler.services.edit_runs import settle_edit
 from scheduler.services.history import versions
 from scheduler.services.nodes import nodes_cordon
 from tests.scheduler.builders import a_cluster, a_pod

@@ -3,7 +3,8 @@
 import numpy as np
 import pytest
 
-from dashboard.cycles.presenters.scores import SINGLE_ROWS, TOP_ROWS, ScoreMatrix, score_rows, search_score_rows
+from dashboard.compat.cycle_data import search_score_rows
+from dashboard.cycles.presenters.scores import SINGLE_ROWS, TOP_ROWS, ScoreMatrix, score_rows
 from dashboard.cycles.schemas import ScoreRows
 from tests.dashboard.shapes import faults
 

@@ -3,7 +3,7 @@
 import pytest
 from django.test import Client
 
-from dashboard.cycles.schemas import OtherDraw
+from dashboard.compat.cycle_data import OtherDraw
 from scheduler import services
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster

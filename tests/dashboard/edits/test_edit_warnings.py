@@ -6,8 +6,8 @@ import pytest
 from django.core.management import call_command
 
 from scheduler import services
+from scheduler.compat import settled_edits
 from scheduler.engine.objects import merge_patch
-from scheduler.services import edit_runs
 from scheduler.services.tokens import create_api_token
 from tests.dashboard.edits.test_edits import settle
 from tests.scheduler.builders import a_node
@@ -30,7 +30,7 @@ def test_a_warning_about_a_workload_that_the_snapshot_lacks_lasts_until_the_repa
     commit, words, repair = CHANGES[change]
     cluster, web = services.cluster_create("test", [NODE, HIGH]), deployment("web", 1)
     web["spec"]["template"]["spec"] |= {"nodeSelector": {"pool": "web"}, "priorityClassName": "high"}
-    edit_runs.settle_edit(cluster.pk, services.objects_apply(cluster.pk, [web]).last_seq)
+    settled_edits.settle_edit(cluster.pk, services.objects_apply(cluster.pk, [web]).last_seq)
 
     def read_pages():
         compared = admin_client.get("/c/test/what-if/compare/?origin", follow=True).context["result"]

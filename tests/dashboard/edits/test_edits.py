@@ -9,9 +9,11 @@ from django.apps import apps
 from django.contrib.auth.models import User
 from django.utils.html import strip_tags
 
-from dashboard.common import edits as edit_flow
+from dashboard.compat import settling
 from scheduler import services, store
 from scheduler.analysis.workloads import summarize_workloads
+from scheduler.compat import settled_edits
+from scheduler.compat.replays import settle_branch
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.export import cluster_objects
@@ -21,9 +23,7 @@ from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.problems import get_audit
-from scheduler.services import edit_runs
 from scheduler.services.imports import autoscaled_create, cluster_import
-from scheduler.services.settling import settle_branch
 from scheduler.services.workloads import workloads_scale
 from tests.diagnosis.test_findings import CASES
 from tests.scheduler.builders import a_node, a_pod
@@ -72,7 +72,7 @@ def list_findings(cluster):
 
 
 def settle(cluster, committed):
-    edit_runs.settle_edit(cluster.pk, committed.last_seq)
+    settled_edits.settle_edit(cluster.pk, committed.last_seq)
     return read_log(cluster).outcome
 
 
@@ -306,7 +306,7 @@ def test_reset_leaves_the_page_of_a_removed_object_and_can_be_undone(cluster, br
 
 
 def test_a_long_run_has_a_page_that_runs_or_cancels_it(cluster, browser, monkeypatch):
-    monkeypatch.setattr(edit_flow, "WAIT_SECONDS", -1)
+    monkeypatch.setattr(settling, "WAIT_SECONDS", -1)
     address = scale(browser, 5).request["PATH_INFO"]
     assert browser.get(f"{address}progress.json").json() == {"progress": "", "ended": False}
     browser.post(f"{address}cancel/")
@@ -316,14 +316,14 @@ def test_a_long_run_has_a_page_that_runs_or_cancels_it(cluster, browser, monkeyp
 
 
 def test_an_undo_ends_a_run_which_has_reported_its_progress(cluster, monkeypatch):
-    simulate = edit_runs.simulate_edit
+    simulate = settled_edits.simulate_edit
 
     def interrupt(before, edit, load, steps, report, stuck, is_drain):
         report("", 7, 0)
         services.undo(cluster.pk)
         return simulate(before, edit, load, steps, report, stuck)
 
-    monkeypatch.setattr(edit_runs, "simulate_edit", interrupt)
+    monkeypatch.setattr(settled_edits, "simulate_edit", interrupt)
     with pytest.raises(Refused):
         settle(cluster, workloads_scale(cluster.pk, [WEB], 5))
     assert (Edit.objects.get().progress, read_log(cluster).is_changed) == ("7 pods scheduled", False)

@@ -9,9 +9,9 @@ import pytest
 from django.core.management import CommandError, call_command
 
 from scheduler import services, store
+from scheduler.compat.pod_history import build_pod_history
 from scheduler.engine.commands import PopPod
 from scheduler.engine.errors import Refused
-from scheduler.engine.explain.history import build_pod_history
 from scheduler.execution import live_clock
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit

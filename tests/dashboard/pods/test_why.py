@@ -7,9 +7,9 @@ import re
 import pytest
 import yaml
 
+from dashboard.compat.pod_schemas import Why
 from dashboard.pods.presenters.evidence import _cache, build_free_chart
 from dashboard.pods.presenters.message import format_messages
-from dashboard.pods.schemas import Why
 from scheduler import services
 from scheduler.engine.commands import DeleteObject
 from scheduler.engine.cycle.decision import Decision

@@ -7,11 +7,11 @@ import re
 import pytest
 
 from scheduler import services
+from scheduler.compat.replays import open_replay
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.problems import get_audit
 from scheduler.services.imports import DEMOS
-from scheduler.services.replays import open_replay
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.what_if.test_results import read_heading

@@ -7,6 +7,7 @@ import pytest
 from django.utils import timezone
 
 from scheduler import services, store
+from scheduler.compat.replays import open_branch
 from scheduler.engine.errors import Refused
 from scheduler.engine.simulation.driver import Budget, Driver, wait_for_any_timer
 from scheduler.models.mirror import Mirror
@@ -187,7 +188,7 @@ def test_a_branch_plays_the_rollout_that_a_dropped_value_caused(mirror):
     assert len(state.pods) == 2
     assert state.pods.keys().isdisjoint(store.state_at(mirror.pk).pods)
     with pytest.raises(Refused, match="dropped the sensitive values of Deployment default/web"):
-        what_if.open_branch(finish(start(branch, RELEASE)))
+        open_branch(finish(start(branch, RELEASE)))
 
 
 def test_a_branch_plays_the_rollout_of_a_custom_resource():
@@ -197,7 +198,7 @@ def test_a_branch_plays_the_rollout_of_a_custom_resource():
     release = {"apiVersion": "v1", "kind": "List", "items": changed}
     job = finish(start(shop, {"kind": "apply", "manifest": json.dumps(release), "seeds": 1}))
     assert (job.verdict, "canary-secret" in dump_jobs()) == ("ok", False)
-    state = store.state_at(what_if.open_branch(job).pk)
+    state = store.state_at(open_branch(job).pk)
     Driver(state, wait=wait_for_any_timer).run_until(budget=Budget(steps=200))
     images = [pod.spec.containers[0].image for pod in state.pods.values() if pod.name.startswith("web")]
     assert images == ["app:2"] * 3
@@ -209,4 +210,4 @@ def test_a_job_of_a_mirrors_branch_drops_its_values_too(mirror):
     job = finish(start(branch, RELEASE))
     assert "canary" not in dump_jobs()
     with pytest.raises(Refused, match="could play out differently"):
-        what_if.open_branch(job)
+        open_branch(job)

@@ -9,6 +9,7 @@ from django.utils import timezone
 
 from scheduler import services, store
 from scheduler.analysis.workloads import count_all_replicas
+from scheduler.compat.replays import open_branch
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.simulation.driver import Budget, Driver, wait_for_any_timer
 from scheduler.models import Cluster, Node
@@ -52,7 +53,7 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
     page = operator.get(f"{PAGE}{job.pk}/")
     heatmap = page.context["answer"].panels[0].chart.table
     assert heatmap.rows[0] == ["Pod default/bare", "unaffected 1/1", "down 0/1", "unaffected 1/1"]
-    branch = what_if.open_branch(what_if.get_job(cluster, job.pk), "c")
+    branch = open_branch(what_if.get_job(cluster, job.pk), "c")
     assert [node.name for node in store.state_at(branch.pk).objects("Node") if node.taints] == ["c1"]
     assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
 
@@ -147,7 +148,7 @@ def test_a_viewer_can_ask_a_mirror_but_sees_no_sensitive_value(cluster):
     assert "canary" not in page + json.dumps(what_if.describe_job(job))
     assert "private" not in json.dumps(job.question)
     assert viewer.post(f"{PAGE}{job.pk}/branch/").status_code == 403
-    assert what_if.open_branch(job).parent == cluster
+    assert open_branch(job).parent == cluster
 
 
 def test_a_cancelled_job_runs_no_further_task(cluster, operator):
@@ -159,7 +160,7 @@ def test_a_cancelled_job_runs_no_further_task(cluster, operator):
     what_if_tasks.run_task(second)
     assert job.tasks.get(pk=second).attempt == 0
     with pytest.raises(Refused, match="no result"):
-        what_if.open_branch(what_if.get_job(cluster, job.pk))
+        open_branch(what_if.get_job(cluster, job.pk))
 
 
 @pytest.mark.parametrize(("attempt", "state"), [(1, "done"), (what_if_tasks.MAX_ATTEMPTS, "failed")])

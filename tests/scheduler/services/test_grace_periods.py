@@ -13,6 +13,8 @@ from dashboard.learn.play import simulate_lesson
 from scheduler import services, store
 from scheduler.analysis.dry_run import dry_run
 from scheduler.analysis.placement.pods import describe_newer_nodes
+from scheduler.compat.settled_edits import settle_edit
+from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.objects import decode, key_of, merge_patch
 from scheduler.engine.settings import Settings, apply_preset
@@ -23,7 +25,6 @@ from scheduler.mirror.recorder import Recorder
 from scheduler.models import Cluster, Node, Pod
 from scheduler.models.edit import Edit
 from scheduler.services.commit import execute, write
-from scheduler.services.edit_runs import settle_edit
 from scheduler.services.edit_wording import describe_change
 from scheduler.services.fixes import fix_branch
 from scheduler.services.imports import DEMOS
@@ -31,7 +32,6 @@ from scheduler.services.mirrors import create_mirror
 from scheduler.services.tokens import create_api_token
 from scheduler.services.undo import undoables
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.branch import start_branch
 from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.question import Question
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload

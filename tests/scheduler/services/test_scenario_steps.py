@@ -8,6 +8,7 @@ import pytest
 from django.core.management import call_command
 
 from scheduler import services, store
+from scheduler.compat.replays import settle_branch
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock, LoadScenario
 from scheduler.engine.errors import Invalid
@@ -21,7 +22,6 @@ from scheduler.selectors.step_wording import describe_events
 from scheduler.services.commit import execute
 from scheduler.services.objects import manifest_of, objects_change
 from scheduler.services.projection import differences
-from scheduler.services.settling import settle_branch
 from scheduler.services.undo import undoable
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.builders import START_US, a_cluster, a_pod

@@ -5,13 +5,13 @@ from typing import Any
 
 from django import forms
 
+from dashboard.workloads.views.edit import MAX_REPLICAS
 from scheduler.engine.errors import Invalid
 from scheduler.engine.validation import validate
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.volumes.zones import ZONE
 from scheduler.manifests.form_wording import describe_fault, locate_fault
 
-MAX_REPLICAS = 1_000_000
 _POD = "spec.template.spec"
 _FIELDS_BY_PATH = {
     "metadata.namespace": "namespace",

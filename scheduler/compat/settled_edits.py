@@ -2,33 +2,26 @@
 
 import time
 from collections.abc import Sequence
-from datetime import datetime
 from functools import partial
 
 import msgspec
 from django.db import transaction
 
 from scheduler import store
-from scheduler.diagnosis.unsimulated import find_unsimulated
+from scheduler.compat.edit_run import simulate_edit
+from scheduler.compat.edit_run_outcome import describe_edit
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.edit import Edit
 from scheduler.services.commit import apply_events, check_writable, write
-from scheduler.services.edit_marks import load_snapshot_seq
+from scheduler.services.forecasts import load_unsimulated
 from scheduler.services.projection.tables import load_manifest
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import check_paused
-from scheduler.store.cache import LRUCache
-from scheduler.store.visibility import select_visible
-from scheduler.what_if.edit_assessment import Unsimulated
-from scheduler.what_if.edit_outcome import describe_edit
-from scheduler.what_if.edits import simulate_edit
-from scheduler.what_if.run import Progress
 
 _CHANGED = "The cluster changed during the run, so its result was not kept."
-_unsimulated: LRUCache[tuple[int, datetime], Unsimulated] = LRUCache(32)
 
 
 class RunTooLong(Refused):
@@ -41,16 +34,6 @@ def request_run(cluster_id: int, actor: str = "") -> int:
     if Edit.objects.filter(cluster_id=cluster_id, last_seq=head).exists():
         return head
     return write(cluster_id, lambda state: state.switch_controllers(on=True), actor).last_seq
-
-
-def load_unsimulated(cluster_id: int, progress: Progress | None = None) -> Unsimulated:
-    """Return what every run must leave as it is in the cluster's snapshot."""
-    return _unsimulated.get_or_create(
-        store.get_identity(cluster_id),
-        lambda: find_unsimulated(
-            select_visible(store.borrow(cluster_id, load_snapshot_seq(cluster_id))[1]), MAX_STEPS, progress
-        ),
-    )
 
 
 def settle_edit(cluster_id: int, head: int, actor: str = "", seconds: float | None = None) -> None:

@@ -10,18 +10,13 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.utils.html import format_html
 
+from dashboard.common.branches import may_branch
+from scheduler.compat.replays import open_replay, settle_branch
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
-from scheduler.services.access import may_create, may_write
-from scheduler.services.replays import open_replay
 from scheduler.services.restrictions import may_view_cluster
-from scheduler.services.settling import settle_branch
-
-
-def may_branch(request: HttpRequest) -> bool:
-    return may_write(request.user) and may_create(request.user)
 
 
 def redirect_to_replay(

@@ -1,0 +1,84 @@
+"""Something leads to each page route. One that only a release still needs belongs in `dashboard/compat/urls.py`."""
+
+import ast
+import re
+from functools import cache
+from pathlib import Path
+
+import pytest
+from django.urls import URLPattern
+
+from dashboard import urls
+from dashboard.compat import urls as compat
+
+ROOT = Path(__file__).parents[2]
+COMPAT = [*compat.cluster_patterns, *compat.urlpatterns]
+ALL = [route for route in (*urls.cluster_patterns, *urls.urlpatterns) if isinstance(route, URLPattern)]
+LIVE = [route for route in ALL if route not in COMPAT]
+NOT_LINKS = {"urls.py", "load.py"}  # they list routes
+
+# Where the end of an address is too short to recognize or is shared by several routes: the file and its text.
+BUILT_ADDRESSES = {
+    "cycle-csv": ("templates/board/_details.html", 'data-format="csv"'),
+    "cycle-json": ("templates/board/_details.html", 'data-format="json"'),
+    "cycle-nodes": ("static/js/elements/refused-nodes.js", "`nodes.json?"),
+    "lesson-explain": ("static/js/elements/node-rows.js", "}explain.json?"),
+    "lesson-find": ("static/js/palette.js", "ask(`${ROOT}learn/`)"),
+    "lesson-rows": ("static/js/elements/node-rows.js", "${this.base}node-rows.json?"),
+    "login-link": ("scheduler/management/welcome.py", "login/link/"),
+    "node-rows": ("static/js/elements/node-rows.js", "${this.base}node-rows.json?"),
+    "pod-answers": ("static/js/elements/pod-answers.js", "/answers.json"),
+    "pod-explain": ("static/js/elements/refused-nodes.js", "`explain.json?"),
+    "pod-rejected": ("static/js/elements/refused-nodes.js", "`nodes.json?"),
+    "pod-rows": ("static/js/elements/pod-attempt.js", "${base}node-rows.json?"),
+    "status-wait": ("static/js/status-view.js", "'wait/'"),
+}
+
+
+def read_live_files(*patterns):
+    paths = (path for pattern in patterns for path in ROOT.glob(pattern))
+    return [path.read_text() for path in paths if "compat" not in path.parts and path.name not in NOT_LINKS]
+
+
+@cache
+def read_linking_text():
+    return "\n".join(read_live_files("templates/**/*.html", "static/js/**/*.js"))
+
+
+@cache
+def list_reversed_names():
+    """Return the names in `url` tags, and the strings of the Python source that are not keys of a dictionary."""
+    names = set(re.findall(r"""{% url ['"]([\w-]+)""", read_linking_text()))
+    for source in read_live_files("dashboard/**/*.py", "scheduler/admin/**/*.py"):
+        nodes = list(ast.walk(ast.parse(source)))
+        keys = {key for node in nodes if isinstance(node, ast.Dict) for key in node.keys}
+        keys |= {node.slice for node in nodes if isinstance(node, ast.Subscript)}
+        names |= {node.value for node in nodes if isinstance(node, ast.Constant) and node not in keys}
+    return names
+
+
+def get_ending(route):
+    """Return the address after its last parameter."""
+    return str(route.pattern).rpartition(">")[2].removeprefix("/")
+
+
+def is_linked(route):
+    if route.name in BUILT_ADDRESSES:
+        path, text = BUILT_ADDRESSES[route.name]
+        return text in (ROOT / path).read_text()
+    if route.name in list_reversed_names():
+        return True
+    ending = get_ending(route)
+    is_shared = any(f"/{other.pattern}".endswith(f"/{ending}") for other in ALL if other is not route)
+    if is_shared or not re.match(r"\w.*[/.]", ending):
+        return False
+    return bool(re.search(rf"""[/}}'"`]{re.escape(ending)}[?'"`{{]""", read_linking_text()))
+
+
+def test_something_links_to_each_live_route():
+    assert [route.name for route in LIVE if not is_linked(route)] == []
+
+
+@pytest.mark.parametrize("route", COMPAT, ids=lambda route: route.name)
+def test_nothing_links_to_a_compat_route(route):
+    assert not is_linked(route)
