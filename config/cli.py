@@ -22,7 +22,6 @@ from config import __version__
 from config.env import env_bool
 from config.usage_errors import add_suggestions, suggest
 from config.write_tracking import SavedWrites, track_writes
-from scheduler.engine.deferred import start_deferring
 from scheduler.engine.formatting import escape_controls
 from scheduler.management.output import USAGE_ERROR, clean_error
 
@@ -138,7 +137,6 @@ def _run_file_command(argv: list[str]) -> None:
     """Run a command without `django.setup()`, which imports the models, the admin and Celery."""
     settings.INSTALLED_APPS  # noqa: B018 - reports invalid settings
     gc.disable()  # importing creates no garbage
-    start_deferring()
     command = _customize_command(load_command_class("scheduler", argv[1].replace("-", "_")), argv[1])
     gc.freeze()
     gc.enable()

@@ -10,8 +10,8 @@ from typing import cast
 from scheduler.analysis.causes import RootCause as RootCause
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.workloads import list_owners
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import Invalid
+from scheduler.engine.explain.pending.conflict import Conflict, find_blocker
 from scheduler.engine.formatting import list_names
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import CSIDriver, Deployment, Pod
@@ -25,9 +25,6 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
-
-with defer_imports(globals()):
-    from scheduler.engine.explain.pending.conflict import Conflict, find_blocker
 
 
 def find_blockers(state: SimulationState, pod: Pod, suspects: list[Pod]) -> list[Pod]:

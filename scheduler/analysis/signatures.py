@@ -2,8 +2,8 @@
 
 import re
 from dataclasses import dataclass, replace
+from functools import cache
 
-from scheduler.engine.deferred import defer_pattern
 from scheduler.engine.framework.taint_sources import NETWORK_AGENTS
 
 
@@ -414,18 +414,23 @@ SIGNATURES = (
         "Raise the ephemeral-storage limit or the emptyDir's sizeLimit, or write to a PersistentVolume.",
     ),
 )
-_PATTERNS = [(signature, defer_pattern(signature.pattern, re.IGNORECASE | re.DOTALL)) for signature in SIGNATURES]
 _MAX_MATCHED = 2048
+
+
+@cache
+def _compile_patterns() -> list[tuple[Signature, re.Pattern[str]]]:
+    return [(signature, re.compile(signature.pattern, re.IGNORECASE | re.DOTALL)) for signature in SIGNATURES]
 
 
 def extract_signature(message: str) -> str:
     """Return the part of a message that `match_signature` recognises, or ""."""
-    return next((found[0] for _, pattern in _PATTERNS if (found := pattern.search(message[:_MAX_MATCHED]))), "")
+    matches = (pattern.search(message[:_MAX_MATCHED]) for _, pattern in _compile_patterns())
+    return next((match[0] for match in matches if match), "")
 
 
 def match_signature(message: str) -> tuple[Signature, str] | None:
     """Return the first signature that a cluster's message has, with the name that it captures, if any."""
-    for signature, pattern in _PATTERNS:
+    for signature, pattern in _compile_patterns():
         if found := pattern.search(message[:_MAX_MATCHED]):
             name = found.groupdict().get("name") or ""
             return replace(signature, advice=signature.advice.format(name=name)), name

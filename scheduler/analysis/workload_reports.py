@@ -3,19 +3,16 @@
 from typing import Any
 
 from scheduler.analysis.operators import describe_gaps, plan_unapplied
+from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.reported import add_creation_events
 from scheduler.analysis.subsets import CompositeWorkload, describe_reservation, find_composite
 from scheduler.analysis.withdrawn_pods import describe_withdrawal, list_withdrawn_pods
 from scheduler.analysis.workloads import WorkloadSummary, report_workload
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.state.state import SimulationState
-
-with defer_imports(globals()):
-    from scheduler.analysis.placement.subsets import list_subset_notes
-    from scheduler.engine.explain.pending.conflict import find_conflict
 
 
 def complete_reports(state: SimulationState, reports: list[dict[str, Any]]) -> list[dict[str, Any]]:

@@ -29,16 +29,13 @@ from scheduler.diagnosis.objects import may_fall_short, trace_object
 from scheduler.diagnosis.problems import Problem, ProblemFinder
 from scheduler.diagnosis.rollouts import describe_rollout_wait, list_held_rollouts, trace_revision
 from scheduler.diagnosis.scope import count_checked, describe_all_clear, list_lacking
-from scheduler.engine.deferred import defer_imports
+from scheduler.diagnosis.surplus import trace_surplus
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import has_failed, is_active
 from scheduler.engine.objects.uniteddeployment import get_subset_name
-
-with defer_imports(globals()):
-    from scheduler.diagnosis.surplus import trace_surplus
 
 
 def audit_cluster(

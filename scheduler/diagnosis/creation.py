@@ -6,6 +6,7 @@ from dataclasses import replace
 from itertools import chain, islice
 from typing import cast
 
+from scheduler.analysis.admission_parties import find_admission_parties
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.desired import count_failed_pods
 from scheduler.analysis.evidence import (
@@ -19,13 +20,16 @@ from scheduler.analysis.reasons import Meaning, classify_event
 from scheduler.analysis.reported import Report
 from scheduler.analysis.subsets import split_by_subset
 from scheduler.analysis.workloads import SERVING_KINDS, Obstacle, WorkloadSummary
+from scheduler.diagnosis.components import advise_on_component, find_running_pod
 from scheduler.diagnosis.custom_resources import trace_holders
+from scheduler.diagnosis.reason_lists import list_refused_fields
+from scheduler.diagnosis.rollouts import format_resume, suggest_no_surge
+from scheduler.diagnosis.suspensions import trace_suspension
 from scheduler.engine.admission.rejections import Rejected, RejectionCode, decode_rejection
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.jobs import JOB_CONTROLLER
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.deferred import defer_imports, defer_pattern
 from scheduler.engine.formatting import age, count, list_names
 from scheduler.engine.framework.failures import Party
 from scheduler.engine.objects import ObjectKey, Pod, Service, Workload
@@ -36,16 +40,9 @@ from scheduler.engine.state.clone_claims import passes_on_claims
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet
-
-with defer_imports(globals()):
-    from scheduler.analysis.admission_parties import find_admission_parties
-    from scheduler.diagnosis.components import advise_on_component, find_running_pod
-    from scheduler.diagnosis.reason_lists import list_refused_fields
-    from scheduler.diagnosis.rollouts import format_resume, suggest_no_surge
-    from scheduler.diagnosis.suspensions import trace_suspension
-    from scheduler.fixes.kubectl import format_kubectl
-    from scheduler.fixes.quotas import suggest_higher_quota
-    from scheduler.fixes.remedies import build_pod_deletion
+from scheduler.fixes.kubectl import format_kubectl
+from scheduler.fixes.quotas import suggest_higher_quota
+from scheduler.fixes.remedies import build_pod_deletion
 
 _ADVICE: dict[str, str] = {
     RejectionCode.QUOTA_EXCEEDED: "Raise the quota, or reduce requests or replicas.",
@@ -61,7 +58,7 @@ _ADVICE: dict[str, str] = {
     "Namespace": "Give the pod template the securityContext that the message asks for. Only if it needs the "
     "privileges, relax the namespace's policy.",
 }
-_EXISTING_POD = defer_pattern(r'pods "([^"]+)" already exists')
+_EXISTING_POD = re.compile(r'pods "([^"]+)" already exists')
 _RUN_ADVICE = "Run the simulation, to see whether the missing pods fit."
 _UNREACHABLE_WEBHOOK = (
     "Check the webhook's pods, its certificate, and that the control plane may connect to its port. If its add-on was "

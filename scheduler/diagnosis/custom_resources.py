@@ -16,14 +16,11 @@ from scheduler.analysis.evidence import (
 )
 from scheduler.analysis.reported import Report, list_conditions
 from scheduler.analysis.workloads import list_owners
-from scheduler.engine.deferred import defer_imports
+from scheduler.diagnosis.components import format_describe_command
+from scheduler.diagnosis.gangs import add_gang_facts, list_group_names
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, api_kind
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
-
-with defer_imports(globals()):
-    from scheduler.diagnosis.components import format_describe_command
-    from scheduler.diagnosis.gangs import add_gang_facts, list_group_names
 
 _EXPECTED = (
     "Ready", "Available", "Healthy", "Synced", "Reconciled", "Succeeded", "Admitted", "QuotaReserved", "Launched",

@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 
 from scheduler.analysis import blockers as root_causes
+from scheduler.analysis.autoscaling.outlook import Outlook
 from scheduler.analysis.blockers import qualify_missing
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause
@@ -27,12 +28,49 @@ from scheduler.analysis.reported import (
 from scheduler.analysis.subsets import split_by_subset
 from scheduler.analysis.withdrawn_pods import list_withdrawn_pods, restore_withdrawn_pod, would_fit
 from scheduler.analysis.workloads import Obstacle, WorkloadSummary, find_obstacle, find_top_owner
+from scheduler.diagnosis.absent_nodes import trace_absent_nodes, trace_empty_cluster
+from scheduler.diagnosis.containers import trace_assigned
+from scheduler.diagnosis.creation import trace_missing, trace_scaled_down, trace_unexplained
+from scheduler.diagnosis.deletions import trace_deletion
+from scheduler.diagnosis.disputes import (
+    confirms_simulation,
+    contradicts_simulation,
+    has_foreign_reason,
+    list_reasons,
+    name_extenders,
+    trace_dispute,
+)
+from scheduler.diagnosis.disruptions import trace_displacement
+from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
+from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
+from scheduler.diagnosis.objects import trace_object
+from scheduler.diagnosis.pending import (
+    choose_cause,
+    leave_to_own_scheduler,
+    rank_causes,
+    trace_device_binding,
+    trace_device_claim,
+    trace_gates,
+    trace_invalid_profile,
+    trace_refusal,
+    trace_report,
+    trace_unschedulable,
+    trace_untried,
+)
+from scheduler.diagnosis.preemption_loops import trace_preemption_loop
+from scheduler.diagnosis.priorities import trace_unset_priority
+from scheduler.diagnosis.provider_nodes import mention_made_node, qualify_outlook
+from scheduler.diagnosis.retries import is_report_outdated, trace_outdated_report, trace_queue, trace_starvation
+from scheduler.diagnosis.rollouts import add_restart_advice, add_rollback, trace_stale_pod
+from scheduler.diagnosis.subsets import trace_reservation, trace_retry, trace_withdrawal
+from scheduler.diagnosis.volumes import trace_claims
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cluster.pod_groups import get_group, has_group
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import PluginError
+from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
+from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_described
 from scheduler.engine.formatting import capitalize, count, join_sentences, join_words, list_names, strip_markup
 from scheduler.engine.framework.reasons import Reason, ReasonCode, decode_fit_error
@@ -46,47 +84,6 @@ from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
-
-with defer_imports(globals()):
-    from scheduler.analysis.autoscaling.outlook import Outlook
-    from scheduler.diagnosis.absent_nodes import trace_absent_nodes, trace_empty_cluster
-    from scheduler.diagnosis.containers import trace_assigned
-    from scheduler.diagnosis.creation import trace_missing, trace_scaled_down, trace_unexplained
-    from scheduler.diagnosis.deletions import trace_deletion
-    from scheduler.diagnosis.disputes import (
-        confirms_simulation,
-        contradicts_simulation,
-        has_foreign_reason,
-        list_reasons,
-        name_extenders,
-        trace_dispute,
-    )
-    from scheduler.diagnosis.disruptions import trace_displacement
-    from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
-    from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
-    from scheduler.diagnosis.objects import trace_object
-    from scheduler.diagnosis.pending import (
-        choose_cause,
-        leave_to_own_scheduler,
-        rank_causes,
-        trace_device_binding,
-        trace_device_claim,
-        trace_gates,
-        trace_invalid_profile,
-        trace_refusal,
-        trace_report,
-        trace_unschedulable,
-        trace_untried,
-    )
-    from scheduler.diagnosis.preemption_loops import trace_preemption_loop
-    from scheduler.diagnosis.priorities import trace_unset_priority
-    from scheduler.diagnosis.provider_nodes import mention_made_node, qualify_outlook
-    from scheduler.diagnosis.retries import is_report_outdated, trace_outdated_report, trace_queue, trace_starvation
-    from scheduler.diagnosis.rollouts import add_restart_advice, add_rollback, trace_stale_pod
-    from scheduler.diagnosis.subsets import trace_reservation, trace_retry, trace_withdrawal
-    from scheduler.diagnosis.volumes import trace_claims
-    from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
-    from scheduler.engine.explain.pending.text import describe_pending
 
 
 class Outcome(StrEnum):

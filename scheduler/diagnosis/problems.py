@@ -33,21 +33,18 @@ from scheduler.analysis.workloads import (
     summarize_workloads,
 )
 from scheduler.diagnosis.creation import trace_inaction, trace_rejection
+from scheduler.diagnosis.failures import list_rejected
+from scheduler.diagnosis.motion import Motion, find_motion
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome, needs_diagnosis
+from scheduler.diagnosis.races import adopt_later_cause, foresee_node, has_waited_in_vain, mention_rivals
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import find_pod_owners
-
-with defer_imports(globals()):
-    from scheduler.diagnosis.failures import list_rejected
-    from scheduler.diagnosis.motion import Motion, find_motion
-    from scheduler.diagnosis.races import adopt_later_cause, foresee_node, has_waited_in_vain, mention_rivals
 
 _UNFINISHED = Diagnosis(
     Outcome.UNKNOWN,

@@ -12,17 +12,14 @@ from scheduler.analysis.workloads import find_top_owner, list_owners
 from scheduler.diagnosis.findings import Finding, audit_problems
 from scheduler.diagnosis.pods import Diagnosis, Outcome
 from scheduler.diagnosis.problems import Problem
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects.base import get_key
 from scheduler.management.explain_text import format_explanation
 from scheduler.management.explaining import Explained, Explainer
+from scheduler.management.placement_text import format_workload_placement
 from scheduler.management.workload_text import format_workloads
 from scheduler.reports.advice import WITHHELD, list_advice
 from scheduler.reports.text import chain_commands, format_sentences, indent_lines, section
-
-with defer_imports(globals()):
-    from scheduler.management.placement_text import format_workload_placement
 
 if TYPE_CHECKING:
     from scheduler.fixes.together import FirstFix

@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from scheduler.analysis.autoscaling.outlook import Outlook
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import RootCause
 from scheduler.analysis.evidence import quote
@@ -14,23 +15,19 @@ from scheduler.analysis.own_schedulers import describe_other_scheduler, is_own_p
 from scheduler.analysis.withdrawn_pods import is_withdrawn
 from scheduler.diagnosis.pods import Diagnosis
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.explain.placement import describe_outcome
 from scheduler.engine.explain.preemption import describe_nomination
 from scheduler.engine.formatting import count, join_sentences, strip_controls, strip_markup
 from scheduler.engine.framework import Constraint
 from scheduler.engine.runtime.diagnosis import merge_rejections
+from scheduler.management.explain_node_text import format_node_steps
 from scheduler.management.explaining import Explained
+from scheduler.management.placement_text import format_placement, format_replay
 from scheduler.management.score_text import format_scores
-from scheduler.reports.diagnosis_text import format_details
+from scheduler.reports.diagnosis_details import format_details
 from scheduler.reports.tables import align_columns
 from scheduler.reports.text import format_names, format_plain, format_sentences, section
-
-with defer_imports(globals()):
-    from scheduler.analysis.autoscaling.outlook import Outlook
-    from scheduler.engine.explain.pending.conflict import Conflict
-    from scheduler.management.explain_node_text import format_node_steps
-    from scheduler.management.placement_text import format_placement, format_replay
 
 MAX_VICTIMS_SHOWN = 5
 

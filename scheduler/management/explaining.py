@@ -11,7 +11,10 @@ from typing import Any
 from scheduler.analysis.expansion import (
     initialize_unapplied,
 )
+from scheduler.analysis.placement.pods import PodPlacement, explain_placement
 from scheduler.analysis.placement.replicas import group_replicas, list_replicas
+from scheduler.analysis.placement.summaries import PatternSummary, summarize_patterns
+from scheduler.analysis.placement.workloads import WorkloadPlacement, explain_workload_placement
 from scheduler.analysis.reported import is_pending
 from scheduler.analysis.subsets import split_by_subset
 from scheduler.analysis.withdrawn_pods import is_withdrawn, list_withdrawn_pods, restore_withdrawn_pod
@@ -24,12 +27,14 @@ from scheduler.analysis.workloads import (
     report_workloads,
     summarize_workloads,
 )
+from scheduler.diagnosis.disputes import describe_retry
+from scheduler.diagnosis.disruptions import AbsentPod, describe_wait, explain_absent_pod
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome
 from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.framework import Status
@@ -42,14 +47,6 @@ from scheduler.engine.state.objects import has_matching_profile
 from scheduler.management.idle_input import build_idle_error
 from scheduler.management.offline import Input, Unreadable, check_namespace
 from scheduler.manifests.reading import Progress
-
-with defer_imports(globals()):
-    from scheduler.analysis.placement.pods import PodPlacement, explain_placement
-    from scheduler.analysis.placement.summaries import PatternSummary, summarize_patterns
-    from scheduler.analysis.placement.workloads import WorkloadPlacement, explain_workload_placement
-    from scheduler.diagnosis.disputes import describe_retry
-    from scheduler.diagnosis.disruptions import AbsentPod, describe_wait, explain_absent_pod
-    from scheduler.engine.explain.pending.conflict import Conflict, find_conflict
 
 MAX_ROLLOUT_STEPS = 200_000
 

@@ -15,10 +15,10 @@ from scheduler.analysis.message_reading import PodMessage
 from scheduler.analysis.provenance import Provenance
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.admission.new_pods import is_unapplied
+from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.config.policy import check_priorities_apply
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import Invalid
 from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects import ObjectKey
@@ -58,10 +58,6 @@ from scheduler.manifests.sources import Budget, Source, opened, sources_of
 from scheduler.manifests.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.text import as_utf8
 from scheduler.manifests.warnings import NO_NODES, notices
-
-with defer_imports(globals()):
-    from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
-    from scheduler.manifests.live.lists import read_live
 
 _SKIPPED = re.compile(r"skipped: [\d,]+ (\w+): ")
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
@@ -247,6 +243,8 @@ def read(
     reader = Reader(DEFAULT, progress, webhooks=False)
     try:
         if isinstance(filenames, Context):
+            from scheduler.manifests.live.lists import read_live  # slow to import
+
             reader.report.files.append(f"context {filenames.name}")
             read_live(filenames, reader)
         else:

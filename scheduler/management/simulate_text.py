@@ -8,7 +8,6 @@ from scheduler.analysis.idle import describe_blocked_drains
 from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.events import ScenarioStepPlayed
 from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.explain.report import node_sums
@@ -22,11 +21,9 @@ from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.termination import is_cut_off, list_awaited_pods
 from scheduler.management.simulating import Run
 from scheduler.management.workload_text import format_workloads
+from scheduler.reports.diagnosis_details import format_details
 from scheduler.reports.tables import align_columns
 from scheduler.reports.text import format_names, section
-
-with defer_imports(globals()):
-    from scheduler.reports.diagnosis_text import format_details
 
 MAX_NODES_SHOWN, MAX_PENDING_SHOWN, MAX_VICTIMS_SHOWN = 20, 50, 3
 HEAD = ("pod", "attempt", "node", "total", "fits", "")

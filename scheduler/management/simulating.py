@@ -30,13 +30,13 @@ from scheduler.analysis.workloads import (
     report_workloads,
     summarize_workloads,
 )
+from scheduler.diagnosis.failures import list_rejected
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis
 from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects, LoadScenario
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.objects import KINDS, ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.base import Manifest
@@ -56,9 +56,6 @@ from scheduler.management.run_journal import Journal
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile
 from scheduler.manifests.scenario_plan import plan_steps
-
-with defer_imports(globals()):
-    from scheduler.diagnosis.failures import list_rejected
 
 FINISHED = ("Succeeded", "Failed")
 MAX_ATTEMPTS_PER_POD = 1000

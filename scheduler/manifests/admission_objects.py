@@ -5,12 +5,9 @@ Their other fields hold certificates, URLs with credentials, and the names of Se
 
 from __future__ import annotations
 
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.objects import get_kind, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
-
-with defer_imports(globals()):
-    from scheduler.manifests.custom_resources import Selection, select_fields
+from scheduler.manifests.custom_resources import Selection, select_fields
 
 _KEPT_ANNOTATIONS = ("helm.sh/", "meta.helm.sh/")
 _EXPRESSION: Selection = dict.fromkeys(("name", "expression", "message"))

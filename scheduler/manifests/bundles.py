@@ -10,7 +10,6 @@ from itertools import pairwise
 from pathlib import PurePosixPath
 from typing import Any
 
-from scheduler.engine.deferred import defer_pattern
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.inert_kinds import INERT_KINDS
@@ -40,19 +39,19 @@ _SCHEDULING_FIELDS = {
     "containers", "template", "jobTemplate", "accessModes", "minAvailable", "maxUnavailable", "hard", "limits",
     "allocatable", "capacity",
 }  # fmt: skip
-_NODE_LIST = defer_pattern(rb'\s*\{\s*"kind":\s*"NodeList"')
+_NODE_LIST = re.compile(rb'\s*\{\s*"kind":\s*"NodeList"')
 _KEY = rb"[^\w\s:]{0,3}+[ \t]*+:[^\w\n]{0,12}+"  # what lies between a field's name and its value
 _KIND = re.compile(rb"kind(?<![\w.-]kind)%b(\w++)" % _KEY)
 _API_VERSION = re.compile(rb"apiVersion%b(?!v2\s)" % _KEY)  # v2 is that of Chart.yaml
-_DOCUMENT_KIND = defer_pattern(rb'(?:^|\A\{\s*+(?:"apiVersion":[^,]*+,\s*+)?")kind%b(\w++)' % _KEY, re.MULTILINE)
+_DOCUMENT_KIND = re.compile(rb'(?:^|\A\{\s*+(?:"apiVersion":[^,]*+,\s*+)?")kind%b(\w++)' % _KEY, re.MULTILINE)
 # A reference to an object has a kind too, but no metadata after it.
-_ITEM_KIND = defer_pattern(rb'kind%b(\w++)[\s",]++(?:apiVersion%b[\w./-]++[\s",]++)?metadata%b' % (_KEY, _KEY, _KEY))
+_ITEM_KIND = re.compile(rb'kind%b(\w++)[\s",]++(?:apiVersion%b[\w./-]++[\s",]++)?metadata%b' % (_KEY, _KEY, _KEY))
 _METADATA = re.compile(rb"(?:metadata|spec)%b" % _KEY)
 _ITEMS = re.compile(rb"\W*+items%b" % _KEY)
 _SCHEDULING_FIELD = re.compile(rb"\b(?:%b)%b" % ("|".join(_SCHEDULING_FIELDS).encode(), _KEY))
 _CONFIGURATIONS = (b"KubeSchedulerConfig", b"HighNodeUtilization", b"NoScoring", b"cluster-autoscaler-status")
 _NO_ITEMS = re.compile(rb"\s*+(?:null|\[\s*+\]|\{\s*+\})\s*+")
-_OTHER_JSON = defer_pattern(rb'"\s*+:|\A\s*+\[[^{]*\]\s*+\Z')
+_OTHER_JSON = re.compile(rb'"\s*+:|\A\s*+\[[^{]*\]\s*+\Z')
 _FAILED_OUTPUT = re.compile(rb"\0|\A(?:Error from server|error: |Unable to connect to the server)")
 
 

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 from datetime import UTC
 from email.utils import parsedate_to_datetime
 
-from scheduler.engine.deferred import defer_pattern
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.unknown import DESCRIBE_SOURCE, SOURCE_KEY
 from scheduler.engine.objects.base import Manifest
@@ -24,17 +23,17 @@ OMISSIONS = (
 UNSCHEDULED = "The cluster has not scheduled these pods. kubectl describe cannot show that they fit on any node."
 SOURCE_ANNOTATION = {SOURCE_KEY: DESCRIBE_SOURCE}
 _START = re.compile(rb"(?:\xef\xbb\xbf)?(?:\s++|#[^\n]*+|-{3,}+)*+Name:(?:[ \t]|\xc2\xa0)++\S")
-_FIELD = defer_pattern(r"( *+)([^\s:][^:]*+):(?: +(.*))?")
-_TAINT = defer_pattern(r"(?P<key>[^=:\s]+)(?:=(?P<value>[^:\s]*))?:(?P<effect>\w+)")
-_TOLERATION = defer_pattern(
+_FIELD = re.compile(r"( *+)([^\s:][^:]*+):(?: +(.*))?")
+_TAINT = re.compile(r"(?P<key>[^=:\s]+)(?:=(?P<value>[^:\s]*))?:(?P<effect>\w+)")
+_TOLERATION = re.compile(
     r"(?:(?!op=Exists)(?P<key>[^=:\s]++))?(?:=(?P<value>[^:\s]*+))?(?::(?P<effect>\w++))?"
     r"(?: ?op=(?P<operator>\w++))?(?: for (?P<tolerationSeconds>-?\d{1,18})s)?"
 )
-_SPREAD = defer_pattern(r"([^\s:]+):(\w+) when max skew (\d{1,9}) is exceeded(?: for selector (.*))?")
-_REQUIREMENT = defer_pattern(r"(!?)([\w./-]+)(?:=([\w.-]*)| (in|notin) \(([^()]*)\))?")
-_POD_ROW = defer_pattern(r"(\S+) +(\S+) +(\S+) \(\S+\) +\S+ \(\S+\) +(\S+) \(.*")
-_EVENT = defer_pattern(r"Warning +FailedScheduling +\S+(?: \([^()]*\))? +(?:([\w./-]+) {2,}|(\S*scheduler) )?(.*)")
-_PORT = defer_pattern(r"(\d{1,5})/(\w+)")
+_SPREAD = re.compile(r"([^\s:]+):(\w+) when max skew (\d{1,9}) is exceeded(?: for selector (.*))?")
+_REQUIREMENT = re.compile(r"(!?)([\w./-]+)(?:=([\w.-]*)| (in|notin) \(([^()]*)\))?")
+_POD_ROW = re.compile(r"(\S+) +(\S+) +(\S+) \(\S+\) +\S+ \(\S+\) +(\S+) \(.*")
+_EVENT = re.compile(r"Warning +FailedScheduling +\S+(?: \([^()]*\))? +(?:([\w./-]+) {2,}|(\S*scheduler) )?(.*)")
+_PORT = re.compile(r"(\d{1,5})/(\w+)")
 
 
 @dataclass

@@ -6,19 +6,16 @@ from typing import Any
 
 from scheduler.analysis.reasons import EVENT_REASONS
 from scheduler.engine.clock import parse_time
-from scheduler.engine.deferred import defer_imports, defer_pattern
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.events import InvolvedObject
 from scheduler.engine.values.syntax import check_dns_label
-
-with defer_imports(globals()):
-    from scheduler.manifests.custom_resources import is_custom_resource
-    from scheduler.manifests.messages import remove_quoted_values
+from scheduler.manifests.custom_resources import is_custom_resource
+from scheduler.manifests.messages import remove_quoted_values
 
 API_VERSIONS = ("", "v1", "events.k8s.io/v1")
 REASONS = tuple(EVENT_REASONS)
 MAX_MESSAGE = 2048
-_REASON = defer_pattern(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
+_REASON = re.compile(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
 _QUOTES_COMMAND = ("Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook")
 _ABOUT_GROUPS = ("ScaledUpGroup", "FailedToScaleUpGroup", "ScaleUpTimedOut", "ScaleUpFailed")  # all on one ConfigMap
 _NODE_CHANGES = (
@@ -29,9 +26,9 @@ _SCALE_DOWNS = {
     "SuccessfulRescale": re.compile(r"All metrics below target|above Spec\.MaxReplicas"),
     "SuccessfulDelete": re.compile(r"Deleted pod: |[Dd]elete Pod "),
 }
-_GROUP = defer_pattern(r"\bgroup (\S+?):?(?:\s|$)")
-_PROBE = defer_pattern(r"(?:Startup|Liveness|Readiness) probe \w+")
-_PROBE_ERROR = defer_pattern(
+_GROUP = re.compile(r"\bgroup (\S+?):?(?:\s|$)")
+_PROBE = re.compile(r"(?:Startup|Liveness|Readiness) probe \w+")
+_PROBE_ERROR = re.compile(
     r"HTTP probe failed with statuscode: \d+|dial tcp [\w.:\[\]]+: (?:connect: connection refused|i/o timeout)|"
     r"context deadline exceeded|timed out|connection reset by peer|HTTP response to HTTPS client|no route to host"
 )

@@ -12,8 +12,8 @@ import msgspec
 
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.new_pods import is_unapplied
+from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
 from scheduler.engine.controllers.initialization import needs_initializing
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.notices import MISSPELT_KIND, Coverage, Notice
 from scheduler.engine.objects import KubernetesObject, ObjectKey, decode, key_of, kind_of, strip_nulls
@@ -30,6 +30,7 @@ from scheduler.engine.versions import find_newest_version
 from scheduler.manifests import bundles, events, kinds, tolerated
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.archives import is_archive, read_archive
+from scheduler.manifests.autoscaler_status import is_autoscaler_status, read_autoscaler_status
 from scheduler.manifests.check import (
     class_needed,
     format_validation_error,
@@ -40,6 +41,7 @@ from scheduler.manifests.check import (
 )
 from scheduler.manifests.configuration import find_configurations, list_unread_settings
 from scheduler.manifests.csv_tables import find_table
+from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, is_storable, reduce_custom_resource
 from scheduler.manifests.describe import (
     OMISSIONS,
     UNSCHEDULED,
@@ -48,6 +50,7 @@ from scheduler.manifests.describe import (
     is_describe,
     read_describe,
 )
+from scheduler.manifests.expander_priorities import has_priorities, read_priorities
 from scheduler.manifests.fields import Unknown, unknown_fields
 from scheduler.manifests.file_errors import FileError, InputProblem, InputProblems
 from scheduler.manifests.helm_output import HelmOutput, read_helm_output
@@ -72,12 +75,6 @@ from scheduler.manifests.traces import TRACE_COLUMNS, read_node_list
 from scheduler.manifests.unknown import UnknownFields
 from scheduler.manifests.unwrap import Action, unwrap_item
 from scheduler.manifests.yaml_reader import read_yaml
-
-with defer_imports(globals()):
-    from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
-    from scheduler.manifests.autoscaler_status import is_autoscaler_status, read_autoscaler_status
-    from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, is_storable, reduce_custom_resource
-    from scheduler.manifests.expander_priorities import has_priorities, read_priorities
 
 Progress = Callable[[str, int, int], None]
 """A progress callback that takes the stage, the amount done and the total (0 if unknown). It may raise to cancel."""

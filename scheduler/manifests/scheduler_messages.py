@@ -9,7 +9,6 @@ from itertools import pairwise
 
 from scheduler.analysis.message_reading import PodMessage
 from scheduler.engine.credentials import remove_credentials
-from scheduler.engine.deferred import defer_pattern
 from scheduler.engine.formatting import strip_controls
 from scheduler.engine.framework.reasons import NO_DEALLOCATION, ReasonCode, match_reason
 
@@ -17,21 +16,21 @@ _MAX_MESSAGES, _MAX_REASONS = 1000, 50
 _MAX_MESSAGE, _MAX_LINE, _MAX_REASON = 4096, 600, 300  # characters
 _MAX_LINES = 40
 _GAP, _BREAK = r"[\s>|│]{1,200}+", r"(?:\r?\n)?"
-_HEADER = defer_pattern(
+_HEADER = re.compile(
     rf"(?<![\w.])0\\?/(\d{{1,9}}){_GAP}"
     + _GAP.join(_BREAK.join(word) for word in ("nodes", "are", "available"))
     + rf"\b(?:{_BREAK}:)?"
 )
-_START = defer_pattern(
+_START = re.compile(
     rf"{_HEADER.pattern}|no nodes available to schedule pods|pod has unbound immediate PersistentVolumeClaims|"
     r"persistentvolumeclaim \\{0,3}\"[^\s\"]{1,253}\" (?:not found|is being deleted)"
 )
-_AFTER_PREEMPTION = defer_pattern(r"(?:p\s*r\s*e\s*e\s*m\s*p\s*t\s*i\s*o\s*n)\s*:[\s>|│]*\Z")
-_ESCAPE = defer_pattern(r"\\{1,4}+(?:u([0-9a-fA-F]{4})|([\"'/])|[nr])")
+_AFTER_PREEMPTION = re.compile(r"(?:p\s*r\s*e\s*e\s*m\s*p\s*t\s*i\s*o\s*n)\s*:[\s>|│]*\Z")
+_ESCAPE = re.compile(r"\\{1,4}+(?:u([0-9a-fA-F]{4})|([\"'/])|[nr])")
 _TYPOGRAPHY = str.maketrans({"’": "'", "‘": "'", "“": '"', "”": '"', "\xa0": " ", "\t": " ", "\r": None, "`": None})
-_COUNT = defer_pattern(r"[ \n]*(\d{1,9})[ \n]+")
-_UNKNOWN_END = defer_pattern(r",[ \n]\d{1,9} |\.+(?:[ \n\"']|\Z)|\n|  |\"(?:[,}]| \w+=|\Z)|\Z")
-_PREEMPTION = defer_pattern(rf"[. \n]*(?:(?:{'|'.join(NO_DEALLOCATION)}),? )?preemption: ")
+_COUNT = re.compile(r"[ \n]*(\d{1,9})[ \n]+")
+_UNKNOWN_END = re.compile(r",[ \n]\d{1,9} |\.+(?:[ \n\"']|\Z)|\n|  |\"(?:[,}]| \w+=|\Z)|\Z")
+_PREEMPTION = re.compile(rf"[. \n]*(?:(?:{'|'.join(NO_DEALLOCATION)}),? )?preemption: ")
 _WORDS = frozenset(
     word
     for text in (
@@ -45,7 +44,7 @@ _WORDS = frozenset(
 _NAME = r"[a-z0-9][-a-z0-9.]{0,252}+"
 _KEY = rf"(?:(?P<namespace>{_NAME})/)?(?P<name>{_NAME})"
 _ON_LINE = [
-    defer_pattern(pattern)
+    re.compile(pattern)
     for pattern in (
         rf'"pod": ?\{{"name": ?"(?P<name>{_NAME})", ?"namespace": ?"(?P<namespace>{_NAME})"',
         rf'\b(?:pod|object)"?(?:=|: ?)"?{_KEY}',
@@ -54,18 +53,18 @@ _ON_LINE = [
         rf'"kind": ?"Pod", ?"namespace": ?"(?P<namespace>{_NAME})", ?"name": ?"(?P<name>{_NAME})"',
     )
 ]
-_SUBJECT = defer_pattern(
+_SUBJECT = re.compile(
     rf"^Name:[ \t]++(?P<name>{_NAME})\s++(?:Namespace:[ \t]++(?P<namespace>{_NAME}))?|"
     r"\b(?:kubectl|oc|k) (?P<command>[^\n|]{0,300}\b(?:describe|get|events|logs)\b[^\n|]{0,300})",
     re.MULTILINE,
 )
-_DESCRIBED = defer_pattern(rf"\bdescribe +po(?:ds?)?[ /]+(?P<name>{_NAME}) *\Z")
-_NAMESPACE_OPTION = defer_pattern(rf"(?:^| )(?:-n|--namespace)[ =]({_NAME})")
-_AGE = defer_pattern(r"(?<!\S)((?:\d{1,4}[dhms]){1,2})(?!\S)")
+_DESCRIBED = re.compile(rf"\bdescribe +po(?:ds?)?[ /]+(?P<name>{_NAME}) *\Z")
+_NAMESPACE_OPTION = re.compile(rf"(?:^| )(?:-n|--namespace)[ =]({_NAME})")
+_AGE = re.compile(r"(?<!\S)((?:\d{1,4}[dhms]){1,2})(?!\S)")
 _SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1}
-_ASSIGNED = defer_pattern(rf"Successfully assigned {_KEY} to (?P<node>{_NAME})")
-_TABLE_END = defer_pattern(r"\n[ \t\r>]*+(?:\n|Events:|Name:|Type |\$ )")
-_GENERATED_NAME = defer_pattern(r"-[bcdfghjklmnpqrstvwxz2456789]{5}\Z")
+_ASSIGNED = re.compile(rf"Successfully assigned {_KEY} to (?P<node>{_NAME})")
+_TABLE_END = re.compile(r"\n[ \t\r>]*+(?:\n|Events:|Name:|Type |\$ )")
+_GENERATED_NAME = re.compile(r"-[bcdfghjklmnpqrstvwxz2456789]{5}\Z")
 
 
 def may_have_messages(data: bytes) -> bool:

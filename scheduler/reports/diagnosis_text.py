@@ -11,21 +11,18 @@ from scheduler.analysis.causes import Remedy, format_key
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.analysis.node_tiles import NodeTile
 from scheduler.diagnosis.findings import Audit, Finding, Status, audit_problems
-from scheduler.diagnosis.pods import Diagnosis, Outcome
+from scheduler.diagnosis.pods import Outcome
 from scheduler.diagnosis.problems import Problem
-from scheduler.engine.deferred import defer_imports
+from scheduler.diagnosis.suggestions import merge_remedies
 from scheduler.engine.formatting import count, join_sentences, list_some, strip_controls, strip_markup
+from scheduler.fixes.report import build_remedy, encode_best_fix
+from scheduler.fixes.search import Tried
 from scheduler.reports.advice import FEW_PROBLEMS, WITHHELD, Advice, list_advice, name_workaround
 from scheduler.reports.markdown import escape_markdown
+from scheduler.reports.node_map import arrange_maps
 from scheduler.reports.problems import list_counters
 from scheduler.reports.stylesheets import read_stylesheets
 from scheduler.reports.text import Heading, chain_commands, draw_bar, format_plain, indent_lines, section
-
-with defer_imports(globals()):
-    from scheduler.diagnosis.suggestions import merge_remedies
-    from scheduler.fixes.report import build_remedy, encode_best_fix
-    from scheduler.fixes.search import Tried
-    from scheduler.reports.node_map import arrange_maps
 
 HEAD = ("#", "Status", "Root cause", "Pods", "Age")
 WORST = 6
@@ -49,10 +46,6 @@ class Section(NamedTuple):
     cause: str
     advice: list[Detail]
     details: list[Detail]
-
-
-def format_details(diagnosis: Diagnosis, *, simulated: bool = True) -> list[str]:
-    return [strip_controls(f"{label}: {text}") for label, text in diagnosis.list_details(simulated=simulated)]
 
 
 @dataclass

@@ -11,15 +11,12 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.score_errors import ScoreErrors
 from scheduler.engine.cycle.scores import Scores
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.explain.pending.nodes import describe_shortfalls
+from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.explain.plugin_names import abbreviate_plugin
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, uses_described
 from scheduler.engine.formatting import count, join_words, list_names
 from scheduler.engine.framework import Int64Array
-
-with defer_imports(globals()):
-    from scheduler.engine.explain.pending.nodes import describe_shortfalls
-    from scheduler.engine.explain.pending.text import summarize_pending
 
 
 def describe_outcome(cycle: Cycle, went_to: str = "was scheduled to") -> str:

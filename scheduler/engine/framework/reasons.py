@@ -13,8 +13,6 @@ from functools import lru_cache
 from string import Template
 from types import MappingProxyType
 
-from scheduler.engine.deferred import defer_pattern
-
 
 class ReasonCode(Enum):
     """The known reasons for a scheduling failure.
@@ -252,16 +250,16 @@ class FitError:
 _PARAMETERS = {"taint": r"\{(?P<key>[^\s:]*): (?P<value>\S*)\}", "plugins": r"[^\]]+", "cause": ".+"}
 NO_DEALLOCATION = ("no new claims to deallocate", "still not schedulable")
 """What DynamicResources reports in 1.34 to 1.36 when it deallocates nothing."""
-_HEADER = defer_pattern(r"0/([0-9]{1,9}) nodes are available: ?")
-_NAME = defer_pattern(r"[\w./-]*\w")
-_COUNTED = defer_pattern(r"(?:^|, )([0-9]{1,9}) ")
+_HEADER = re.compile(r"0/([0-9]{1,9}) nodes are available: ?")
+_NAME = re.compile(r"[\w./-]*\w")
+_COUNTED = re.compile(r"(?:^|, )([0-9]{1,9}) ")
 
 
 def _compile_template(template: str) -> re.Pattern[str]:
     def to_group(match: re.Match[str]) -> str:
         return "(?P<{}>{})".format(match[1], _PARAMETERS.get(match[1], r'[^\s"]+'))
 
-    return defer_pattern(re.sub(r"\\\$(\w+)", to_group, re.escape(template)))
+    return re.compile(re.sub(r"\\\$(\w+)", to_group, re.escape(template)))
 
 
 _PATTERNS = [(code, _compile_template(message)) for code in ReasonCode for message in code.messages]

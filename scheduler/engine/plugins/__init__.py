@@ -17,14 +17,10 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.framework import IN_TREE, Plugin, check_plugin_class
 from scheduler.engine.framework.enabled_plugins import EnabledPlugins
 from scheduler.engine.plugins.classic import list_classic_plugins
 from scheduler.engine.versions import Behavior
-
-with defer_imports(globals()):
-    from importlib.metadata import entry_points
 
 if TYPE_CHECKING:
     from scheduler.engine.framework.profile import Profile
@@ -73,6 +69,8 @@ def _discover_plugins() -> tuple[dict[str, type[Plugin]], LoadErrors]:
 def _list_installed_modules() -> list[str]:
     if not any(map(_may_have_entry_point, map(Path, sys.path))):
         return []
+    from importlib.metadata import entry_points  # slow to import
+
     return sorted({point.module for point in entry_points(group=ENTRY_POINT_GROUP)})
 
 

@@ -5,9 +5,10 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
+from scheduler.engine.autoscalers.cluster_autoscaler.expanders import compile_pattern
+from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest, get_supplied_catalog
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, ChangeProfile, Command, UpdateObject
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.karpenter import (
     CATALOG_KIND,
@@ -15,10 +16,6 @@ from scheduler.engine.objects.karpenter import (
 )
 from scheduler.engine.settings import Autoscaling, NodeGroupSize, Settings
 from scheduler.engine.state.state import SimulationState
-
-with defer_imports(globals()):
-    from scheduler.engine.autoscalers.cluster_autoscaler.expanders import compile_pattern
-    from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest, get_supplied_catalog
 
 MAX_NODE_GROUPS, MAX_GROUP_SIZE = 1_000, 100_000
 MAX_LAUNCH_US = 3600 * SECOND_US

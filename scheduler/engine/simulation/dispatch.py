@@ -20,7 +20,7 @@ from scheduler.engine.controllers.sets import (
     reconcile_replica_set,
     reconcile_stateful_set,
 )
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.controllers.united_deployments import reconcile_united_deployment
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey
@@ -33,18 +33,7 @@ from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import (
     AUTOSCALER,
-    CLUSTER_AUTOSCALER,
-    KARPENTER,
-    KARPENTER_DISRUPTION,
-    SCALE_DOWN,
 )
-
-with defer_imports(globals()):
-    from scheduler.engine.autoscalers.cluster_autoscaler.controller import run_scale_up
-    from scheduler.engine.autoscalers.karpenter.lifecycle import advance_claim
-    from scheduler.engine.autoscalers.karpenter.provisioner import provision_nodes
-    from scheduler.engine.autoscalers.node_starts import finish_start
-    from scheduler.engine.controllers.united_deployments import reconcile_united_deployment
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
 """The retry backoff of controllers: 5 ms, doubled after each failure, up to 1,000 s."""
@@ -59,16 +48,6 @@ _CONTROLLERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
     "CloneSet": reconcile_clone_set,
     "DaemonSet": reconcile_daemon_set,
     "Job": reconcile_job,
-}
-_LAUNCHERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
-    "Node": finish_start,
-    "NodeClaim": advance_claim,
-}
-_AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {
-    KARPENTER: provision_nodes,
-    KARPENTER_DISRUPTION: provision_nodes,
-    CLUSTER_AUTOSCALER: run_scale_up,
-    SCALE_DOWN: run_scale_up,
 }
 
 
@@ -168,8 +147,10 @@ def _run_controller(state: SimulationState, key: ObjectKey) -> int:
     if key[0] == OPERATOR:
         replace_deleted_pods(state)
         return 0
-    if key[0] == AUTOSCALER:
-        return _AUTOSCALERS[key](state)
+    if key[0] in (AUTOSCALER, "Node", "NodeClaim"):
+        from scheduler.engine.autoscalers.turns import take_turn  # slow to import, and most clusters have none
+
+        return take_turn(state, key)
     if key[0] == POD_AUTOSCALER:
         return reconcile_autoscaler(state, key)
     if key[0] in _CONTROLLERS and awaits_dependents(state.cluster.get(*key)):
@@ -177,7 +158,7 @@ def _run_controller(state: SimulationState, key: ObjectKey) -> int:
         return 0
     if state.cluster.objects.get(POD_AUTOSCALER):
         keep_within_bounds(state, key)
-    return (_CONTROLLERS.get(key[0]) or _LAUNCHERS[key[0]])(state, key, state.cluster.get(*key))
+    return _CONTROLLERS[key[0]](state, key, state.cluster.get(*key))
 
 
 def _schedule_reconcile(state: SimulationState, key: ObjectKey, after_us: int, failures: int = 0) -> None:

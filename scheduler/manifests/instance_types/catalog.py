@@ -12,7 +12,7 @@ from typing import cast
 import msgspec
 from msgspec.structs import replace
 
-from scheduler.engine.deferred import defer_imports
+from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, format_amount, list_some
 from scheduler.engine.objects import KubernetesObject, Node
@@ -40,17 +40,14 @@ from scheduler.engine.values.requests import MEMORY, node_allocatable, scheduler
 from scheduler.engine.volumes.zones import REGION, ZONE
 from scheduler.manifests.instance_types.ec2_api import Machine
 from scheduler.manifests.instance_types.ec2_labels import derive_properties
+from scheduler.manifests.instance_types.ec2_sizes import (
+    NodeSettings,
+    Size,
+    estimate_sizes,
+    read_auto_mode_settings,
+    read_settings,
+)
 from scheduler.manifests.instance_types.files import OPTION, TypeFiles
-
-with defer_imports(globals()):
-    from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
-    from scheduler.manifests.instance_types.ec2_sizes import (
-        NodeSettings,
-        Size,
-        estimate_sizes,
-        read_auto_mode_settings,
-        read_settings,
-    )
 
 ListObjects = Callable[[str], Iterable[KubernetesObject]]
 """Returns a cluster's objects of one kind."""

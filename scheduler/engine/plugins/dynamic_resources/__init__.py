@@ -5,7 +5,6 @@ from __future__ import annotations
 import numpy as np
 
 from scheduler.engine.cluster.resource_claims import list_other_consumers, resolve_claims
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import Invalid, NotSimulated
 from scheduler.engine.formatting import list_names
 from scheduler.engine.framework import (
@@ -33,6 +32,12 @@ from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.results import DeviceReservation
 from scheduler.engine.framework.scale import default_normalize, default_scale
 from scheduler.engine.plugins.dynamic_resources import hints, parties
+from scheduler.engine.plugins.dynamic_resources.explanation import (
+    diagnose_allocation,
+    diagnose_binding,
+    explain_node,
+    list_broken_pools,
+)
 from scheduler.engine.plugins.dynamic_resources.fixes import suggest_device_classes
 from scheduler.engine.plugins.dynamic_resources.plan import (
     MAX_ALTERNATIVES,
@@ -41,14 +46,6 @@ from scheduler.engine.plugins.dynamic_resources.plan import (
     DevicePlan,
     get_plan,
 )
-
-with defer_imports(globals()):
-    from scheduler.engine.plugins.dynamic_resources.explanation import (
-        diagnose_allocation,
-        diagnose_binding,
-        explain_node,
-        list_broken_pools,
-    )
 
 NOT_MODELLED = unresolvable(str(NotSimulated("ResourceClaims before Kubernetes 1.34")))
 

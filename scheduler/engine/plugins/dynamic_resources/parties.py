@@ -9,25 +9,22 @@ from collections.abc import Iterator
 import numpy as np
 
 from scheduler.engine.cluster.resource_claims import CLAIM
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.formatting import count, list_names
 from scheduler.engine.framework import Constraint, CycleContext, Distance, Party, PartyQuery, ReasonCode
 from scheduler.engine.framework.parties import MAX_NODES, MAX_PARTIES, find_similar, name_nodes
 from scheduler.engine.objects.base import ObjectKey, get_key, namespace_of
 from scheduler.engine.objects.resource import PublishedDevice, ResourceClaim
+from scheduler.engine.plugins.dynamic_resources.explanation import (
+    DeviceMatch,
+    could_allocate,
+    describe_broken_pool,
+    describe_obstacle,
+    describe_scheduler_bug,
+    list_broken_pools,
+    list_matches,
+)
 from scheduler.engine.plugins.dynamic_resources.plan import SHORTAGE_CODES, DevicePlan
-
-with defer_imports(globals()):
-    from scheduler.engine.plugins.dynamic_resources.explanation import (
-        DeviceMatch,
-        could_allocate,
-        describe_broken_pool,
-        describe_obstacle,
-        describe_scheduler_bug,
-        list_broken_pools,
-        list_matches,
-    )
-    from scheduler.engine.plugins.dynamic_resources.supply import Obstacle
+from scheduler.engine.plugins.dynamic_resources.supply import Obstacle
 
 
 def list_constraints(cycle: CycleContext, plan: DevicePlan) -> Iterator[Constraint]:

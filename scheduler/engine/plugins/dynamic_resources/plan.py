@@ -11,7 +11,6 @@ import numpy as np
 from scheduler.engine.cluster.devices import Inventory
 from scheduler.engine.cluster.resource_claims import CLAIM, build_claim, get_extended_claim_name
 from scheduler.engine.cluster.selection import selector_matches
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.framework import SUCCESS, CycleContext, Int64Array, Status, error, unresolvable
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.results import DeviceReservation
@@ -19,15 +18,13 @@ from scheduler.engine.labels import node_selector
 from scheduler.engine.objects import decode
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.resource import PublishedDevice, ResourceClaim
+from scheduler.engine.plugins.dynamic_resources.allocation import build_allocation
+from scheduler.engine.plugins.dynamic_resources.allocator import DeviceSearch
 from scheduler.engine.plugins.dynamic_resources.binding import find_binding_wait
+from scheduler.engine.plugins.dynamic_resources.requests import Alternative, read_requests
 from scheduler.engine.plugins.dynamic_resources.selection import AllocationError, Choice
+from scheduler.engine.plugins.dynamic_resources.supply import Obstacle, Supply
 from scheduler.engine.plugins.dynamic_resources.unsupported import check_cluster, check_readable
-
-with defer_imports(globals()):
-    from scheduler.engine.plugins.dynamic_resources.allocation import build_allocation
-    from scheduler.engine.plugins.dynamic_resources.allocator import DeviceSearch
-    from scheduler.engine.plugins.dynamic_resources.requests import Alternative, read_requests
-    from scheduler.engine.plugins.dynamic_resources.supply import Obstacle, Supply
 
 CANNOT_ALLOCATE = unresolvable(ReasonCode.CANNOT_ALLOCATE_CLAIMS.message)
 UNAVAILABLE = unresolvable(ReasonCode.CLAIM_UNAVAILABLE.message)

@@ -9,16 +9,13 @@ from collections import Counter, defaultdict
 from typing import NamedTuple
 
 from scheduler.engine.cluster.devices import CounterKey, Pool
-from scheduler.engine.deferred import defer_imports
 from scheduler.engine.errors import NotSimulated
 from scheduler.engine.objects import ResourceList
 from scheduler.engine.objects.resource import PublishedDevice
 from scheduler.engine.plugins.dynamic_resources.capacity import UnfitRequest, read_amount
-
-with defer_imports(globals()):
-    from scheduler.engine.plugins.dynamic_resources.constraints import AttributeConstraint
-    from scheduler.engine.plugins.dynamic_resources.requests import Alternative
-    from scheduler.engine.plugins.dynamic_resources.supply import Draws, Obstacle, Supply
+from scheduler.engine.plugins.dynamic_resources.constraints import AttributeConstraint
+from scheduler.engine.plugins.dynamic_resources.requests import Alternative
+from scheduler.engine.plugins.dynamic_resources.supply import Draws, Obstacle, Supply
 
 
 class AllocationError(Exception):
