@@ -8,9 +8,9 @@ from typing import cast
 
 import msgspec
 
+from scheduler.analysis.placement.arrivals import MAX_REPLAYED
 from scheduler.analysis.placement.history import list_rules_across_revisions
 from scheduler.analysis.placement.patterns import Pattern, find_patterns, measure_pattern
-from scheduler.analysis.placement.replay import MAX_REPLAYED
 from scheduler.analysis.placement.replicas import list_replicas
 from scheduler.analysis.placement.rules import list_rules
 from scheduler.analysis.preview import remove_pods, unbind_pod

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.analysis.placement import replay
+from scheduler.analysis.placement import arrivals
 from scheduler.analysis.placement.replicas import list_replicas
 from scheduler.analysis.placement.summaries import summarize_patterns
 from scheduler.analysis.placement.usage import find_hidden_loads
@@ -143,7 +143,7 @@ def test_pods_that_only_free_room_keeps_apart_can_be_packed(settings):
 
 
 def test_only_the_newest_pods_of_a_large_workload_are_replayed(monkeypatch):
-    monkeypatch.setattr(replay, "MAX_REPLAYED", 2)
+    monkeypatch.setattr(arrivals, "MAX_REPLAYED", 2)
     summary = summarize([*TWO, *start_replicas("abab")])
     assert [turn["pod"] for turn in summary.as_json()["turns"]] == ["default/x-2", "default/x-3"]
     assert "Only the newest 2 pods are scheduled again, and no changes are tried." in summary.details

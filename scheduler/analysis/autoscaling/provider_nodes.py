@@ -1,4 +1,8 @@
-"""Judges whether a managed provider might add a node for a pod that gets none from a simulated autoscaler."""
+"""Judges whether a managed provider might add a node for a pod that gets none from a simulated autoscaler.
+
+That can happen in three ways that Podium does not simulate. A profile, as on Fargate, gives each pod that it selects a
+node. GKE can create a pool to suit the pod. And an existing pool may autoscale although the input does not show it.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -32,40 +36,43 @@ from scheduler.engine.values.requests import is_extended_resource
 from scheduler.engine.volumes.zones import get_zone
 
 _TOPOLOGY_FILTERS = ("PodTopologySpread", "InterPodAffinity")
-_REGION_ZONES = 3
+_REGION_ZONES = 3  # a cluster with nodes in this many zones is taken to have no further one
 
 
 class ProviderNodes:
     """The managed nodes of a state, which must not change while this is in use. False if there are none."""
 
     def __init__(self, state: SimulationState) -> None:
-        self._state, self._nodes = state, defaultdict[Provider, list[Node]](list)
-        for node in list_nodes(state) if state.settings.get_autoscaling().mode != "off" else ():
+        self._state = state
+        self._nodes_by_provider: defaultdict[Provider, list[Node]] = defaultdict(list)
+        if state.settings.get_autoscaling().mode == "off":
+            return
+        for node in list_nodes(state):
             if provider := identify_provider(node):
-                self._nodes[provider].append(node)
+                self._nodes_by_provider[provider].append(node)
 
     def __bool__(self) -> bool:
-        return bool(self._nodes)
+        return bool(self._nodes_by_provider)
 
     def judge_made_node(self, pod: Pod) -> Caveat | None:
-        """Return an unknown if a provider may make a node to suit the pod."""
-        makers = [provider for provider in self._nodes if provider.makes_nodes]
+        """Return an unknown if a provider may make a node to suit the pod, through a profile or a new pool."""
+        makers = [provider for provider in self._nodes_by_provider if provider.makes_nodes]
         if not makers or is_node_bound(pod) or is_beyond_help(self._state, pod):
             return None
         for provider in makers:
             if provider.profile_label and self._may_match_profile(provider, pod):
                 text = f"{provider.name} makes a node for it if a profile selects it, which the input does not show."
                 return Caveat.unknown("provider-node", text)
-            if not provider.profile_label and self._may_get_pool(provider, pod):
+            if not provider.profile_label and self._may_get_new_pool(provider, pod):
                 text = f"{provider.name} may make a node for it, which is not simulated."
                 return Caveat.unknown("provider-node", text)
         return None
 
     def judge_quiet_pool(self, pod: Pod) -> Caveat | None:
         """Return an assumption if nothing shows an autoscaler, but a new node of a managed pool would take the pod."""
-        if not self or is_node_bound(pod) or pod.priority < EXPENDABLE_BELOW or self._shows_autoscaler:
+        if not self._nodes_by_provider or is_node_bound(pod) or _is_expendable(pod) or self._shows_autoscaler:
             return None
-        for group, status in self._try_groups(pod):
+        for group, status in self._try_new_nodes(pod):
             if status.is_success:
                 parts = f"If pool {group.name} autoscales, ", instruct("node_groups", f"{group.name}:MIN:MAX"), "."
                 return Caveat.assumption("pool-may-autoscale", *parts, subject=(NODE_GROUP, "", group.key))
@@ -81,43 +88,73 @@ class ProviderNodes:
         groups = (group for group in find_node_groups(self._state) if group.label in PROVIDER_LABELS)
         return sorted(groups, key=lambda group: -len(group.nodes))
 
-    def _try_groups(self, pod: Pod) -> Iterator[tuple[NodeGroup, Status]]:
+    def _try_new_nodes(self, pod: Pod) -> Iterator[tuple[NodeGroup, Status]]:
         """Yield the filters' answer for a new node of each group and zone that the pod selects."""
-        sandbox, required = Sandbox(self._state, self._state.cluster), PodInfo(pod).shape.required_node_affinity
+        sandbox = Sandbox(self._state, self._state.cluster)
+        required_affinity = PodInfo(pod).shape.required_node_affinity
         for group in self._groups:
             for template in list_templates(self._state, group):
-                if required.matches(template.node.name, template.node.labels):
+                if required_affinity.matches(template.node.name, template.node.labels):
                     packing = Packing(sandbox, template)
                     yield group, packing.check_node(pod, packing.nodes[0])
 
     def _may_match_profile(self, provider: Provider, pod: Pod) -> bool:
-        """A profile selects pods by namespace as they are created. Its nodes have no host network and no devices."""
-        info, nodes = PodInfo(pod), self._nodes[provider]
-        needs_machine = pod.spec.host_network or list_ports(info.shape) or any(map(is_extended_resource, info.requests))
-        is_selected = any(info.shape.required_node_affinity.labels.matches(node.labels) for node in nodes)
-        if is_from_cluster(pod) or needs_machine or not is_selected:
+        """Profiles are not in the input, so look for a sign that one selects the pod."""
+        if is_from_cluster(pod):  # a profile selects a pod at its creation, which is past
             return False
-        names, others = {node.name for node in nodes}, self._state.list_namespace("Pod", namespace_of(pod))
-        return (
-            provider.profile_label in pod.labels
-            or len(nodes) == len(list_nodes(self._state))
-            or any(cast(Pod, other).node_name in names for other in others)
-        )
+        info = PodInfo(pod)
+        nodes = self._nodes_by_provider[provider]
+        if _needs_machine(info):
+            return False
+        if not any(info.shape.required_node_affinity.labels.matches(node.labels) for node in nodes):
+            return False
+        if provider.profile_label in pod.labels:
+            return True
+        if len(nodes) == len(list_nodes(self._state)):  # the cluster runs its pods in no other way
+            return True
+        # Profiles select by namespace.
+        node_names = {node.name for node in nodes}
+        neighbors = self._state.list_namespace("Pod", namespace_of(pod))
+        return any(cast(Pod, neighbor).node_name in node_names for neighbor in neighbors)
 
-    def _may_get_pool(self, provider: Provider, pod: Pod) -> bool:
-        """A new pool has any size, the provider's labels, and those that the pod both selects and tolerates."""
-        selector, nodes = pod.spec.node_selector or {}, self._nodes[provider]
-        names_pool = not selector.keys().isdisjoint(provider.pool_labels)
-        if pod.priority < EXPENDABLE_BELOW or names_pool or is_unavailable(self._state, selector):
+    def _may_get_new_pool(self, provider: Provider, pod: Pod) -> bool:
+        selector = pod.spec.node_selector or {}
+        names_a_pool = any(label in selector for label in provider.pool_labels)
+        if _is_expendable(pod) or names_a_pool or is_unavailable(self._state, selector):
             return False
+        return self._can_give_labels(provider, pod) and self._can_satisfy_topology(provider, pod)
+
+    def _can_give_labels(self, provider: Provider, pod: Pod) -> bool:
+        """A new pool can have the provider's labels, well-known ones, and any that the pod selects and tolerates."""
         tolerated = {toleration.key for toleration in pod.spec.tolerations or ()}
-        for key in selector.keys() - tolerated - {key for node in nodes for key in node.labels}:
-            if not (is_well_known(key) or key.startswith(provider.label_prefixes)):
-                return False
-        has_every_zone = len(set(map(get_zone, nodes))) >= _REGION_ZONES
-        sizeless = replace(pod, spec=replace(pod.spec, containers=(), init_containers=None, resources=None))
-        helps = (
-            status.plugin not in _TOPOLOGY_FILTERS or (status.code is Code.UNSCHEDULABLE and not has_every_zone)
-            for _, status in self._try_groups(sizeless)
-        )
-        return next(helps, True) or any(helps)  # it may select labels that no group has yet
+        present = {label for node in self._nodes_by_provider[provider] for label in node.labels}
+        lacking = set(pod.spec.node_selector or ()) - tolerated - present
+        return all(is_well_known(label) or label.startswith(provider.label_prefixes) for label in lacking)
+
+    def _can_satisfy_topology(self, provider: Provider, pod: Pod) -> bool:
+        """Return False only if the pod's spread or affinity rules out a new node of every group that it selects."""
+        zones = {get_zone(node) for node in self._nodes_by_provider[provider]}
+        has_spare_zone = len(zones) < _REGION_ZONES
+        selects_a_group = False
+        for _, status in self._try_new_nodes(_remove_requests(pod)):  # a new pool can have any size
+            if status.plugin not in _TOPOLOGY_FILTERS:
+                return True
+            if status.code is Code.UNSCHEDULABLE and has_spare_zone:
+                return True
+            selects_a_group = True
+        return not selects_a_group
+
+
+def _is_expendable(pod: Pod) -> bool:
+    """cluster-autoscaler adds no node for such a pod."""
+    return pod.priority < EXPENDABLE_BELOW
+
+
+def _needs_machine(info: PodInfo) -> bool:
+    """A profile's node has no host network, host ports or devices."""
+    uses_host = info.pod.spec.host_network or list_ports(info.shape)
+    return bool(uses_host) or any(is_extended_resource(name) for name in info.requests)
+
+
+def _remove_requests(pod: Pod) -> Pod:
+    return replace(pod, spec=replace(pod.spec, containers=(), init_containers=None, resources=None))
