@@ -211,5 +211,5 @@ def test_the_checkpoint_format_rises_with_the_typed_fields():
     assert "NodeSpec.unschedulable" in fields
     digest = hashlib.sha256(" ".join(sorted(fields)).encode()).hexdigest()[:12]
     assert (CHECKPOINT_FORMAT, digest) == (17, "ccf50a543639"), (
-        "Raise CHECKPOINT_FORMAT, unless that one is unreleased."
+        f"Raise CHECKPOINT_FORMAT, unless that one is unreleased, and record it here with the digest {digest}."
     )

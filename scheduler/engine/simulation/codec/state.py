@@ -27,10 +27,9 @@ from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
 CHECKPOINT_FORMAT = 17
-"""The version of the checkpoint format.
+"""The version of the checkpoint format. The store uses no other, and replays the log instead."""
 
-Formats 4, 5 and 11 to 16 have the same layout with fewer fields, so the store replays the log instead.
-"""
+_READABLE_FORMATS = (4, 5, *range(11, CHECKPOINT_FORMAT + 1))  # the same layout, with fewer fields
 
 
 class QueuedData(msgspec.Struct, array_like=True):
@@ -162,7 +161,7 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
 
 def restore(data: Checkpoint) -> Simulation:
     """Rebuild a simulation from a checkpoint. Raises ValueError for an unsupported format."""
-    if data.format not in (4, 5, 11, 12, 13, 14, 15, 16, CHECKPOINT_FORMAT):
+    if data.format not in _READABLE_FORMATS:
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us
