@@ -23,8 +23,8 @@ class Animation:
         self._frames: list[tuple[Image.Image, int]] = []
 
     @contextmanager
-    def record(self, page: Page) -> Iterator[None]:
-        """Add what the page paints during the block, at the speed at which it happened."""
+    def record(self, page: Page, hold_ms: int = _LAST_FRAME_MS) -> Iterator[None]:
+        """Add what the page paints during the block, at the speed at which it happened, and hold its last frame."""
         shots: list[tuple[int, str]] = []
         session = page.context.new_cdp_session(page)
 
@@ -39,7 +39,7 @@ class Animation:
         session.detach()
         latest = dict(shots)
         ticks = sorted(latest)
-        for tick, following in zip(ticks, [*ticks[1:], ticks[-1] + _LAST_FRAME_MS // _FRAME_MS], strict=True):
+        for tick, following in zip(ticks, [*ticks[1:], ticks[-1] + hold_ms // _FRAME_MS], strict=True):
             image = Image.open(io.BytesIO(base64.b64decode(latest[tick]))).convert("RGB")
             self._frames.append((image, (following - tick) * _FRAME_MS))
 

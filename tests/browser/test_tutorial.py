@@ -11,7 +11,8 @@ from playwright.sync_api import expect
 
 from scheduler import services
 from scheduler.engine.cycle.phases import MAIN_PHASES
-from scheduler.services.imports import DEMOS
+from scheduler.manifests.sources import Source
+from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.services.steps import take_step
 from scripts.record_animation import MAX_BYTES, Animation
 from tests.browser.conftest import click_and_load, elsewhere
@@ -22,6 +23,7 @@ from tests.scheduler.mirror.feed import Feed
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 SCHEDULING, DIAGNOSING = (DOCS / "tutorial.md").read_text().split("\n## 5. ")
 PICTURES = os.environ.get("TEST_PICTURES")
+OUTLINE = "element => element.animate({outline: ['4px solid orange', '4px solid orange']}, 9000)"
 
 
 def save_picture(page, name):
@@ -181,6 +183,19 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
     save_picture(page, "uniteddeployment")
 
 
+@pytest.mark.skipif(not PICTURES, reason="only draws the picture of the README")
+def test_the_outage_of_a_zone_is_drawn_at_real_size(visit, writer):
+    dump = DOCS.parent / "tests/data/production-cluster.json.gz"
+    elsewhere(cluster_import, "production", [Source(dump.name, dump)])
+    page = visit().log_in().open("/c/production/what-if/")
+    page.set_viewport_size(DESK)
+    page.get_by_role("form", name="Do we survive an outage?").get_by_role("button", name="Run simulation").click()
+    expect(page.get_by_role("region", name="After losing")).to_be_visible(timeout=120_000)
+    click_and_load(page.get_by_role("button", name="Try", exact=True).first)
+    expect(page.get_by_text("on a lost node", exact=True)).to_be_visible(timeout=120_000)
+    save_picture(page, "outage")
+
+
 @pytest.mark.skipif(not PICTURES, reason="only draws the animation of the README")
 def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, writer, start_worker):
     start_worker()
@@ -189,10 +204,19 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
     page.set_viewport_size({"width": 1280, "height": 860})
 
     def point_and_click(control):
-        control.evaluate("element => element.animate({outline: ['4px solid orange', '4px solid orange']}, 900)")
-        page.wait_for_timeout(900)
-        control.click()
+        """Record the page at rest, and not what it loads after the click."""
         page.wait_for_timeout(700)
+        with animation.record(page, hold_ms=1_000):
+            page.wait_for_timeout(600)
+            outline = control.evaluate_handle(OUTLINE)
+            page.wait_for_timeout(300)
+        outline.evaluate("animation => animation.cancel()")
+        control.click()
+
+    def hold(milliseconds):
+        page.wait_for_timeout(1_500)
+        with animation.record(page, hold_ms=milliseconds):
+            page.wait_for_timeout(300)
 
     def play(steps, milliseconds):
         for _ in range(steps):
@@ -201,20 +225,22 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
 
     page.get_by_role("switch", name="By phase").check()
     with animation.record(page):
-        play(len(MAIN_PHASES), 400)
+        page.wait_for_timeout(700)
+        play(len(MAIN_PHASES), 600)
         expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
         page.wait_for_timeout(800)
     page.get_by_role("switch", name="By phase").uncheck()
-    play(15, 300)
-    with animation.record(page):
-        play(1, 4_000)
-        expect(page.locator("#status-sentence")).to_contain_text("preempts")
-        point_and_click(page.get_by_role("button", name="Back", exact=True))
-        point_and_click(page.locator("#board-edit > summary"))
-        point_and_click(page.locator("#board-edit").get_by_text("Add a node"))
-        point_and_click(page.get_by_role("button", name="Save", exact=True))
-        expect(page.locator("#status-sentence")).to_contain_text("no longer be preempted", timeout=30_000)
-        expect(page.get_by_text("Without the edit", exact=True)).to_be_visible(timeout=30_000)
-        page.wait_for_timeout(3_000)
+    play(16, 300)
+    expect(page.locator("#status-sentence")).to_contain_text("preempts")
+    hold(3_500)
+    point_and_click(page.get_by_role("button", name="Back", exact=True))
+    point_and_click(page.locator("#board-edit > summary"))
+    point_and_click(page.locator("#board-edit").get_by_text("Add a node"))
+    save = page.get_by_role("button", name="Save", exact=True)
+    expect(save).to_be_visible()
+    point_and_click(save)
+    expect(page.locator("#status-sentence")).to_contain_text("no longer be preempted", timeout=30_000)
+    expect(page.get_by_text("Without the edit", exact=True)).to_be_visible(timeout=30_000)
+    hold(5_000)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES
