@@ -38,7 +38,7 @@ test-all: prepare ## the same, and the slow tests
 	$(PYTEST) $(if $(TEST_POSTGRES_URL),-m "not either_database")
 	@if [ -n "$$TEST_POSTGRES_URL" ]; then \
 	    echo "On PostgreSQL: what needs a database"; \
-	    PODIUM_DATABASE_URL="$$TEST_POSTGRES_URL" $(PYTEST) -m "database and not browser" $(addprefix --ignore=tests/,engine analysis fixes what_if); \
+	    PODIUM_DATABASE_URL="$$TEST_POSTGRES_URL" $(PYTEST) -m "database and not browser" --skip-without-database; \
 	fi
 
 test-cluster: $(VENV)/.dev $(if $(PODIUM_KUBE_BIN),,$(KUBE)/.installed) ## the tests against a real control plane

@@ -13,13 +13,12 @@ from hypothesis.internal.conjecture import providers
 from xdist import is_xdist_worker
 
 from tests.database import Snapshot
+from tests.left_out import LeftOutReport
 from tests.sampling import IS_FULL
 
 collect_ignore = ["cluster"]  # collected only when named, as `make test-cluster` does
 
 DATABASE_FIXTURES = {"db", "transactional_db", "django_db_reset_sequences", "live_server"}
-
-WITHOUT_DATABASE = ("tests/engine/", "tests/analysis/", "tests/fixes/", "tests/what_if/")  # as in the Makefile
 
 
 def needs_database(item) -> bool:
@@ -46,7 +45,7 @@ def pytest_collection_modifyitems(items):
     running in this thread, and asynchronous tests after it could not start their own."""
     _mark_slow_cases(items)
     for item in items:
-        if needs_database(item) and item.nodeid.startswith(WITHOUT_DATABASE):
+        if needs_database(item) and item.get_closest_marker("without_database"):
             raise pytest.UsageError(f"{item.nodeid} needs a database, but the run on PostgreSQL skips its folder.")
         if needs_database(item) and not item.get_closest_marker("sqlite_only"):
             item.add_marker(pytest.mark.database)
@@ -55,8 +54,14 @@ def pytest_collection_modifyitems(items):
     items.sort(key=lambda item: item.get_closest_marker("browser") is not None)
 
 
-def pytest_configure():
-    """Hypothesis parses every imported module for constants to draw, which takes seconds. Only a full run does that."""
+def pytest_addoption(parser):
+    parser.addoption("--skip-without-database", action="store_true", help="collect no folder marked without_database")
+
+
+def pytest_configure(config):
+    if config.getoption("markexpr") == "not slow":
+        config.pluginmanager.register(LeftOutReport())
+    # Hypothesis parses every imported module for constants to draw, which takes seconds. Only a full run does that.
     if not IS_FULL:
         providers._get_local_constants = lambda: providers._local_constants
 

@@ -1,25 +1,14 @@
 """The dependencies that the package declares, on each supported platform. scripts/check_wheels.py asks the index."""
 
-import tomllib
-
 import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
+from tests.requirements import RANGES, select
 from tests.services import ROOT
 
-RANGES = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
 PINS = [line for line in (ROOT / "requirements.txt").read_text().splitlines() if line[0] != "#"]
 PLATFORMS = [("linux", "x86_64"), ("linux", "aarch64"), ("darwin", "x86_64"), ("darwin", "arm64")]
-
-
-def select(lines, system, machine, python):
-    """Return the version specifiers that apply on a platform, by package."""
-    environment = {"sys_platform": system, "platform_machine": machine, "python_version": python}
-    selected = [item for item in map(Requirement, lines) if not item.marker or item.marker.evaluate(environment)]
-    specifiers = {canonicalize_name(item.name): item.specifier for item in selected}
-    assert len(specifiers) == len(selected)
-    return specifiers
 
 
 @pytest.mark.parametrize("python", ["3.11", "3.14", "3.15"])

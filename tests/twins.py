@@ -3,9 +3,9 @@
 import json
 
 from scheduler.engine.objects.field_sets import LAST_APPLIED
+from tests.what_if.admission_objects import SPARES_ITSELF, policy, webhook, with_container
 from tests.what_if.manifests import deployment, node, running
-from tests.what_if.test_admission import SPARES_ITSELF, policy, webhook, with_container
-from tests.what_if.test_dips import an_autoscaler
+from tests.what_if.scaled_workloads import an_autoscaler
 
 FIRST, SECOND = "madeup42", "another-value"
 PERMISSION = "scheduler.view_sensitive_values"

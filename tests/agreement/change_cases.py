@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from scheduler.engine.objects import merge_patch
 from tests.what_if import manifests as build
-from tests.what_if.test_admission import policy
+from tests.what_if.admission_objects import policy
 
 KINDS = (
     "Deployment", "StatefulSet", "DaemonSet", "UnitedDeployment", "Job", "ReplicaSet", "CloneSet",
@@ -14,6 +14,8 @@ KINDS = (
 SCALED_KINDS = ("Deployment", "StatefulSet", "ReplicaSet", "CloneSet", "UnitedDeployment")
 ACTIONS = ("add", "scale", "patch", "delete", "drain")
 KRUISE = "apps.kruise.io/v1alpha1"
+HELM = {"metadata": {"annotations": {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "default"}}}
+ANCHOR = build.budget("anchor", minAvailable=0)
 
 
 @dataclass

@@ -20,6 +20,8 @@ from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING
 from tests.agreement.change_cases import (
+    ANCHOR,
+    HELM,
     Case,
     build_object,
     build_workload,
@@ -27,18 +29,16 @@ from tests.agreement.change_cases import (
     generate_ruled_case,
     list_subsets,
 )
+from tests.dashboard.edits.editing import import_objects, settle
 from tests.dashboard.edits.forecasting import check_forecast_counts, forecast_last
-from tests.dashboard.edits.test_edits import import_objects, settle
 from tests.sampling import IS_FULL
 from tests.scheduler.assistant_client import Assistant
 from tests.what_if import manifests as build
+from tests.what_if.admission_objects import policy
 from tests.what_if.asking import read
-from tests.what_if.test_admission import policy
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.sqlite_only]
 SEEDS = range(int(os.environ.get("TEST_CHANGES", 550 if IS_FULL else 5)))
-HELM = {"metadata": {"annotations": {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "default"}}}
-ANCHOR = build.budget("anchor", minAvailable=0)
 
 
 class Answers:

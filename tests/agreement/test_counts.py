@@ -27,8 +27,8 @@ from tests.agreement.count_cases import (
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.dashboard.kube.client import KubeClient
 from tests.dashboard.roles import create_user, log_in
-from tests.dashboard.status.test_status_line import read_text
-from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
+from tests.dashboard.status.status_line import read_text
+from tests.dashboard.what_if.pages import PAGE, answer
 from tests.sampling import IS_FULL
 from tests.scheduler.commands import run
 from tests.what_if import custom_resources as custom

@@ -12,40 +12,17 @@ from scheduler.models import Cluster, Event
 from scheduler.models.mirror import Mirror
 from scheduler.services.mirrors import create_mirror
 from scheduler.services.retention import prune_history
+from tests.agreement.served_cluster import BUDGETS, DRAIN, SPREADS, build_objects, drain, save, serve
 from tests.agreement.what_if_entry_points import ask_everywhere
 from tests.dashboard.roles import ApiClient
 from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.commands import run, written
 from tests.scheduler.mirror.running import wait_until, watching
-from tests.what_if.manifests import deployment, node, running
+from tests.what_if.manifests import node
 
 pytestmark = pytest.mark.usefixtures("plain_static")
-BUDGETS, SPREADS = "/apis/policy/v1/poddisruptionbudgets", "/apis/apps.kruise.io/v1beta1/workloadspreads"
-DRAIN = ("drain", "--selector", "kubernetes.io/hostname=a")
 USES_SPREAD = {"apps.kruise.io/matched-workloadspread": '{"name":"zones","subset":"z"}'}
-
-
-def build_objects(annotations=None):
-    return [node("a", "z"), node("b", "z"), *running(deployment("web", 1, annotations=annotations), "a")]
-
-
-def serve(api, annotations=None):
-    paths = {"Node": "/api/v1/nodes", "Pod": PODS}
-    api.lists = {SPREADS: []}
-    api.documents["/version"] = {"gitVersion": "v1.33.4"}
-    for manifest in build_objects(annotations):
-        path = paths.get(manifest["kind"], f"/apis/apps/v1/{manifest['kind'].lower()}s")
-        api.lists.setdefault(path, []).append(manifest)
-
-
-def drain(capsys, *source):
-    return json.loads(run(capsys, "what_if", *DRAIN, *source, "-o", "json").out)
-
-
-def save(capsys, file, *command):
-    file.write_text(run(capsys, *command).out)
-    return file
 
 
 def get_answer(result):

@@ -15,9 +15,9 @@ from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.forecast.differences import Fate
 from scheduler.what_if.question import Question
-from tests.agreement.test_changes import ANCHOR, HELM
+from tests.agreement.change_cases import ANCHOR, HELM
+from tests.dashboard.edits.editing import import_objects
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
-from tests.dashboard.edits.test_edits import import_objects
 from tests.dashboard.roles import ApiClient, create_user
 from tests.engine.garbage_cases import CRON, build_service, build_set
 from tests.engine.storage_builders import a_class

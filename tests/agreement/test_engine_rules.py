@@ -24,14 +24,14 @@ from scheduler.store.visibility import limit_values
 from scheduler.what_if.comparison import compare_states
 from tests.agreement.change_cases import build_autoscaler, build_object, build_workload
 from tests.agreement.run_entry_points import set_readiness
+from tests.dashboard.edits.editing import import_objects
 from tests.dashboard.edits.forecasting import check_forecast_counts, finish_run, forecast_last
-from tests.dashboard.edits.test_edits import import_objects
 from tests.scheduler.admin.admin_page import run_action
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run
+from tests.what_if.admission_objects import from_server, policy, with_container
 from tests.what_if.asking import ask, ask_command, judged
 from tests.what_if.manifests import budget, deployment, node, pod, priority_class, running, volume_and_claim, workload
-from tests.what_if.test_admission import from_server, policy, with_container
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.sqlite_only]
 NODES = [node("a"), node("b")]

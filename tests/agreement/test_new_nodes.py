@@ -16,7 +16,7 @@ from tests.diagnosis.autoscaled import Dump
 from tests.scheduler.commands import run
 from tests.what_if.asking import load, read
 from tests.what_if.manifests import deployment, pod
-from tests.what_if.test_autoscalers import a_cluster
+from tests.what_if.node_pools import a_cluster
 
 
 @pytest.mark.parametrize(("waited_seconds", "is_doubted"), [(60, False), (3600, True)])

@@ -38,7 +38,7 @@ from tests.what_if.manifests import (
     volume_and_claim,
     workload,
 )
-from tests.what_if.test_autoscalers import a_cluster
+from tests.what_if.node_pools import a_cluster
 
 __all__ = ["no_redis"]
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("no_redis")]

@@ -18,15 +18,15 @@ from scheduler.engine.uniteddeployment.versions import VERSIONS
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Job, Pod
 from scheduler.what_if.question import USAGES
-from tests.dashboard.accounts import test_routes as routes
-from tests.dashboard.test_masked_twins import ask, connect, read_result
-from tests.engine.test_controllers_united import in_zone
+from tests.dashboard import routes
+from tests.dashboard.twin_clusters import ask, connect, read_result
+from tests.engine.united_builders import in_zone
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.manifests.api_server import api
 from tests.sampling import sample_cases
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run, written
-from tests.scheduler.services.test_controllers_tables import run as run_seconds
+from tests.scheduler.playing import run as run_seconds
 from tests.what_if.manifests import node
 
 __all__ = ["api"]

@@ -7,7 +7,7 @@ from scheduler.fixes.placement import find_pattern_fixes
 from scheduler.fixes.risk_levels import list_drawbacks
 from scheduler.manifests.events import normalize_event
 from scheduler.mirror.objects import EventIndex
-from tests.analysis.test_placement_replay import OWNER, TWO, WITH_IMAGE, format_minute, start_bare, start_pod, summarize
+from tests.analysis.placements import OWNER, TWO, WITH_IMAGE, format_minute, start_bare, start_pod, summarize
 from tests.engine.scenario import with_metadata
 from tests.fixes.fix_cases import HOST, LIKES_B, PREFERRED, SELECTS_X, SPOT, ZONE, node, workload
 

@@ -3,37 +3,19 @@
 import pytest
 
 from scheduler.analysis.placement import arrivals
-from scheduler.analysis.placement.replicas import list_replicas
-from scheduler.analysis.placement.summaries import summarize_patterns
 from scheduler.analysis.placement.usage import find_hidden_loads
 from scheduler.analysis.placement.workloads import explain_workload_placement
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.config.strategy import set_strategy
-from scheduler.engine.objects.patch import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.placement import find_pattern_fixes
+from tests.analysis.placements import OWNER, TWO, WITH_IMAGE, format_minute, start_bare, start_pod, summarize
 from tests.engine.scenario import with_metadata
-from tests.fixes.fix_cases import HOST, LIKES_B, PREFERRED, SELECTS_X, SPOT, ZONE, add_metrics, node, pod, workload
+from tests.fixes.fix_cases import HOST, LIKES_B, PREFERRED, SELECTS_X, SPOT, ZONE, add_metrics, node, workload
 
-OWNER = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "x", "uid": "x", "controller": True}
-TWO = [node(), node("b")]
 CLASSIC = Settings(simulated_version="1.16")
-WITH_IMAGE = merge_patch(node(), {"status": {"images": [{"names": ["app:1"], "sizeBytes": 2 * 2**30}]}})
 RATHER_APART = {"podAntiAffinity": {PREFERRED: [{"weight": 1, "podAffinityTerm": {"topologyKey": HOST, **SELECTS_X}}]}}
-
-
-def format_minute(minute):
-    return f"2026-01-01T00:{minute:02}:00Z"
-
-
-def start_pod(name, node_name, cpu="100m", minute=10, **spec):
-    status = {"phase": "Running", "startTime": format_minute(minute)}
-    return with_metadata(pod(name, cpu, nodeName=node_name, **spec), namespace="default") | {"status": status}
-
-
-def start_bare(nodes, **spec):
-    return [with_metadata(start_pod(f"x-{at}", name, **spec), labels={"app": "x"}) for at, name in enumerate(nodes)]
 
 
 def start_replicas(nodes, **spec):
@@ -43,12 +25,6 @@ def start_replicas(nodes, **spec):
 
 def add_node(name, minute):
     return with_metadata(node(name), creationTimestamp=format_minute(minute))
-
-
-def summarize(manifests, configuration=None, settings=None):
-    state = load_simulation(manifests, configuration, settings=settings or Settings())
-    (summary,) = summarize_patterns(state, list_replicas(state, state.pods["default/x-0"]))
-    return summary
 
 
 URGENT = with_metadata(

@@ -116,6 +116,7 @@ HEADS = """() => [...document.querySelectorAll('h1, h2, h3, h4, h5, h6')].filter
 
 ON_PAPER = """() => [...document.querySelectorAll('.topbar, .rail, .foot, .transport, .button')]
   .filter((one) => one.checkVisibility()).map((one) => `on paper: ${one.outerHTML.slice(0, 80)}`)"""
+WCAG = ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"]
 
 
 def settle(page: Page) -> list[str]:

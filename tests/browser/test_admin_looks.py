@@ -9,11 +9,9 @@ from playwright.sync_api import Page
 
 from scheduler.models import Node, Pod, Profile
 from tests.browser.conftest import elsewhere
-from tests.browser.looks import DESK, OBSCURED, TALL, headings, too_wide, violations
+from tests.browser.looks import DESK, OBSCURED, TALL, WCAG, headings, too_wide, violations
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster
-
-WCAG = ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"]
 
 
 @pytest.fixture

@@ -9,28 +9,17 @@ from playwright.sync_api import Page, expect
 from scheduler import services
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.models import Cluster
+from tests.browser.board_page import PAINTED, board, lane
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE
 from tests.browser.pages import press_and_wait
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.execution.fake_cycle import HeldScoring
 
-PAINTED = "[data-plot=rows] .heatmaplayer image"
-
 
 @pytest.fixture
 def cluster(site: Any) -> Any:
     return elsewhere(lambda: a_cluster(nodes=6, pods=4, bound=3, name="demo"))
-
-
-def board(visitor: Any) -> Page:
-    page = visitor.open("/c/demo/")
-    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
-    return page
-
-
-def lane(page: Page, name: str) -> Any:
-    return page.locator(f"[data-lane={name}] .queue-lane-count")
 
 
 def step_phase(page: Page) -> None:

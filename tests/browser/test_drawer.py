@@ -1,47 +1,19 @@
 """The admin's forms in the drawer, on the production cluster."""
 
 import re
-from pathlib import Path
 
 import pytest
-from django.contrib.auth.models import Group, User
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import expect
 
 from scheduler.manifests.sources import Source
 from scheduler.models import Node, Pod, UnitedDeployment
 from scheduler.services.imports import cluster_import
-from scheduler.services.roles import create_roles
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.drawer import PRODUCTION, choose_on_board, create_users, find_field, find_save, save_in_drawer
 from tests.browser.pages import press_and_wait
 from tests.scheduler.admin.admin_page import ZONE
 from tests.scheduler.builders import a_cluster
-
-PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
-
-
-def create_users() -> None:
-    create_roles()
-    for role in ("operator", "viewer"):
-        User.objects.create_user(role).groups.add(Group.objects.get(name=role))
-
-
-def find_field(page: Page, name: str) -> Locator:
-    return page.locator(f"#edit-drawer [name={name}]").last
-
-
-def find_save(page: Page) -> Locator:
-    return page.get_by_role("button", name="Save", exact=True)
-
-
-def save_in_drawer(page: Page) -> None:
-    find_save(page).click()
-    expect(page.locator("#edit-drawer")).to_be_hidden()
-
-
-def choose_on_board(page: Page, action: str) -> None:
-    page.locator("#board-edit > summary").click()
-    page.locator("#board-edit").get_by_text(action).click()
 
 
 @pytest.mark.quick

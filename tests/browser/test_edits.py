@@ -9,9 +9,9 @@ from scheduler.services import nodes_cordon
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.drawer import PRODUCTION
+from tests.browser.looks import WCAG
 from tests.browser.pages import run_to_end
-from tests.browser.test_admin_looks import WCAG
-from tests.browser.test_drawer import PRODUCTION
 from tests.scheduler.builders import a_cluster
 
 FORECAST = "#status-sentence"

@@ -9,8 +9,8 @@ from scheduler.models import Event, Node, Pod
 from scheduler.services.imports import DEMOS
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.drawer import choose_on_board, create_users, find_field, find_save
 from tests.browser.pages import press_and_wait
-from tests.browser.test_drawer import choose_on_board, create_users, find_field, find_save
 
 
 def list_cordoned():

@@ -7,7 +7,7 @@ from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.dashboard.edits.forecasting import finish_run
-from tests.scheduler.management.test_diagnose_command import REAL
+from tests.scheduler.management.builders import REAL
 
 
 def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(visit, writer, settings, tmp_path):

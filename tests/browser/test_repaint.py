@@ -7,9 +7,9 @@ from playwright.sync_api import Page, expect
 
 from scheduler import services
 from scheduler.engine.commands import Schedule
+from tests.browser.board_page import PAINTED, board, lane
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import settle
-from tests.browser.test_board import PAINTED, board, lane
 from tests.scheduler.builders import a_cluster, a_node
 
 PODS = 130

@@ -4,8 +4,8 @@ from playwright.sync_api import expect
 
 from tests.browser import looks
 from tests.browser.conftest import click_and_load
+from tests.browser.drawer import choose_on_board, find_field, find_save, save_in_drawer
 from tests.browser.pages import press_and_wait, run_to_end
-from tests.browser.test_drawer import choose_on_board, find_field, find_save, save_in_drawer
 
 
 def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(visit, writer, runner):

@@ -7,8 +7,8 @@ from playwright.sync_api import expect
 from scheduler import services
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.looks import WCAG
 from tests.browser.pages import run_to_end
-from tests.browser.test_admin_looks import WCAG
 from tests.scheduler.builders import a_cluster, a_pod
 
 LONG_NAME = "a-pod-whose-name-is-far-too-long-for-one-line-" * 4 + "end"

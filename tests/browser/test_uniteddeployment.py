@@ -12,7 +12,7 @@ from scheduler.services.imports import rollout_create
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import DESK, MOVING, TALL, settle, too_wide, violations, violations_in_both
 from tests.sampling import IS_FULL
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 ADDRESS = "/c/rollout/uniteddeployments/shop/storefront/"
 

@@ -11,8 +11,8 @@ from scheduler.engine.errors import Refused
 from scheduler.manifests.live.exec_plugin import API_VERSIONS, EXTENSION
 from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.manifests.certificates import enable_tls
+from tests.manifests.credential_plugin import get_status, plugin, terminal  # noqa: F401
 from tests.manifests.oidc_provider import authority, provider  # noqa: F401
-from tests.manifests.test_credential_plugins import get_status, plugin, terminal  # noqa: F401
 
 SERVER = "https://127.0.0.1:{port}/"
 

@@ -19,8 +19,8 @@ from scheduler.engine.simulation.batch import load_simulation
 from scheduler.services.objects import apply_manifests
 from tests.agreement.change_cases import build_autoscaler
 from tests.cluster.control_plane import CONTROLLERS, ApiError
+from tests.what_if.admission_objects import policy
 from tests.what_if.manifests import deployment, node, workload
-from tests.what_if.test_admission import policy
 
 EVICT, DELETE = "evict", "delete"
 

@@ -8,7 +8,7 @@ from scheduler.engine.validation.pods import drops_restart_policies
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import Source
 from tests.cluster.control_plane import ApiError
-from tests.manifests.test_tolerated import QUANTITIES, build_object
+from tests.manifests.odd_values import QUANTITIES, build_object
 
 
 @pytest.mark.parametrize("field", ["containers", "initContainers"])

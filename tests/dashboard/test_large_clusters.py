@@ -8,8 +8,8 @@ from scheduler.engine.errors import Refused
 from scheduler.selectors import problems
 from scheduler.selectors.past import as_of
 from tests.agreement.change_cases import build_workload
+from tests.dashboard.edits.editing import import_objects
 from tests.dashboard.edits.forecasting import finish_run, get_last_edit
-from tests.dashboard.edits.test_edits import import_objects
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 

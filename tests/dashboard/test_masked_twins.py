@@ -1,41 +1,44 @@
 """A user without the permission cannot tell apart two clusters that differ only in sensitive values."""
 
+# ruff: noqa: F811
 import json
 import re
 
 import pytest
 import yaml
 from django.db import transaction
-from django.test import Client
 
-from dashboard.nodes.presenters import rows as node_rows
-from dashboard.nodes.presenters import tiles
+from dashboard.learn.lesson import load_library, read_lesson_text
 from scheduler import services, store
 from scheduler.compat.settled_edits import request_run, settle_edit
 from scheduler.engine.commands import Schedule, UpdateObject
 from scheduler.engine.errors import Refused
-from scheduler.engine.settings import Settings
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Checkpoint, Cluster, Event, Job, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.cases import case_create
 from scheduler.services.commit import execute
-from scheduler.services.tokens import create_api_token
-from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.store.visibility import limit_values
 from tests import sensitive, twins
-from tests.dashboard.accounts import test_routes as routes
-from tests.dashboard.roles import create_user
+from tests.dashboard import routes
+from tests.dashboard.twin_clusters import (
+    JOBS,
+    administrator,  # noqa: F401
+    ask,
+    connect,
+    create_cluster,
+    observe_twins,
+    read_result,
+    reader,  # noqa: F401
+)
 from tests.scheduler.admin.admin_page import edited, opened, page
-from tests.scheduler.builders import a_cluster
 from tests.twins import FIRST, PERMISSION, SECOND
+from tests.what_if.asking import redact
 from tests.what_if.custom_resources import rollout, stored
 from tests.what_if.manifests import deployment, pod
-from tests.what_if.test_node_groups import autoscaler, group
-from tests.what_if.test_redacted import redact
+from tests.what_if.node_groups import autoscaler, group
 
 pytestmark = pytest.mark.django_db
-JOBS = "/api/v1/clusters/demo/what-if"
 SCALE = "/c/demo/workloads/Deployment/default/web/scale/"
 DRAIN = {"kind": "drain", "nodes": ["a"]}
 # CSRF tokens, dates, ages and measured durations
@@ -45,58 +48,13 @@ VOLATILE = re.compile(
 )
 
 
-def connect(name, *roles):
-    user = create_user(name, *roles)
-    client = Client(SERVER_NAME="localhost", headers={"Authorization": f"Bearer {create_api_token(user, 'a')[1]}"})
-    client.force_login(user)
-    client.user = user
-    return client
-
-
-@pytest.fixture
-def reader():
-    return connect("reader")
-
-
 @pytest.fixture
 def operator():
     return connect("operator", "operator")
 
 
-@pytest.fixture
-def administrator():
-    return connect("administrator", "admin")
-
-
-def create_cluster(objects):
-    return a_cluster(0, 0, 0, "demo", more=objects, seed=1, settings=Settings(controllers=True))
-
-
-def observe_twins(build, observe):
-    """Each twin gets the same name and, on SQLite, the same row numbers."""
-    observations = []
-    for secret in (FIRST, SECOND):
-        for presenter in (node_rows, tiles):  # they keep the colours that an earlier cluster of this number gave out
-            presenter._cache.clear()
-        with transaction.atomic():
-            observations.append(observe(create_cluster(build(secret))))
-            transaction.set_rollback(True)
-        store.forget()
-    return observations
-
-
 def release(manifests):
     return {"kind": "apply", "manifest": yaml.safe_dump_all(manifests)}
-
-
-def ask(client, question):
-    response = client.post(JOBS, question | {"seeds": 1}, "application/json")
-    run_waiting_tasks(number := response.json()["id"])
-    return number
-
-
-def read_result(client, number):
-    return client.get(f"{JOBS}/{number}").json()["result"]
 
 
 def export_settled_cluster():
@@ -115,7 +73,7 @@ def export_settled_cluster():
 def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, administrator, monkeypatch):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600)
     exported = export_settled_cluster()
-    lesson = routes.read_lesson_text(next(iter(routes.load_library())))
+    lesson = read_lesson_text(next(iter(load_library())))
 
     def build(secret):
         return [

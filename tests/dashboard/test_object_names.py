@@ -9,7 +9,7 @@ from scheduler import services
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import KubeObject
 from tests.dashboard.roles import ApiClient, create_user, log_in
-from tests.manifests.test_accepted_objects import NAMES
+from tests.manifests.odd_values import NAMES
 from tests.what_if.manifests import (
     budget,
     deployment,

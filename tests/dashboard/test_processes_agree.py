@@ -24,7 +24,7 @@ from tests.dashboard.roles import create_user, log_in
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.mirror.feed import Feed, change_randomly
-from tests.scheduler.services.test_rerun_properties import create_cluster, make_random_edit, read_head
+from tests.scheduler.playing import create_cluster, make_random_edit, read_head
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 SEEDS = range(int(os.environ.get("TEST_SEEDS", 2)))

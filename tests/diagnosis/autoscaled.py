@@ -13,6 +13,7 @@ RECORDINGS = Path(__file__).parents[1] / "vectors" / "karpenter-loops"
 ARCH, EKS = "kubernetes.io/arch", "eks.amazonaws.com/nodegroup"
 FAMILY, CORES = "karpenter.k8s.aws/instance-family", "karpenter.k8s.aws/instance-cpu"
 TAINT = {"key": "team", "value": "data", "effect": "NoSchedule"}
+AT_MAXIMUM = "pod didn't trigger scale-up: 1 max node group size reached"
 
 
 @cache

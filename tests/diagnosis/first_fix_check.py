@@ -17,8 +17,8 @@ from scheduler.fixes.together import CONFLICT
 from scheduler.management.diagnosing import build_report
 from scheduler.management.offline import Input
 from tests.engine.scenario import with_metadata
+from tests.fixes.dumps import build_cluster, dump
 from tests.fixes.fix_cases import HOST, PORT, TAINT, ZONE, keep_apart, near, node, spread, workload
-from tests.fixes.test_fix_plans import build_cluster, dump
 
 
 def draw_workload(chance, name):

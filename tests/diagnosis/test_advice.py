@@ -17,7 +17,6 @@ from tests.diagnosis.objects import (
     unschedulable,
     workload,
 )
-from tests.diagnosis.test_findings import diagnose  # noqa: F401
 
 N1, SET = node(), workload(replicas=1)
 GPU = {"containers": [{"name": "main", "image": "app", "resources": {"limits": {"nvidia.com/gpu": "1"}}}]}
@@ -106,7 +105,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_advice_follows_from_the_input(diagnose, name):  # noqa: F811
+def test_advice_follows_from_the_input(diagnose, name):
     objects, (code, status, wanted, unwanted) = CASES[name]
     report = diagnose(objects)[1]
     finding = next(found for found in report["findings"] if found["code"] == code or name == "node groups")
@@ -123,7 +122,7 @@ def test_advice_follows_from_the_input(diagnose, name):  # noqa: F811
         event(GONE, "TaintManagerEviction", "Cancelling deletion of Pod default/web-7"),
     ],
 )
-def test_old_or_cancelled_disruption_is_not_reported(diagnose, report):  # noqa: F811
+def test_old_or_cancelled_disruption_is_not_reported(diagnose, report):
     assert diagnose([N1, assigned("a"), report])[1]["findings"] == []
 
 

@@ -8,13 +8,12 @@ from scheduler.analysis.autoscaling import forecast
 from scheduler.analysis.autoscaling.refusals import summarize_limit
 from scheduler.engine.autoscalers.karpenter.results import Limit
 from tests.autoscaler_inputs import POOL, TYPE, ZONE, require
-from tests.diagnosis.autoscaled import ARCH, CORES, EKS, FAMILY, TAINT, Dump
+from tests.diagnosis.autoscaled import ARCH, AT_MAXIMUM, CORES, EKS, FAMILY, TAINT, Dump
 from tests.diagnosis.objects import assigned, merge
 from tests.engine.autoscalers.karpenter.manifests import GPU, requiring
 from tests.scheduler.commands import run
 
 NO_OFFERING = "no instance type has the required offering"
-AT_MAXIMUM = "pod didn't trigger scale-up: 1 max node group size reached"
 APART = {
     "podAntiAffinity": {
         "requiredDuringSchedulingIgnoredDuringExecution": [

@@ -13,6 +13,21 @@ from scheduler.analysis.reasons import CONTAINER_REASONS, EVENT_REASONS, FAILURE
 from scheduler.analysis.reported import BEFORE_BINDING
 from scheduler.analysis.signatures import SIGNATURES
 from tests.autoscaler_inputs import a_pool
+from tests.diagnosis.finding_cases import (
+    BIG,
+    CASES,
+    CLAIM,
+    CREATING,
+    DEPLOYMENT,
+    JOB,
+    N1,
+    N2,
+    OLD,
+    QUIET,
+    SET,
+    SPREAD,
+    autoscaler,
+)
 from tests.diagnosis.objects import (
     MOUNT,
     assigned,
@@ -30,23 +45,8 @@ from tests.diagnosis.objects import (
     waiting,
     workload,
 )
-from tests.diagnosis.test_findings import (
-    BIG,
-    CASES,
-    CLAIM,
-    CREATING,
-    DEPLOYMENT,
-    JOB,
-    N1,
-    N2,
-    OLD,
-    QUIET,
-    SET,
-    SPREAD,
-    autoscaler,
-)
-from tests.diagnosis.test_subsets import SUBSET_CASES
-from tests.diagnosis.test_waiting import WAITING
+from tests.diagnosis.subset_cases import SUBSET_CASES
+from tests.diagnosis.waiting_cases import WAITING
 from tests.fixes.fix_cases import add_metrics
 from tests.scheduler.builders import a_storage_class
 from tests.scheduler.commands import run, written

@@ -14,12 +14,12 @@ from scheduler.fixes.report import build_remedy
 from scheduler.fixes.search import Search
 from tests.diagnosis import objects
 from tests.diagnosis.first_fix_check import check_first_fixes, find_first_fixes
-from tests.diagnosis.test_findings import run, written
-from tests.diagnosis.test_subsets import build_united
+from tests.diagnosis.subset_cases import build_united
 from tests.engine.storage_builders import a_claim, using
+from tests.fixes.dumps import write_dump
 from tests.fixes.fix_cases import CASES, HOST, USER, near, node, pod, workload
-from tests.fixes.test_fix_ranking import find_fixes, list_kinds
-from tests.fixes.test_placement_fixes import write_dump
+from tests.fixes.searching import find_fixes, list_kinds
+from tests.scheduler.commands import run, written
 
 ADVICE = re.compile(r"^ *((?:Fix|Or|Try|Next|Also|Workaround): .*)", re.MULTILINE)
 

@@ -7,9 +7,8 @@ import pytest
 from scheduler.engine.objects import merge_patch
 from tests.diagnosis import objects as real
 from tests.engine.storage_builders import a_claim, a_class, using, zone_term
+from tests.fixes.dumps import find_fixes, write_dump
 from tests.fixes.fix_cases import CASES, HOST, ZONE, node, pod, priority_class, workload
-from tests.fixes.test_fix_plans import find_fixes
-from tests.fixes.test_placement_fixes import write_dump
 from tests.scheduler.commands import run, written
 from tests.what_if import manifests as build
 

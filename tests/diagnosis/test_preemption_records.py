@@ -2,12 +2,10 @@
 
 import pytest
 
-from tests.diagnosis.objects import ago, assigned, budget, condition, event, merge, node, pod, unschedulable
-from tests.diagnosis.test_findings import run, written
+from tests.diagnosis.objects import ago, assigned, budget, event, merge, node, pod, unschedulable
+from tests.diagnosis.waiting_cases import BOUND, FAILURE, PREEMPTION
+from tests.scheduler.commands import run, written
 
-NO_CPU = "0/1 nodes are available: 1 Insufficient cpu."
-FAILURE = event(pod(), "FailedScheduling", NO_CPU, age=60)
-PREEMPTION = event(pod("low"), "Preempted", "Preempted by default/web on node n1", age=60)
 SERVER_DEFAULTS = {
     "dnsPolicy": "ClusterFirst",
     "restartPolicy": "Always",
@@ -15,7 +13,6 @@ SERVER_DEFAULTS = {
     "securityContext": {},
     "terminationGracePeriodSeconds": 30,
 }
-BOUND = {"phase": "Running", "conditions": [condition("PodScheduled", "True", age=29)]}
 
 
 @pytest.fixture

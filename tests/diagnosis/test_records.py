@@ -7,7 +7,7 @@ import pytest
 from scheduler.analysis.message_reading import read_messages
 from scheduler.manifests.scheduler_messages import find_messages
 from tests.diagnosis.objects import assigned, build, event, node, pod, unschedulable, workload
-from tests.diagnosis.test_findings import diagnose, run, written  # noqa: F401
+from tests.scheduler.commands import run, written
 
 DEVICE = [{"name": "main", "image": "app", "resources": {"limits": {"example.com/heat": "1"}}}]
 
@@ -24,7 +24,7 @@ def refuse(reason, **spec):
         ("Insufficient memory", "unknown", "lacks memory"),
     ],
 )
-def test_a_contradicting_message_leads_and_no_fix_is_simulated(diagnose, reason, code, words):  # noqa: F811
+def test_a_contradicting_message_leads_and_no_fix_is_simulated(diagnose, reason, code, words):
     status, report = diagnose(refuse(reason, containers=DEVICE), "--fixes", "--fail-on", "pending")
     (finding,), (problem,) = report["findings"], report["problems"]
     assert (status, finding["code"], problem["outcome"], problem["fix"]) == (3, code, "unschedulable", None)
@@ -34,7 +34,7 @@ def test_a_contradicting_message_leads_and_no_fix_is_simulated(diagnose, reason,
 
 
 @pytest.mark.parametrize(("managed", "is_named"), [([], True), (["example.com/heat"], True), (["a.io/other"], False)])
-def test_only_an_extender_that_filters_the_pod_is_named(diagnose, tmp_path, managed, is_named):  # noqa: F811
+def test_only_an_extender_that_filters_the_pod_is_named(diagnose, tmp_path, managed, is_named):
     resources = [{"name": name} for name in managed]
     extender = {"urlPrefix": "http://me:secret@gate.test/x", "filterVerb": "filter", "managedResources": resources}
     head = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
@@ -64,7 +64,7 @@ def build_cascade(api_age=59):
 
 
 @pytest.mark.parametrize(("api_age", "origin"), [(59, "vip"), (600, "api")])
-def test_preemptions_are_followed_through_replacements_only(diagnose, api_age, origin):  # noqa: F811
+def test_preemptions_are_followed_through_replacements_only(diagnose, api_age, origin):
     finding = diagnose(build_cascade(api_age))[1]["findings"][0]
     assert (finding["code"], finding["object"]["name"]) == ("displaced", origin)
     assert "PriorityClass high, the global default; 1 older pod still has 0" in finding["chain"][-1]["text"]
@@ -79,7 +79,7 @@ def test_a_pod_that_is_gone_is_explained_from_its_events(capsys, tmp_path):
     assert run(capsys, "explain", "web-unknown", *files).status == 1
 
 
-def test_one_pod_says_nothing_about_its_workload(diagnose):  # noqa: F811
+def test_one_pod_says_nothing_about_its_workload(diagnose):
     _, report = diagnose([node(), unschedulable("web-0", workload(replicas=9), cpu="9")])
     assert report["summary"] == "1 problem: 1 pod Pending."
 
@@ -102,5 +102,5 @@ def test_only_a_later_assignment_of_the_same_pod_outdates_a_failure(between, age
 @pytest.mark.parametrize(
     ("reason", "cpu", "code"), [("node(s) were not ready", "1", "unknown"), ("MatchNodeSelector", "9", "conflict")]
 )
-def test_an_old_schedulers_wording_is_no_sign_of_an_extender(diagnose, reason, cpu, code):  # noqa: F811
+def test_an_old_schedulers_wording_is_no_sign_of_an_extender(diagnose, reason, cpu, code):
     assert [finding["code"] for finding in diagnose(refuse(reason, cpu=cpu))[1]["findings"]] == [code]

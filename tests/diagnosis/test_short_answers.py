@@ -14,12 +14,11 @@ from scheduler.fixes.risk_levels import deletes_data
 from scheduler.fixes.search import Search
 from scheduler.reports.advice import list_advice
 from tests.diagnosis.objects import assigned, condition, node, pod, unschedulable, waiting, workload
-from tests.diagnosis.test_findings import diagnose, run, written  # noqa: F401
 from tests.fixes import fix_cases
-from tests.fixes.test_fix_plans import build_cluster, dump
-from tests.fixes.test_fix_properties import generate_cluster
-from tests.fixes.test_placement_fixes import write_dump
+from tests.fixes.dumps import build_cluster, dump, write_dump
+from tests.fixes.random_clusters import generate_cluster
 from tests.sampling import sample_cases
+from tests.scheduler.commands import run, written
 
 LOST = condition("Ready", "Unknown", "NodeStatusUnknown")
 
@@ -79,20 +78,20 @@ def test_commands_that_delete_data_need_verbose(capsys, tmp_path, command):
         ([node(cpu="1"), assigned("full", cpu="1")], 2),
     ],
 )
-def test_unequal_pods_share_a_finding_only_if_they_share_the_cause(diagnose, others, findings):  # noqa: F811
+def test_unequal_pods_share_a_finding_only_if_they_share_the_cause(diagnose, others, findings):
     _, report = diagnose([*others, unschedulable("a", cpu="1"), unschedulable("b", cpu="2")])
     assert len(report["findings"]) == findings
 
 
 @pytest.mark.parametrize(("age", "findings"), [(3590, 2), (900, 3)])
-def test_nodes_that_were_lost_together_share_a_finding(diagnose, age, findings):  # noqa: F811
+def test_nodes_that_were_lost_together_share_a_finding(diagnose, age, findings):
     ages = {"a": 3600, "b": 90000, "c": age}
     lost = [node(name, condition("Ready", "Unknown", age=seconds)) for name, seconds in ages.items()]
     assert len(diagnose([*lost, node(), assigned()])[1]["findings"]) == findings
 
 
 @pytest.mark.parametrize("names", ["ab", "abcde"])
-def test_the_remedies_for_lost_nodes_cover_them_all(diagnose, names):  # noqa: F811
+def test_the_remedies_for_lost_nodes_cover_them_all(diagnose, names):
     web = workload(replicas=len(names))
     pods = [assigned(f"web-{index}", web, nodeName=name, ready=False) for index, name in enumerate(names)]
     lost = [node(name, condition("Ready", "Unknown", age=900 * number)) for number, name in enumerate(names, 1)]
@@ -102,7 +101,7 @@ def test_the_remedies_for_lost_nodes_cover_them_all(diagnose, names):  # noqa: F
 
 
 @pytest.mark.parametrize(("image", "findings"), [("app:1", 1), ("app:2", 2)])
-def test_pods_that_cannot_pull_one_image_share_a_finding(diagnose, image, findings):  # noqa: F811
+def test_pods_that_cannot_pull_one_image_share_a_finding(diagnose, image, findings):
     images = {"a": "app:1", "b": image}
     pods = [
         waiting("ImagePullBackOff", name=name, containers=[{"name": "main", "image": images[name]}]) for name in images

@@ -25,58 +25,36 @@ from scheduler.fixes.risk_levels import Level
 from scheduler.fixes.search import Search
 from scheduler.what_if.assessment import describe_shortfall
 from scheduler.what_if.comparison import compare_states
-from tests.engine.scenario import with_metadata
-from tests.engine.workload_world import a_template, a_united_deployment
-from tests.fixes.fix_cases import W_APART, in_tier, node, workload
-from tests.fixes.test_fix_plans import build_cluster, dump
+from tests.diagnosis.subset_cases import (
+    ADAPTIVE,
+    BY_NAME,
+    CONTAINER,
+    FULL,
+    KEY,
+    NODES,
+    OPENYURT,
+    RESERVED,
+    RESERVING,
+    SUBSET_CASES,
+    build_node,
+    build_spread,
+    build_united,
+    build_with_claims,
+    change_dump,
+    get_workload_spec,
+    select_site,
+    settle,
+)
+from tests.fixes.dumps import dump
+from tests.fixes.fix_cases import W_APART, in_tier, workload
 from tests.scheduler.commands import run, written
 
-KEY = ("UnitedDeployment", "default", "ud")
 KINDS = ["deployment", "statefulSet", "cloneSet", "advancedStatefulSet"]
-ADAPTIVE = {"scheduleStrategy": {"type": "Adaptive"}}
-RESERVING = {"scheduleStrategy": {"type": "Adaptive", "adaptive": {"reserveUnschedulablePods": True}}}
-CONTAINER = a_template()["spec"]["containers"][0]["name"]
-BY_NAME = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["b1"]}]}
 
 
-def build_node(name):
-    manifest = node(name) | {"apiVersion": "v1"}
-    manifest["metadata"]["labels"]["site"] = f"site-{name[0]}"
-    return manifest
-
-
-def select_site(site):
-    return {"matchExpressions": [{"key": "site", "operator": "In", "values": [site]}]}
-
-
-def build_united(replicas=4, kind="deployment", a=(), b=(), **spec):
-    own = {"a": dict(a), "b": dict(b)}
-    subsets = [{"name": name, "nodeSelectorTerm": select_site(f"site-{name}"), **own[name]} for name in own]
-    return with_metadata(a_united_deployment(replicas, subsets, kind, **spec), generation=1)
-
-
-NODES = [build_node(name) for name in ("a1", "a2", "b1")]
 LARGE = {"patch": {"spec": {"containers": [{"name": CONTAINER, "resources": {"requests": {"cpu": "3"}}}]}}}
-FULL = build_united(a={"maxReplicas": 2}, cpu="2500m", topology=ADAPTIVE)
 SLOW = {"scheduleStrategy": {"type": "Adaptive", "adaptive": {"unschedulableDuration": 3600}}}
 FULL_FOR_LONG = build_united(a={"maxReplicas": 2}, cpu="2500m", topology=SLOW)
-RESERVED = build_united(6, cpu="1500m", topology=RESERVING)
-OPENYURT = FULL | {
-    "apiVersion": "apps.openyurt.io/v1alpha1",
-    "spec": {"topology": {"pools": [{"replicas": 2}]}, "workloadTemplate": FULL["spec"]["template"]},
-}
-
-
-def get_workload_spec(manifest):
-    (template,) = manifest["spec"]["template"].values()
-    return template["spec"]
-
-
-def settle(manifest, *others, nodes=NODES):
-    settling = SettlingRun(build_cluster([*nodes, *others, deepcopy(manifest)]), max_steps=500)
-    settling.settle()
-    assert not settling.is_exhausted
-    return settling.after
 
 
 def diagnose(state):
@@ -202,40 +180,6 @@ def test_a_running_one_gets_fixes_for_its_placement(capsys, tmp_path):
     assert "By subset: 2 of 2 in a and 2 of 2 in b." in ran.out
 
 
-def change_dump(kind, change):
-    manifests = deepcopy(dump(settle(build_united())))
-    change(next(manifest for manifest in manifests if manifest["kind"] == kind))
-    return manifests
-
-
-def build_spread(limit, subsets):
-    manifests = deepcopy(dump(build_cluster([*NODES[:2], workload("Deployment", "web", "100m", replicas=2)])))
-    for pod, subset in zip((item for item in manifests if item["kind"] == "Pod"), subsets, strict=True):
-        match = json.dumps({"name": "ws", "subset": subset})
-        pod["metadata"]["annotations"] = {"apps.kruise.io/matched-workloadspread": match}
-        pod["status"]["qosClass"] = "Burstable"
-    spec = {
-        "targetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
-        "subsets": [{"name": "a", "maxReplicas": limit, "requiredNodeSelectorTerm": select_site("site-a")}],
-    }
-    header = {"apiVersion": "apps.kruise.io/v1alpha1", "kind": "WorkloadSpread"}
-    return [*manifests, header | {"metadata": {"name": "ws", "namespace": "default"}, "spec": spec}]
-
-
-def change_image(deployment):
-    deployment["spec"]["template"]["spec"]["containers"][0]["image"] = "other"
-
-
-SUBSET_CASES = {
-    "reserved": (lambda: dump(settle(RESERVED)), "2 Pending pods are reserved in subset `a`"),
-    "subset-retry": (lambda: [*dump(settle(FULL)), build_node("b2")], "Subset `b` now has room"),
-    "ignored-field": (lambda: dump(settle(build_united(0, b={"nodeSelectorTerm": BY_NAME}))), "matchFields"),
-    "outside-subset": (lambda: change_dump("Node", lambda a1: a1["metadata"]["labels"].pop("site")), "on `a1`"),
-    "template-not-applied": (lambda: change_dump("Deployment", change_image), "`template.spec.containers.image`"),
-    "subset-over-limit": (lambda: build_spread("50%", ["a", "gone"]), "2 on `a` (limit 1). 1 pod has no subset"),
-}
-
-
 @pytest.mark.parametrize("code", SUBSET_CASES)
 def test_a_dump_shows_how_it_differs_from_what_was_asked(code):
     build, text = SUBSET_CASES[code]
@@ -298,15 +242,6 @@ def test_a_wider_selector_takes_the_nearest_value_and_states_an_overlap(site, al
     tried = try_fix(settle(build_united(b={"nodeSelectorTerm": select_site(site)})), "affinity-value")
     assert f"`site={allowed}`" in tried.fix.title
     assert any("shares nodes with subset `a`" in risk.text for risk in tried.risks) == is_shared
-
-
-def build_with_claims(**settings):
-    manifest = build_united(kind="statefulSet", **settings)
-    claim = {"storageClassName": "disk", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
-    get_workload_spec(manifest)["volumeClaimTemplates"] = [{"metadata": {"name": "data"}, "spec": claim}]
-    disk = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "disk"}}
-    disk |= {"provisioner": "disk.example.com", "volumeBindingMode": "WaitForFirstConsumer"}
-    return manifest, disk
 
 
 def test_moving_replicas_away_from_their_volumes_is_destructive():

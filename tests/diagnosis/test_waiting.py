@@ -8,45 +8,28 @@ from scheduler.diagnosis.pods import Diagnoser
 from scheduler.engine.commands import ActivatePods, DeleteObject, Schedule
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
-from tests.diagnosis.objects import HOUR, assigned, condition, deleted, event, merge, node, pod, workload
+from tests.diagnosis.objects import HOUR, assigned, deleted, event, merge, node, pod, workload
+from tests.diagnosis.waiting_cases import (
+    CORDON,
+    CORDONED,
+    N1,
+    REFUSED,
+    WAITING,
+    leaving,
+    list_ahead,
+    rejected,
+    uncordoned,
+)
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run, written
-
-FULL, REFUSED = "0/1 nodes are available: 1 Insufficient cpu.", "0/1 nodes are available: 1 no licence."
-N1 = node()
-
-
-def rejected(name="web", message=FULL, age=60, reason="Unschedulable", **options):
-    return pod(
-        name, age=age, status={"conditions": [condition("PodScheduled", "False", reason, message, age)]}, **options
-    )
 
 
 def preempted(age, by="big"):
     return event(pod("victim"), "Preempted", f"Preempted by pod {by} on node n1", age, "Normal")
 
 
-def uncordoned(age):
-    return event(N1, "NodeSchedulable", "Node n1 status is now: NodeSchedulable", age, "Normal")
-
-
-def leaving(name="old", cpu="4", due_in=20):
-    return deleted(assigned(name, cpu=cpu), age=-due_in)
-
-
-def list_ahead(number, message=FULL, age=600, **options):
-    return [rejected(f"ahead-{index}", message, age, cpu="9", priority=9, **options) for index in range(number)]
-
-
 SCALED_DOWN = event(workload("ReplicaSet", "api"), "SuccessfulDelete", "Deleted pod: api-1", 20, "Normal")
-CORDON = "0/1 nodes are available: 1 node(s) were unschedulable."
-CORDONED = rejected(message=CORDON, age=HOUR)
 LOST_NOMINATION = [N1, rejected(age=150), rejected("big", cpu="9", age=151, priority=5), preempted(151)]
-WAITING = {
-    "awaits-retry": [N1, CORDONED, uncordoned(3)],
-    "awaits-room": [N1, leaving(), rejected(cpu="3"), rejected("late", cpu="3", age=30)],
-    "starved": [N1, pod(age=500), *list_ahead(3, REFUSED)],
-}
 
 
 @pytest.fixture

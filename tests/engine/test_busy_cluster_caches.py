@@ -28,7 +28,7 @@ from scheduler.engine.state import disruption, objects
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.input_cache import InputCache
 from scripts.busy_cluster import HOSTNAME, build_cluster
-from tests.engine.test_kept_answers import nothing_kept
+from tests.engine.uncached import nothing_kept
 
 SEEDS = range(6)
 NAMESPACE = "team"

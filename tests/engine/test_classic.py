@@ -25,12 +25,11 @@ from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_ch
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.validation.api_versions import is_served
 from scheduler.engine.versions import get_behavior
+from tests.classic_inputs import PACKING, SPREAD
 from tests.engine.builders import a_node, a_pod
 
 VECTORS = Path(__file__).parents[1] / "vectors" / "classic"
 V116 = get_behavior("1.16")
-SPREAD = [{"maxSkew": 1, "topologyKey": "absent", "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {}}]
-PACKING = {"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": "MostAllocated"}}}
 
 
 def load(objects, version="1.16", configuration=None):

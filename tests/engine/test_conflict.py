@@ -15,8 +15,20 @@ from scheduler.engine.framework import IN_TREE, Party, Plugin, ReasonCode, Verdi
 from scheduler.engine.framework.parties import find_similar
 from scheduler.engine.plugins import registry
 from tests.engine.builders import a_cycle, a_node, a_pod
+from tests.engine.constraint_builders import (
+    CORDON,
+    GPU,
+    HOSTNAME,
+    PORT,
+    STATIC,
+    TAINT,
+    affinity,
+    gpus,
+    named,
+    spread,
+    zone,
+)
 from tests.engine.storage_builders import a_claim, a_class, a_csi_node, a_volume, using, zone_term
-from tests.engine.test_why import CORDON, GPU, HOSTNAME, PORT, STATIC, TAINT, affinity, gpus, named, spread, zone
 
 ZONE = "topology.kubernetes.io/zone"
 WEB = {"app": "web"}

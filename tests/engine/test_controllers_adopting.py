@@ -7,7 +7,8 @@ from scheduler.engine.commands import AddObject, UpdateObject
 from scheduler.engine.controllers.united_deployments import preview_reconcile
 from scheduler.engine.errors import Invalid
 from scheduler.engine.state.owners import Owners
-from tests.engine.workload_world import SUBSET, World, a_template, a_united_deployment, a_workload
+from tests.engine.united_builders import an_orphan
+from tests.engine.workload_world import SUBSET, World, a_united_deployment
 
 KEY = ("UnitedDeployment", "default", "ud")
 KINDS = {
@@ -17,18 +18,6 @@ KINDS = {
     "advancedStatefulSet": "AdvancedStatefulSet",
 }
 OTHER = {"apiVersion": "example.org/v1", "kind": "Cell", "name": "cell", "uid": "c-1", "controller": True}
-
-
-def an_orphan(kind="CloneSet", name="old-a", subset="a", namespace="default", replicas=2, **metadata):
-    """A workload of its own, as somebody made it before there was a UnitedDeployment."""
-    labels = {"app": "web", **({SUBSET: subset} if subset else {})}
-    made = a_workload(kind, replicas, name, a_template(**labels), selector={"matchLabels": labels})
-    version = "apps.kruise.io/v1beta1" if kind in ("CloneSet", "AdvancedStatefulSet") else "apps/v1"
-    return {
-        **made,
-        "apiVersion": version,
-        "metadata": {"name": name, "namespace": namespace, "labels": labels, **metadata},
-    }
 
 
 def add_raw(world, kind, manifest):

@@ -7,15 +7,9 @@ from scheduler.engine.commands import UpdateObject
 from scheduler.engine.events import ClockAdvanced, Event
 from scheduler.engine.objects.uniteddeployment_status import UPDATED
 from scheduler.engine.state.objects import patch
+from tests.engine.united_builders import KINDS, in_zone
 from tests.engine.workload_world import SUBSET, World, a_united_deployment
 from tests.scheduler.cases import load
-
-KINDS = ["cloneSet", "deployment", "statefulSet", "advancedStatefulSet"]
-
-
-def in_zone(name, zone, **more):
-    expression = {"key": "zone", "operator": "In", "values": [zone]}
-    return {"name": name, "nodeSelectorTerm": {"matchExpressions": [expression]}, **more}
 
 
 @pytest.mark.parametrize("kind", KINDS)

@@ -3,10 +3,8 @@
 import pytest
 
 from scheduler.conformance import run_cycle_vector
-from tests.engine.vectors import Vector, load
-
-KINDS = ("cycle", "dra", "large", "preemption", "volume")
-VECTORS = [vector for kind in KINDS for vector in load(kind)]
+from tests.engine.cycle_vectors import VECTORS
+from tests.engine.vectors import Vector
 
 
 @pytest.mark.parametrize("vector", VECTORS, ids=lambda vector: vector.name)

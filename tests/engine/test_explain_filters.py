@@ -10,7 +10,7 @@ from scheduler.engine.explain.filters import explain_filters
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.framework import Code, Step
 from tests.engine.builders import a_cycle, a_node, a_pod
-from tests.engine.test_cycle_vectors import VECTORS
+from tests.engine.cycle_vectors import VECTORS
 from tests.engine.vectors import Vector
 
 NODES_PER_VECTOR = 24

@@ -14,8 +14,7 @@ from tests.engine import garbage_cases as cases
 from tests.engine.builders import a_pod
 from tests.engine.garbage_cases import CASES, A, B, C, add, change, delete, describe_world, play_step
 from tests.engine.storage_builders import a_class, a_csi_node, a_volume
-from tests.engine.test_termination import REPAIR, patch_node
-from tests.engine.workload_world import World
+from tests.engine.workload_world import REPAIR, World, patch_node
 from tests.what_if import manifests as build
 
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"

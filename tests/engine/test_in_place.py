@@ -11,6 +11,7 @@ from scheduler.engine.workloads.clone_set import DesiredCloneSet, plan_clone_set
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 from scheduler.engine.workloads.owned import OwnedPod
 from tests.engine.builders import a_node
+from tests.engine.united_builders import change_container
 from tests.engine.workload_world import World, a_template, a_workload
 
 
@@ -37,12 +38,6 @@ def count_ready(world):
 
 def list_images(world):
     return sorted(pod.spec.containers[0].image for pod in world.pods)
-
-
-def change_container(**fields):
-    template = a_template()
-    template["spec"]["containers"][0] |= fields
-    return template
 
 
 @pytest.mark.parametrize("kind", IN_PLACE_KINDS)

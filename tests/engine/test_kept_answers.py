@@ -1,14 +1,10 @@
 """What is kept from one attempt to the next changes no result: whole lives of a cluster, with it and without it."""
 
-from collections.abc import Iterator
-from contextlib import contextmanager
-
 import numpy as np
 import pytest
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
 
-from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.commands import AddObject, AdvanceToNextTimer, Command, DeleteObject, Schedule, UpdateObject
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
@@ -19,6 +15,7 @@ from scheduler.engine.runtime import cache as local_rows
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import START_US, a_pod, with_metadata
+from tests.engine.uncached import nothing_kept
 
 ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 NODES, PODS = [f"n{number}" for number in range(16)], [f"p{number}" for number in range(30)]
@@ -160,14 +157,6 @@ def lived(script: list[Command]) -> list[Event]:
         except Refused:
             continue
     return log
-
-
-@contextmanager
-def nothing_kept() -> Iterator[None]:
-    begin = Columns._start_logs
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Columns, "_start_logs", lambda self, keep: begin(self, False))
-        yield
 
 
 @pytest.mark.slow

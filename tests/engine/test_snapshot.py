@@ -17,7 +17,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles
 from tests.engine.builders import a_cluster, a_node, a_pod
-from tests.engine.test_cycle_vectors import VECTORS
+from tests.engine.cycle_vectors import VECTORS
 from tests.engine.vectors import Vector
 
 PROFILE = Profiles.default().first

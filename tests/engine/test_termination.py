@@ -11,16 +11,14 @@ from scheduler.engine.commands import (
     DeleteNodes,
     DeleteObject,
     DrainNodes,
-    UpdateObject,
 )
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.state.termination import list_awaited_pods
 from tests.engine.builders import a_node, a_pod
-from tests.engine.workload_world import World, a_template, a_united_deployment, a_workload
+from tests.engine.workload_world import REPAIR, World, a_template, a_united_deployment, a_workload, patch_node
 from tests.what_if import manifests
 
-REPAIR = {"key": "repair", "effect": "NoExecute"}
 CLASSIC = {"simulated_version": "1.16", "async_preemption": False, "pop_from_backoff": False, "queueing_hints": False}
 
 
@@ -39,10 +37,6 @@ def count_pods(world):
     """(active, Terminating)"""
     terminating = sum(pod.is_terminating for pod in world.pods)
     return len(world.pods) - terminating, terminating
-
-
-def patch_node(world, name, **fields):
-    world.do(UpdateObject("Node", merge_patch(world.simulation.get_manifest(("Node", "", name)), fields)))
 
 
 def set_condition(world, name, status, condition="Ready"):

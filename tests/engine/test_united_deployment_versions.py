@@ -6,20 +6,13 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.uniteddeployment import decode
 from scheduler.engine.uniteddeployment.versions import convert_version
 from scheduler.manifests.fields import unknown_fields
+from tests.engine.united_builders import ALPHA, with_strategy
 from tests.engine.workload_world import World, a_united_deployment, a_workload
 
-ALPHA = {"type": "InPlaceIfPossible", "partition": 2, "maxUnavailable": "20%", "paused": True}
 BETA = {
     "type": "RollingUpdate",
     "rollingUpdate": {"podUpdatePolicy": "InPlaceIfPossible", "partition": 2, "maxUnavailable": "20%", "paused": True},
 }
-
-
-def with_strategy(version, strategy):
-    manifest = a_united_deployment()
-    manifest["apiVersion"] = f"apps.kruise.io/{version}"
-    manifest["spec"]["template"]["cloneSetTemplate"]["spec"]["updateStrategy"] = strategy
-    return manifest
 
 
 def strategy_of(manifest):

@@ -11,39 +11,8 @@ from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.framework.failures import FilterFailure
 from scheduler.engine.objects import decode
 from tests.engine.builders import a_cycle, a_node, a_pod
+from tests.engine.constraint_builders import CORDON, GPU, PORT, STATIC, TAINT, affinity, gpus, named, spread, zone
 from tests.engine.storage_builders import a_claim, a_class, using
-
-GPU = "example.com/gpu"
-TAINT = [{"key": "dedicated", "value": "ml", "effect": "NoSchedule"}]
-CORDON = [{"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}]
-PORT = [{"containerPort": 443, "hostPort": 443, "protocol": "TCP"}]
-STATIC = a_class(provisioner="kubernetes.io/no-provisioner")
-HOSTNAME = "kubernetes.io/hostname"
-
-
-def gpus(name, number, **more):
-    return a_node(name, allocatable={GPU: str(number)}, **more)
-
-
-def spread(key):
-    rule = {"maxSkew": 1, "topologyKey": key, "whenUnsatisfiable": "DoNotSchedule"}
-    return {"topologySpreadConstraints": [{**rule, "labelSelector": {"matchLabels": {"app": "web"}}}]}
-
-
-def affinity(kind, **labels):
-    term = {"topologyKey": HOSTNAME, "labelSelector": {"matchLabels": labels}}
-    return {"affinity": {kind: {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}}
-
-
-def named(node):
-    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
-    required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
-    return {"affinity": {"nodeAffinity": required}}
-
-
-def zone(name, value, **more):
-    return a_node(name, labels={"zone": value, HOSTNAME: name}, **more)
-
 
 ROWS = {
     "a resource in pieces": (

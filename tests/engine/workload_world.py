@@ -6,12 +6,14 @@ from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, AdvanceToNextTimer, DeleteObject, Schedule, UpdateObject
 from scheduler.engine.events import Event
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.simulation.codec.codec import encode_checkpoint
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.builders import a_node
 
 START_US = 1_700_000_000 * SECOND_US
 SUBSET = "apps.kruise.io/subset-name"
+REPAIR = {"key": "repair", "effect": "NoExecute"}
 
 
 class World:
@@ -116,3 +118,7 @@ def a_united_deployment(
             **spec,
         },
     }
+
+
+def patch_node(world, name, **fields):
+    world.do(UpdateObject("Node", merge_patch(world.simulation.get_manifest(("Node", "", name)), fields)))

@@ -8,8 +8,8 @@ from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.diagnosis.suggestions import find_best_fix
 from scheduler.fixes.report import build_remedy
 from scheduler.reports.diagnosis_text import ProblemReport
+from tests.fixes.dumps import build_cluster
 from tests.fixes.fix_cases import node, workload
-from tests.fixes.test_fix_plans import build_cluster
 
 
 def test_a_fix_given_as_a_dictionary_is_reported_like_the_simulated_fix():

@@ -7,8 +7,8 @@ from scheduler.fixes.kubectl import describe_ownership
 from scheduler.fixes.report import encode_fix
 from scheduler.fixes.search import Search
 from tests.engine.scenario import with_metadata
+from tests.fixes.dumps import build_cluster
 from tests.fixes.fix_cases import node, workload
-from tests.fixes.test_fix_plans import build_cluster
 
 
 @pytest.mark.parametrize(

@@ -10,6 +10,7 @@ from scheduler.fixes.trial import simulate_fix
 from tests.engine.pod_security_cases import enforcing, secure
 from tests.engine.scenario import with_metadata
 from tests.engine.storage_builders import a_claim, a_volume, using
+from tests.fixes.dumps import build_cluster, dump
 from tests.fixes.fix_cases import (
     BATCH,
     BESIDE_W,
@@ -25,7 +26,6 @@ from tests.fixes.fix_cases import (
     spread,
     workload,
 )
-from tests.fixes.test_fix_plans import build_cluster, dump
 
 DISK = [a_volume(), a_claim(volume="pv")]
 RECREATE = {"strategy": {"type": "Recreate"}}

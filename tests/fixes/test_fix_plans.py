@@ -7,24 +7,17 @@ import pytest
 
 from scheduler.analysis.dry_run import dry_run
 from scheduler.analysis.expansion import expand_workloads, find_expandable
-from scheduler.engine.admission.admission import admit, assign_identity
-from scheduler.engine.commands import AddObject, InitializeObjects, UpdateObject
-from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Clone, Patch, Put
-from scheduler.engine.objects import key_of
-from scheduler.engine.objects.base import get_key
-from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.kubectl import write_commands
 from scheduler.fixes.patches import change_template
 from scheduler.fixes.plan import Plan
-from scheduler.fixes.report import encode_fix
-from scheduler.fixes.search import Search, ranked
 from scheduler.fixes.trial import simulate_fix
 from tests.engine.scenario import with_metadata
 from tests.engine.workload_world import a_united_deployment
-from tests.fixes.fix_cases import CASES, USAGE, add_metrics, node, pod, priority_class, template, workload
+from tests.fixes.dumps import build_cluster, dump, find_fixes, report_fixes
+from tests.fixes.fix_cases import CASES, node, pod, priority_class, template, workload
 
 MANUAL = {
     "device-plugin",
@@ -36,34 +29,6 @@ MANUAL = {
     "volume-size",
     "restore-volume",
 }
-
-
-def build_cluster(manifests):
-    state = load_simulation([], None, settings=Settings(controllers=True))
-    for manifest in manifests:
-        kind = manifest["kind"]
-        admitted = assign_identity(kind, admit(kind, manifest, build_admission_context(state)), "2025-01-01T00:00:00Z")
-        key = key_of(kind, admitted)
-        command = (UpdateObject if state.cluster.get(*key) else AddObject)(kind, admitted)
-        state = dry_run(state, [command, InitializeObjects((key,) if kind == "CronJob" else ())]).after
-    return state
-
-
-def dump(state, without=()):
-    kinds = [kind for kind in state.cluster.objects if kind not in without]
-    return [state.get_manifest(get_key(kind, one)) for kind in kinds for one in state.objects(kind)]
-
-
-def report_fixes(state):
-    search = Search(state, next(key for key, one in state.pods.items() if not one.node_name))
-    return {one.fix.kind: encode_fix(one) for one in ranked(list(search.tried()))}
-
-
-def find_fixes(case, *more, without=()):
-    """Return the fixes for a dump of the case, by kind, the best first."""
-    state = build_cluster(CASES[case][0] if isinstance(case, str) else case)
-    manifests = add_metrics(dump(state, without), USAGE.get(case) if isinstance(case, str) else None)
-    return report_fixes(load_simulation([*manifests, *more], None, start_us=state.now_us))
 
 
 @pytest.mark.sweep

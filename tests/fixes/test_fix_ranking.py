@@ -8,9 +8,10 @@ from scheduler.engine.framework.fixes.typos import is_misspelling
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.report import build_remedy
 from scheduler.fixes.risks import Level
-from scheduler.fixes.search import Search, ranked
+from scheduler.fixes.search import Search
 from tests.engine.scenario import with_metadata
 from tests.engine.storage_builders import a_claim, a_class, a_volume, using, zone_term
+from tests.fixes.dumps import build_cluster, dump
 from tests.fixes.fix_cases import (
     CASES,
     HOST,
@@ -20,7 +21,6 @@ from tests.fixes.fix_cases import (
     TAINT,
     USAGE,
     ZONE,
-    add_metrics,
     in_tier,
     near,
     node,
@@ -29,22 +29,10 @@ from tests.fixes.fix_cases import (
     with_devices,
     workload,
 )
-from tests.fixes.test_fix_plans import build_cluster, dump
+from tests.fixes.searching import find_fixes, list_kinds
 
 ARCH, GPU, CONTROL_PLANE = "kubernetes.io/arch", "nvidia.com/gpu", "node-role.kubernetes.io/control-plane"
 OPERATOR = [{"apiVersion": "example.com/v1", "kind": "Database", "name": "db", "uid": "u", "controller": True}]
-
-
-def find_fixes(manifests, usage=None):
-    """Return the fixes that schedule all Pending pods, the best first. `usage` is the CPU that running pods use."""
-    state = build_cluster(manifests)
-    state = load_simulation(add_metrics(dump(state), usage), None, start_us=state.now_us)
-    first, *others = (key for key, found in state.pods.items() if not found.node_name)
-    return ranked([tried for tried in Search(state, first, others).tried() if tried.result.fits])
-
-
-def list_kinds(manifests, usage=None):
-    return [tried.fix.kind for tried in find_fixes(manifests, usage)]
 
 
 def labelled(manifest, labels):

@@ -4,21 +4,20 @@ from typing import Any
 
 import pytest
 
-from scheduler.engine.commands import ActivatePods, AddObject, AdvanceToNextTimer, InitializeObjects, Schedule
+from scheduler.engine.commands import ActivatePods, AddObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Clone, Patch, Put, Restart
 from scheduler.engine.framework.fixes.combining import merge_fix_edits
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.codec import codec
-from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.edits import build_commands
 from scheduler.fixes.report import describe_result, list_changes
-from scheduler.fixes.search import Search, Tried, ranked
-from scheduler.fixes.trial import build_lookup, simulate_fix
+from scheduler.fixes.search import Search
+from scheduler.fixes.trial import simulate_fix
 from tests.engine.scenario import Scenario, a_node, a_pod, with_metadata
 from tests.engine.workload_world import World, a_template, a_workload
+from tests.fixes.searching import HOST, ZONE, lands_on, tried, waiting
 
-ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 WEB = {"labelSelector": {"matchLabels": {"app": "web"}}}
 APART = {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": HOST, **WEB}]}
 OWNER = [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "u", "controller": True}]
@@ -188,34 +187,6 @@ CASES: dict[str, tuple[list[Manifest], str, list[str]]] = {
         ["tolerate+request"],
     ),
 }
-
-
-def waiting(manifests: list[Manifest], configuration: Manifest | None = None) -> Simulation:
-    scenario = Scenario(configuration=configuration)
-    scenario.add(*manifests)
-    while scenario.simulation.queue.head() is not None:
-        scenario.schedule()
-    return scenario.simulation
-
-
-def tried(simulation: Simulation) -> list[Tried]:
-    return ranked(list(Search(simulation, "default/x").tried()))
-
-
-def lands_on(simulation: Simulation, one: Tried) -> str:
-    """Where the pod goes with the fix, by the plain engine on a state of its own."""
-    copy = codec.decode_checkpoint(codec.encode_checkpoint(simulation))
-    first, _ = build_commands(simulation, one.fix.edits, build_lookup(simulation))
-    for command in first:
-        copy.handle(command)
-    copy.handle(InitializeObjects(tuple(edit.key for edit in one.fix.edits if edit.key[0] == "PersistentVolumeClaim")))
-    copy.handle(ActivatePods(("default/x",)))
-    for _ in range(60):
-        if copy.pods["default/x"].node_name:
-            return copy.pods["default/x"].node_name
-        if not copy.handle(Schedule()):
-            copy.handle(AdvanceToNextTimer())
-    return ""
 
 
 @pytest.mark.parametrize("name", CASES)

@@ -9,7 +9,7 @@ import pytest
 from scheduler.engine.objects.base import Manifest
 from tests.engine.scenario import a_node, a_pod, with_metadata
 from tests.engine.storage_builders import a_claim, a_class, a_volume
-from tests.fixes.test_fixes import HOST, ZONE, lands_on, tried, waiting
+from tests.fixes.searching import HOST, ZONE, lands_on, tried, waiting
 
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 STATIC = {"storageClassName": "static"}

@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.patch import merge_patch
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.placement import find_placement_fixes
@@ -12,22 +11,16 @@ from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from tests.engine.scenario import with_metadata
 from tests.engine.storage_builders import zone_term
+from tests.fixes.dumps import build_cluster, dump, write_dump
 from tests.fixes.fix_cases import HOST, INFRA, PLACED, SELECTS_X, ZONE, node, pod, workload
-from tests.fixes.test_fix_plans import build_cluster, dump
 from tests.scheduler.commands import run, written
 
-OLD = {"metadata": {"creationTimestamp": "2024-01-01T00:00:00Z"}}
 NO_DISRUPTION, NOT_SAFE = {"karpenter.sh/do-not-disrupt": "true"}, "cluster-autoscaler.kubernetes.io/safe-to-evict"
 
 
 def load(manifests):
     state = build_cluster(manifests)
     return load_simulation(dump(state), None, start_us=state.now_us)
-
-
-def write_dump(folder, manifests):
-    found = [merge_patch(new, OLD) if new["kind"] == "Node" else new for new in dump(build_cluster(manifests))]
-    return written(folder, [{"apiVersion": get_kind(manifest["kind"]).api_version} | manifest for manifest in found])
 
 
 def find_fixes(manifests, kinds=()):

@@ -6,6 +6,7 @@ import pytest
 
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.manifests.check import validate_manifest
+from tests.manifests.odd_values import NAMES
 from tests.scheduler.commands import run, written
 from tests.what_if.asking import ask
 from tests.what_if.manifests import (
@@ -23,7 +24,6 @@ from tests.what_if.manifests import (
     zoned_nodes,
 )
 
-NAMES = ["Web_PDB", "-a b?c#d&é:<b>'$(x)`"]
 CONTAINER = {"name": "init", "image": "app:1"}
 
 

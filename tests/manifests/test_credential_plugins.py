@@ -2,9 +2,7 @@
 
 # ruff: noqa: F811
 import base64
-import json
 import os
-import pty
 import shutil
 import ssl
 import threading
@@ -23,55 +21,14 @@ from scheduler.manifests.reading import Reader
 from scheduler.mirror import source
 from tests.manifests.api_server import PODS, TOKEN, api  # noqa: F401
 from tests.manifests.certificates import create_certificates, enable_tls
+from tests.manifests.credential_plugin import (
+    V1,
+    V1BETA1,
+    get_status,
+    plugin,  # noqa: F401
+    terminal,  # noqa: F401
+)
 from tests.scheduler.commands import run
-
-V1, V1BETA1 = exec_plugin.API_VERSIONS
-
-
-class Plugin:
-    """A shell script that records its input, runs `before`, and prints `status`."""
-
-    def __init__(self, api):
-        self.api, self.directory = api, api.kubeconfig.parent
-        self.path = self.directory / "login"
-
-    def configure(self, before="", status=None, cluster=None, user=None, **fields):
-        fields = {"apiVersion": V1, "command": "./login", "interactiveMode": "IfAvailable"} | fields
-        output = {"apiVersion": fields["apiVersion"], "kind": "ExecCredential", "status": status or {"token": TOKEN}}
-        (self.directory / "output").write_text(json.dumps(output))
-        record = 'printf "%s\\n" "$KUBERNETES_EXEC_INFO" | grep . >> calls'
-        self.path.write_text(f"#!/bin/sh\ncd '{self.directory}'\n{record}\n{before}\ncat output\n")
-        self.path.chmod(0o700)
-        self.api.configure(user={"exec": fields, **(user or {})}, **(cluster or {}))
-
-    @property
-    def calls(self):
-        path = self.directory / "calls"
-        return [json.loads(line) for line in path.read_text().splitlines()] if path.exists() else []
-
-
-@pytest.fixture
-def plugin(api):
-    return Plugin(api)
-
-
-@pytest.fixture
-def terminal():
-    """Standard input is a terminal, on which "secret" has been typed."""
-    keyboard, device = pty.openpty()
-    saved = os.dup(0)
-    os.dup2(device, 0)
-    os.write(keyboard, b"secret\n")
-    yield
-    os.dup2(saved, 0)
-    for descriptor in (saved, device, keyboard):
-        os.close(descriptor)
-
-
-def get_status(api, find=find_context, waiting=lambda: None, **limits):
-    with connected(find(str(api.kubeconfig)), Limits(**limits), waiting) as client:
-        client.limits = Limits()
-        return client.get(PODS, {}, lambda: None)[0]
 
 
 def test_prompts_are_shown_when_the_output_is_piped(api, plugin, capfd):

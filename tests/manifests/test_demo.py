@@ -6,23 +6,12 @@ from collections import Counter
 import msgspec
 import pytest
 
-from scheduler.engine.admission.admission import Context, admit, validate
-from scheduler.engine.commands import AddObject, FinishCycle, PopPod
-from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.admission.admission import validate
+from scheduler.engine.commands import FinishCycle, PopPod
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.demo import LESSON, demo_manifests, rollout_manifests
-from scheduler.manifests.order import newest_us, order_of
 from scheduler.manifests.warnings import notices
-
-
-def a_simulation():
-    manifests = sorted(demo_manifests(), key=order_of)
-    context = Context.of(manifests)
-    simulation, _ = Simulation.create("demo", 1, newest_us(manifests))
-    for manifest in manifests:
-        simulation.clock.now_us += 1
-        simulation.handle(AddObject(manifest["kind"], admit(manifest["kind"], manifest, context)))
-    return simulation
+from tests.manifests.demo_simulation import a_simulation
 
 
 @pytest.fixture(scope="module")

@@ -1,24 +1,15 @@
 """`kubectl describe` output is compared with the JSON dump of the same real cluster."""
 
-import gzip
 import json
 from collections import Counter
-from pathlib import Path
 
 import msgspec
 import pytest
 
 from scheduler.engine.objects import Pod
 from scheduler.engine.values.requests import pod_requests
-from tests.manifests.test_input_forms import faults, warnings
-from tests.manifests.test_reading import manifests, read
-
-DATA = Path(__file__).parent.parent / "data/real-1.36"
-NODES, PODS, DUMP = (
-    gzip.decompress((DATA / f"{name}.gz").read_bytes()).decode()
-    for name in ("describe-nodes.txt", "describe-pending.txt", "all.json")
-)
-NODE, POD = NODES.split("\n\n\n")[0], PODS.split("\n----")[0]
+from tests.manifests.descriptions import DUMP, NODE, NODES, POD, PODS
+from tests.manifests.reading import faults, manifests, read, warnings
 
 
 @pytest.fixture(scope="module")

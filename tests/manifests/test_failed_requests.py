@@ -19,9 +19,9 @@ from scheduler.mirror.source import Source
 from scheduler.mirror.streams import Stream
 from scheduler.models.mirror import Mirror
 from scheduler.services.mirrors import create_mirror
-from tests.agreement.test_coverage import BUDGETS, drain, save, serve
+from tests.agreement.served_cluster import BUDGETS, drain, save, serve
 from tests.manifests.api_server import CUT_OFF, PODS, RESET, api  # noqa: F401
-from tests.manifests.test_live import read, refusal
+from tests.manifests.live_reading import read, refusal
 from tests.scheduler.commands import run
 from tests.scheduler.mirror.running import wait_until, watching
 

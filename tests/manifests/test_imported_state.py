@@ -11,7 +11,7 @@ from scheduler.models import KubeObject, Node, Pod
 from scheduler.services.imports import cluster_import
 from tests.engine.workload_world import a_workload
 from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 pytestmark = pytest.mark.django_db
 

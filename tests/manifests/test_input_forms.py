@@ -6,7 +6,6 @@ import json
 import os
 import random
 import tarfile
-import zipfile
 
 import pytest
 import yaml
@@ -17,21 +16,10 @@ from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.reading import UPDATE_NOT_SIMULATED, Reader
 from scheduler.manifests.sources import Source, sources_of
 from scheduler.services.imports import cluster_import
-from tests.manifests.test_reading import LIST, TWO, a_node, a_pod, manifests, read
+from tests.manifests.reading import LIST, TWO, a_node, a_pod, as_zip, faults, manifests, read, warnings
 from tests.scheduler.commands import run, written
 
 NODE, POD = map(yaml.dump, TWO)
-
-
-def faults(content, limits=DEFAULT):
-    reader = Reader(limits)
-    reader.read([Source("dump", content=content if isinstance(content, bytes) else content.encode())])
-    reader.check()
-    return "\n".join(map(str, reader.report.faults))
-
-
-def warnings(reader):
-    return "\n".join(map(str, reader.warnings.notices()))
 
 
 @pytest.mark.parametrize("dump", [yaml.dump, json.dumps])
@@ -172,14 +160,6 @@ def as_tar(files):
             member = tarfile.TarInfo(name)
             member.size = len(text)
             archive.addfile(member, io.BytesIO(text.encode()))
-    return target.getvalue()
-
-
-def as_zip(files):
-    target = io.BytesIO()
-    with zipfile.ZipFile(target, "w") as archive:
-        for name, text in files.items():
-            archive.writestr(zipfile.ZipInfo(name), text, zipfile.ZIP_DEFLATED)
     return target.getvalue()
 
 

@@ -2,39 +2,21 @@
 
 # ruff: noqa: F811
 import json
-import traceback
 
 import pytest
 import yaml
 from django.core.management import call_command
 
-from scheduler.engine.errors import Refused
 from scheduler.manifests.demo import rollout_manifests
-from scheduler.manifests.limits import Limits
-from scheduler.manifests.live.kubeconfig import context_of
-from scheduler.manifests.live.lists import RESOURCES, read_live, read_version
+from scheduler.manifests.live.lists import RESOURCES, read_version
 from scheduler.manifests.live.node_groups import STATUS_PATH
-from scheduler.manifests.reading import Reader
 from scheduler.models import Pod, QueueEntry
 from tests.autoscaler_inputs import a_group_status, a_status
 from tests.manifests.api_server import PODS, TOKEN, api  # noqa: F401
+from tests.manifests.live_reading import read, refusal
 from tests.scheduler.commands import run
 
 EXEC = "client.authentication.k8s.io/v1"
-
-
-def read(api, progress=None, **limits):
-    reader = Reader(Limits(**limits), progress)
-    read_live(context_of(str(api.kubeconfig)), reader)
-    reader.check()
-    return reader.report
-
-
-def refusal(api, **limits):
-    with pytest.raises(Refused) as refused:
-        read(api, **limits)
-    assert TOKEN not in "".join(traceback.format_exception(refused.value))
-    return str(refused.value)
 
 
 def plugin(script):

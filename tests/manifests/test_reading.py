@@ -10,39 +10,13 @@ from scheduler.engine.objects import kind_of
 from scheduler.manifests.limits import Limits
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.sources import Source, sources_of
-
-
-def a_pod(name="web-1", **metadata):
-    return {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": name, "namespace": "shop", **metadata},
-        "spec": {"containers": [{"name": "main", "image": "nginx"}]},
-    }
-
-
-def a_node(name="n1"):
-    return {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}, "status": {"allocatable": {"cpu": "4"}}}
-
-
-def read(content, name="dump"):
-    reader = Reader()
-    reader.read([Source(name, content=content if isinstance(content, bytes) else content.encode())])
-    reader.check()
-    assert [str(fault) for fault in reader.report.faults] == []
-    return reader
-
-
-def manifests(content):
-    return [entry.manifest for entry in read(content).entries.values()]
+from tests.manifests.reading import LIST, TWO, a_node, a_pod, manifests, read
 
 
 def without_type(manifest):
     return {key: value for key, value in manifest.items() if key not in ("apiVersion", "kind")}
 
 
-TWO = [a_node(), a_pod()]
-LIST = {"apiVersion": "v1", "kind": "List", "items": TWO, "metadata": {"resourceVersion": ""}}
 NODES = {"apiVersion": "v1", "kind": "NodeList", "items": [without_type(a_node())]}
 PODS = {"apiVersion": "v1", "kind": "PodList", "items": [without_type(a_pod())]}
 SNAPSHOT = {"nodes": [without_type(a_node())], "pods": [without_type(a_pod())], "pvs": None, "schedulerConfig": {}}

@@ -23,7 +23,7 @@ from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.commands import run
-from tests.scheduler.services.test_rerun_properties import finish_run, make_random_edit
+from tests.scheduler.playing import finish_run, make_random_edit
 from tests.sensitive import CANARY, build_container, build_objects, build_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), pytest.mark.above_the_store]

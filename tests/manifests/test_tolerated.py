@@ -6,19 +6,9 @@ import pytest
 
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
+from tests.manifests.odd_values import QUANTITIES, build_object
 from tests.scheduler.commands import run, written
-from tests.what_if.manifests import deployment, node, pod
-
-QUANTITIES = {" 100m ": True, "100m ": True, "\xa0100m\u2003": True, "\t100m": False, "100m\n": False, "100 m": False}
-
-
-def build_object(kind, field="containers", **fields):
-    manifest = pod("web", "", "100m") if kind == "Pod" else deployment("web", 1)
-    manifest.pop("status", None)
-    manifest["metadata"] = {"name": "web", "namespace": "default"}
-    spec = manifest["spec"].get("template", manifest)["spec"]
-    spec[field] = [{"name": field.lower(), "image": "app:1", **fields}]
-    return manifest
+from tests.what_if.manifests import node
 
 
 def apply(capsys, tmp_path, manifest, *options):

@@ -14,7 +14,7 @@ from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.limits import DEFAULT, MIB
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.samples import BY_SLUG, SAMPLES
-from tests.manifests.test_demo import a_simulation
+from tests.manifests.demo_simulation import a_simulation
 
 ROOT = Path(__file__).parent.parent.parent
 README = (ROOT / "README.md").read_text()

@@ -7,12 +7,13 @@ result. `dumps` has the real objects at some looks, by their index. In a step, `
 import fnmatch
 import json
 from collections import Counter
+from copy import deepcopy
 
 import msgspec
 
 from scheduler.engine.commands import LoadScenario
 from scheduler.engine.controllers.pod_views import REVISION_HASH
-from scheduler.engine.objects import api_kind, get_kind, merge_patch
+from scheduler.engine.objects import api_kind, copy_without_nulls, get_kind, merge_patch
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
 from scheduler.engine.objects.uniteddeployment_status import read_updated_revision
 from scheduler.manifests.order import newest_us
@@ -123,3 +124,14 @@ def describe_workload(workload, before):
     kind, spec = "Advanced " * is_advanced + workload["kind"], workload["spec"]
     partition = spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition", 0)
     return f"{describe_origin(workload, before)} {kind} replicas={spec['replicas']} partition={partition}"
+
+
+DUMPS = [(name, int(index)) for name, run in RUNS.items() for index in run["dumps"]]
+
+
+def read_dump(name, index):
+    return deepcopy(copy_without_nulls(RUNS[name]["dumps"][str(index)]))
+
+
+def find_united(objects):
+    return deepcopy(next(manifest for manifest in objects if manifest["kind"] == "UnitedDeployment"))

@@ -2,7 +2,6 @@
 
 import gzip
 import json
-from copy import deepcopy
 from pathlib import Path
 
 import pytest
@@ -11,25 +10,15 @@ from scheduler.engine.objects import copy_without_nulls, kind_of, merge_patch
 from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.manifests.anonymize import anonymise_input
-from tests.runs.kruise import RUNS, WORKLOADS, Imported, list_facts
-from tests.what_if.asking import ask
-from tests.what_if.test_redacted import redact
+from tests.runs.kruise import DUMPS, RUNS, WORKLOADS, Imported, find_united, list_facts, read_dump
+from tests.what_if.asking import ask, redact
 
-DUMPS = [(name, int(index)) for name, run in RUNS.items() for index in run["dumps"]]
 PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
-
-
-def read_dump(name, index):
-    return deepcopy(copy_without_nulls(RUNS[name]["dumps"][str(index)]))
 
 
 def awaits_timer(name, index):
     """A dump does not say when it was taken."""
     return "Schedulable=False" in str(RUNS[name]["looks"][index]["takes"])
-
-
-def find_united(objects):
-    return deepcopy(next(manifest for manifest in objects if manifest["kind"] == "UnitedDeployment"))
 
 
 def check_look(world, run, index):

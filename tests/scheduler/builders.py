@@ -6,6 +6,7 @@ from typing import Any
 from scheduler.models import Cluster
 from scheduler.services import cluster_create
 from scheduler.services.imports import DEMOS
+from tests.engine.workload_world import a_workload
 
 START_US = 1_767_225_600_000_000  # 2026-01-01T00:00:00Z
 STEPPED_DEMOS = [name for name in DEMOS if name != "lab"]  # it has nothing to step
@@ -100,3 +101,7 @@ def a_cluster(nodes: int = 3, pods: int = 4, bound: int = 2, name: str = "", **o
         start_us=START_US,
         **options,
     )
+
+
+def a_deployment(replicas=1, **options):
+    return {"apiVersion": "apps/v1", **a_workload("Deployment", replicas, **options)}

@@ -4,7 +4,7 @@ from scheduler import services
 from scheduler.engine.objects import merge_patch
 from scheduler.services.imports import DEMOS
 from tests.scheduler.builders import a_cluster, a_pod
-from tests.scheduler.services.test_rerun_properties import finish_run
+from tests.scheduler.playing import finish_run
 
 FRONT = "Deployment", "default", "front"
 

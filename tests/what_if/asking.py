@@ -8,6 +8,7 @@ from django.core.management import call_command
 
 from scheduler.analysis.expansion import initialize_unapplied, list_unapplied
 from scheduler.engine.simulation.batch import START_US, load_simulation
+from scheduler.manifests.redaction import redact_manifest
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
 from scheduler.what_if.analysis import Analysis
@@ -51,3 +52,7 @@ def ask_command(*arguments):
     with suppress(SystemExit):
         call_command(*map(str, arguments), stdout=out, stderr=StringIO())
     return out.getvalue()
+
+
+def redact(objects, key=b"key", keep=()):
+    return [redact_manifest(json.loads(json.dumps(item)), key, keep) for item in objects]

@@ -2,6 +2,8 @@
 
 ZONE, HOSTNAME = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 UNREACHABLE = "node.kubernetes.io/unreachable"
+KEY = ("Deployment", "default", "web")
+SCRATCH = {"volumes": [{"name": "tmp", "emptyDir": {}}]}
 
 
 def node(name, zone="", cpu="4", memory="16Gi", labels=None, **spec):
@@ -128,3 +130,12 @@ def running(manifest, *nodes):
         one = pod(f"{name}-{number}", on, owner=owner, **template["metadata"])
         objects.append(one | {"spec": {**template["spec"], "nodeName": on}})
     return objects
+
+
+def configuration(**profile):
+    return {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration", "profiles": [profile]}
+
+
+PACKING = configuration(
+    pluginConfig=[{"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": "MostAllocated"}}}]
+)

@@ -1,7 +1,6 @@
 """What the input shows of the API server's answer to a release, and to replacement pods."""
 
 import json
-import uuid
 
 import pytest
 
@@ -18,6 +17,18 @@ from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import Source
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
+from tests.what_if.admission_objects import (
+    DEFINITION,
+    MONITOR,
+    SPARES_ITSELF,
+    build,
+    from_server,
+    policy,
+    rule,
+    service,
+    webhook,
+    with_container,
+)
 from tests.what_if.asking import ask, find, judged, load, read
 from tests.what_if.manifests import (
     budget,
@@ -36,55 +47,12 @@ from tests.what_if.manifests import (
 )
 
 NODES = [node("n1"), node("n2")]
-ADMISSION = "admissionregistration.k8s.io/v1"
 HELM = {"metadata": {"labels": {"app.kubernetes.io/managed-by": "Helm"}}}
 CRASHING = {
     "phase": "Running",
     "conditions": [{"type": "Ready", "status": "False"}],
     "containerStatuses": [{"name": "app", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}],
 }
-
-
-def build(kind, name, version="v1", namespace="default", **fields):
-    metadata = {"name": name, **({"namespace": namespace} if namespace else {})}
-    return {"apiVersion": version, "kind": kind, "metadata": metadata, **fields}
-
-
-def from_server(manifest):
-    uid = str(uuid.uuid5(uuid.NAMESPACE_OID, repr(manifest)))
-    return merge_patch(manifest, {"metadata": {"uid": uid, "creationTimestamp": "2026-01-01T00:00:00Z"}})
-
-
-def service(name, node_port=0, **spec):
-    port = {"port": 80, **({"nodePort": node_port} if node_port else {})}
-    return build("Service", name, spec={"selector": {"app": name}, "ports": [port], **spec})
-
-
-def rule(resource, operations=("CREATE", "UPDATE")):
-    return {"operations": list(operations), "apiGroups": ["*"], "apiVersions": ["*"], "resources": [resource]}
-
-
-def webhook(resource="pods", **fields):
-    target = {"service": {"namespace": "default", "name": "gate", "port": 80}}
-    hook = {"name": "gate.example.com", "clientConfig": target, "rules": [rule(resource)], **fields}
-    return [service("gate"), build("ValidatingWebhookConfiguration", "gate", ADMISSION, "", webhooks=[hook])]
-
-
-def policy(expression, resource="deployments", actions=("Deny",), operations=("CREATE", "UPDATE"), **spec):
-    spec |= {
-        "matchConstraints": {"resourceRules": [rule(resource, operations)]},
-        "validations": [{"expression": expression}],
-    }
-    binding = {"policyName": "rule", "validationActions": list(actions)}
-    return [
-        build("ValidatingAdmissionPolicy", "rule", ADMISSION, "", spec=spec),
-        build("ValidatingAdmissionPolicyBinding", "rule", ADMISSION, "", spec=binding),
-    ]
-
-
-def with_container(manifest, **fields):
-    manifest["spec"]["template"]["spec"]["containers"][0] |= fields
-    return manifest
 
 
 def with_pods(objects, patch):
@@ -133,12 +101,10 @@ def test_a_missing_namespace_fails_unless_helm_may_create_it(patch, extra, verdi
     assert ask([*NODES, from_server(build("Namespace", "default", namespace=""))], "apply", release).verdict == verdict
 
 
-MONITOR = build("ServiceMonitor", "web", "monitoring.coreos.com/v1")
 RBAC = "rbac.authorization.k8s.io/v1"
 ROLE = build(
     "Role", "operator", RBAC, rules=[{"apiGroups": ["monitoring.coreos.com"], "resources": ["*"], "verbs": ["get"]}]
 )
-DEFINITION = build("CustomResourceDefinition", "servicemonitors.monitoring.coreos.com", "apiextensions.k8s.io/v1")
 
 
 @pytest.mark.parametrize(
@@ -273,9 +239,6 @@ def test_a_template_that_cannot_start_fails(fields):
     assert ask(NODES, "apply", [with_container(deployment("web", 1), **fields)]).verdict == "fails"
     hook = merge_patch(workload("Job", "migrate"), {"metadata": {"annotations": {"helm.sh/hook": "pre-install"}}})
     assert ask(NODES, "apply", [with_container(hook, **fields)]).verdict == "fails"
-
-
-SPARES_ITSELF = {"matchExpressions": [{"key": "app", "operator": "NotIn", "values": ["gate"]}]}
 
 
 @pytest.mark.parametrize("question", ["drain", "outage"])

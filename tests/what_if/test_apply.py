@@ -19,6 +19,7 @@ from tests.what_if.manifests import (
     workload,
     zoned_nodes,
 )
+from tests.what_if.scaled_workloads import HPA, autoscaler, other, united
 
 
 def full_node(**fields):
@@ -93,19 +94,10 @@ def test_a_victim_without_a_simulated_controller_is_not_ok(owner, verdict):
     assert ask(objects, "apply", release).verdict == verdict
 
 
-def other(kind, version="example.com/v1", **spec):
-    return {"apiVersion": version, "kind": kind, "metadata": {"name": "web"}, "spec": spec}
-
-
 def cron_job(cpu):
     return other(
         "CronJob", "batch/v1", schedule="@daily", jobTemplate={"spec": workload("Job", "web", cpu=cpu)["spec"]}
     )
-
-
-HPA = other(
-    "HorizontalPodAutoscaler", "autoscaling/v2", minReplicas=13, scaleTargetRef={"kind": "Deployment", "name": "web"}
-)
 
 
 @pytest.mark.parametrize(
@@ -143,22 +135,6 @@ def test_statefulsets_and_daemonsets_roll_out(kind, replicas, cpu, verdict):
     objects = [*zoned_nodes(), workload(kind, "db", replicas)]
     result = ask(objects, "apply", [workload(kind, "db", replicas, cpu)])
     assert judged(result, "db") == ((verdict, "updated", 3, 3) if verdict == "ok" else (verdict, "degraded", 3, 2))
-
-
-def united(replicas):
-    inner = deployment("web", None)["spec"]
-    subsets = [
-        {"name": zone, "nodeSelectorTerm": {"matchExpressions": [{"key": ZONE, "operator": "In", "values": [zone]}]}}
-        for zone in "ab"
-    ]
-    template = {"deploymentTemplate": {"metadata": {"labels": {"app": "web"}}, "spec": inner}}
-    fields = {
-        "replicas": replicas,
-        "selector": inner["selector"],
-        "template": template,
-        "topology": {"subsets": subsets},
-    }
-    return other("UnitedDeployment", "apps.kruise.io/v1alpha1", **fields)
 
 
 def test_a_uniteddeployment_is_updated():
@@ -228,15 +204,6 @@ def test_new_and_updated_workloads_get_the_sidecar_that_running_pods_have():
         ask(objects, "apply", [deployment(name, 1, cpu, fields=rolling(0, 1))]).verdict for name, cpu in releases
     ]
     assert verdicts == ["ok", "fails", "ok", "fails"]
-
-
-def autoscaler(low, status=None):
-    manifest = other("HorizontalPodAutoscaler", "autoscaling/v2", **HPA["spec"] | {"minReplicas": low})
-    manifest["spec"] |= {
-        "maxReplicas": 9,
-        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
-    }
-    return manifest | {"metadata": {"name": "web", "namespace": "default"}, "status": status or {}}
 
 
 @pytest.mark.parametrize(

@@ -14,19 +14,9 @@ from scheduler.what_if.over_time.comparison import run_trial
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task
 from tests.sampling import sample_cases
+from tests.what_if.arrival_inputs import SPECS
 from tests.what_if.asking import load
-from tests.what_if.manifests import ZONE, node, pod, priority_class, workload, zoned_nodes
-
-NEAR_DB = [{"topologyKey": ZONE, "labelSelector": {"matchLabels": {"app": "db"}}}]
-SPECS = [
-    *[{}] * 6,
-    {"priorityClassName": "high"},
-    {"schedulerName": "other"},
-    {"nodeName": "a1"},
-    {"tolerations": [{"key": "brief", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 5}]},
-    {"affinity": {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": NEAR_DB}}},
-    {"schedulingGates": [{"name": "example.com/wait"}]},
-]
+from tests.what_if.manifests import node, pod, priority_class, workload, zoned_nodes
 
 
 def draw_steps(rng):

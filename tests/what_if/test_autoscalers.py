@@ -16,25 +16,14 @@ from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task
 from tests.autoscaler_inputs import TYPE, a_node_class, a_pool, require
-from tests.engine.autoscalers.karpenter.manifests import CAPACITY_TYPE, instance_type
+from tests.engine.autoscalers.karpenter.manifests import CAPACITY_TYPE
 from tests.engine.autoscalers.node_group_world import EKS, an_event, wait_for_controllers
 from tests.what_if.asking import ask, find, load, read
-from tests.what_if.manifests import ZONE, apart, deployment, mounting, node, pod, running, volume_and_claim
+from tests.what_if.manifests import ZONE, apart, deployment, mounting, pod, running, volume_and_claim
+from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 
 RECORDINGS = Path(__file__).parents[1] / "vectors" / "karpenter-loops"
 QUESTIONS = [path for kind in ("apply", "drain", "outage") for path in sorted(RECORDINGS.glob(f"{kind}-*.json.gz"))]
-TYPES = CatalogSpec((instance_type("m.small", 2, price=0.1), instance_type("m.large", 8, price=0.4)))
-WEB = [deployment("web", 2, "1500m")]
-
-
-def a_cluster(*pools, labels=None):
-    """Three full nodes of the pool `general`, one in each zone."""
-    nodes = [node(zone, zone, labels=labels or {POOL_LABEL: "general", TYPE: "m.medium"}) for zone in "abc"]
-    return [*pools, *nodes, *running(deployment("old", 3, "3"), *"abc")]
-
-
-def limited(cpu, **fields):
-    return a_pool(spec={"limits": {"cpu": str(cpu)}}, **fields)
 
 
 def ask_recording(path, *, with_types):

@@ -9,6 +9,7 @@ from scheduler.reports.what_if_report import render_report
 from scheduler.what_if.question import ServerAnswer
 from tests.what_if.asking import ask, find, read
 from tests.what_if.manifests import ZONE, deployment, priority_class, rolling, running, spread, workload, zoned_nodes
+from tests.what_if.scaled_workloads import an_autoscaler
 
 NODES = ["a1", "b1", "c1"] * 3
 HELM = {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "default"}
@@ -16,13 +17,6 @@ HELM = {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "
 
 def annotate(manifest, annotations):
     return merge_patch(manifest, {"metadata": {"annotations": annotations}})
-
-
-def an_autoscaler(least):
-    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
-    spec = {"scaleTargetRef": target, "minReplicas": least, "maxReplicas": 9}
-    metadata = {"name": "web", "namespace": "default"}
-    return {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": metadata, "spec": spec}
 
 
 def upgrade(old, release, *others, **options):

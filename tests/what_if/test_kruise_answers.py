@@ -12,13 +12,11 @@ from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
-from tests.diagnosis.test_subsets import NODES, OPENYURT
-from tests.runs.kruise import RUNS
-from tests.runs.test_kruise_runs import find_united, read_dump
+from tests.diagnosis.subset_cases import NODES, OPENYURT
+from tests.runs.kruise import RUNS, find_united, read_dump
 from tests.scheduler.commands import run, written
-from tests.what_if.asking import ask, load
-from tests.what_if.test_admission import policy
-from tests.what_if.test_redacted import redact
+from tests.what_if.admission_objects import policy
+from tests.what_if.asking import ask, load, redact
 
 
 def release(change, rewrite=list, **rolling):

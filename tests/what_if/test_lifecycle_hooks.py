@@ -8,27 +8,8 @@ from scheduler.engine.simulation.driver import Driver
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from tests.what_if.asking import read
-from tests.what_if.manifests import workload, zoned_nodes
-
-PRESENT, ABSENT = {"labelsHandler": {"app": "web"}}, {"labelsHandler": {"registered": "true"}}
-FINALIZER = {"finalizersHandler": ["example.com/hook"]}
-IN_PLACE, RECREATE = {"image": "app:2"}, {"cpu": "500m"}
-
-
-def build_set(kind, lifecycle, replicas=2, **options):
-    manifest = workload(
-        "StatefulSet", "web", replicas, readinessGates=[{"conditionType": "InPlaceUpdateReady"}], **options
-    )
-    spec = manifest["spec"]
-    spec["template"]["metadata"]["finalizers"] = FINALIZER["finalizersHandler"]
-    spec["lifecycle"] = lifecycle
-    spec["updateStrategy"] = {"type": "RollingUpdate", "rollingUpdate": {"podUpdatePolicy": "InPlaceIfPossible"}}
-    if kind.endswith("Template"):
-        shared = {"replicas": spec.pop("replicas"), "selector": spec["selector"]}
-        template = {kind: {"metadata": {"labels": {"app": "web"}}, "spec": spec}}
-        spec = shared | {"template": template, "topology": {"subsets": [{"name": "a"}, {"name": "b"}]}}
-        kind = "UnitedDeployment"
-    return manifest | {"apiVersion": "apps.kruise.io/v1beta1", "kind": kind, "spec": spec}
+from tests.what_if.lifecycle_hooks import ABSENT, FINALIZER, IN_PLACE, PRESENT, RECREATE, build_set
+from tests.what_if.manifests import zoned_nodes
 
 
 @pytest.mark.sweep

@@ -35,13 +35,12 @@ from tests.twins import (
     build_dead_webhook,
     build_web,
 )
-from tests.what_if.asking import load
+from tests.what_if.admission_objects import policy, with_container
+from tests.what_if.asking import load, redact
 from tests.what_if.custom_resources import owned, rollout, stored
 from tests.what_if.manifests import deployment, node, pod, running, workload
-from tests.what_if.test_admission import policy, with_container
-from tests.what_if.test_dips import an_autoscaler
-from tests.what_if.test_node_groups import autoscaler, group
-from tests.what_if.test_redacted import redact
+from tests.what_if.node_groups import autoscaler, group
+from tests.what_if.scaled_workloads import an_autoscaler
 
 DRAIN = Question("drain", nodes=("a",), seeds=1)
 

@@ -10,7 +10,7 @@ from tests.engine.autoscalers.karpenter.manifests import instance_type
 from tests.engine.autoscalers.node_group_world import EKS
 from tests.what_if.asking import ask
 from tests.what_if.manifests import deployment, running
-from tests.what_if.test_autoscalers import TYPES, WEB, a_cluster
+from tests.what_if.node_pools import TYPES, WEB, a_cluster
 
 ARCH, GPU = "kubernetes.io/arch", "nvidia.com/gpu"
 STARTUP = {"startupTaints": [{"key": "example.com/agent", "effect": "NoSchedule"}]}

@@ -16,6 +16,7 @@ from scheduler.reports.what_if_text import format_table
 from tests.engine.autoscalers.node_group_world import EKS, GKE, IMAGE, an_event
 from tests.what_if.asking import ask, ask_command
 from tests.what_if.manifests import ZONE, budget, deployment, mounting, node, pod, running, volume_and_claim
+from tests.what_if.node_groups import autoscaler, group
 
 RECORDINGS = Path(__file__).parents[1] / "vectors" / "cluster-autoscaler"
 CASES = {path.name.partition(".")[0]: path for path in sorted(RECORDINGS.glob("*.json.gz"))}
@@ -94,22 +95,6 @@ def test_a_reported_halt_counts_even_if_the_default_flags_would_not_halt(tmp_pat
     items = [item for item in items if "za-a4" not in (item["metadata"]["name"], item.get("spec", {}).get("nodeName"))]
     (tmp_path / "cluster.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     assert "It reported ClusterUnhealthy" in ask_command("diagnose", "-f", tmp_path / "cluster.json")
-
-
-def group(name, zones="a", cpu=4, label=EKS, labels=None, **spec):
-    """A full node in each of the zones, named `NAME-0` and so on."""
-    own = {label: name, **(labels or {})}
-    nodes = [node(f"{name}-{number}", zone, cpu, labels=own) for number, zone in enumerate(zones)]
-    return [
-        *nodes,
-        *running(deployment(name, len(nodes), cpu, **spec), *(found["metadata"]["name"] for found in nodes)),
-    ]
-
-
-def autoscaler(*args, image=IMAGE):
-    manifest = deployment("scaler", 1, "0", image=image)
-    manifest["spec"]["template"]["spec"]["containers"][0]["args"] = list(args)
-    return [node("system", "s", "10m"), *running(manifest, "system")]
 
 
 def count_added(result):

@@ -27,13 +27,22 @@ from scheduler.what_if.solver import Task
 from tests.engine.vectors import ROOT
 from tests.sampling import sample_cases
 from tests.scheduler.commands import run
+from tests.what_if.arrival_inputs import HEADER
 from tests.what_if.asking import ask, load
-from tests.what_if.manifests import ZONE, deployment, node, pod, priority_class, running, workload, zoned_nodes
-from tests.what_if.test_profiles import configuration
-from tests.what_if.test_scale_down import PRICES, machines, pool, web
+from tests.what_if.manifests import (
+    ZONE,
+    configuration,
+    deployment,
+    node,
+    pod,
+    priority_class,
+    running,
+    workload,
+    zoned_nodes,
+)
+from tests.what_if.node_pools import PRICES, machines, pool, web
 
 PACKING = (ProfileChoice("bin-packing"),)
-HEADER = "name,arrival,duration,cpu,memory,gpu,workload\n"
 
 
 def spread_singles(kind="Deployment", **options):

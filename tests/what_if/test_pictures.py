@@ -11,7 +11,7 @@ from scheduler.what_if.pictures import MAX_ALIKE
 from scheduler.what_if.result import Replacements
 from tests.what_if.asking import ask
 from tests.what_if.manifests import ZONE, budget, deployment, node, pod, running, workload, zoned_nodes
-from tests.what_if.test_scale_down import machines, pool
+from tests.what_if.node_pools import machines, pool
 
 WEB = [*zoned_nodes(), *running(deployment("web", 3), "a1", "b1", "c1")]
 

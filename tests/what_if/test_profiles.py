@@ -3,21 +3,15 @@ import pytest
 from scheduler.engine.errors import Invalid
 from tests.what_if.asking import ask, judged
 from tests.what_if.manifests import (
+    PACKING,
     ZONE,
+    configuration,
     deployment,
     pod,
     zoned_nodes,
 )
 
-
-def configuration(**profile):
-    return {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration", "profiles": [profile]}
-
-
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
-PACKING = configuration(
-    pluginConfig=[{"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": "MostAllocated"}}}]
-)
 CLUSTER = [*zoned_nodes(), *(pod(f"p{number}", on) for number, on in enumerate(("a1", "b1", "c1")))]
 
 

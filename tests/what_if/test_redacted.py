@@ -7,21 +7,16 @@ import pytest
 
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.field_sets import LAST_APPLIED
-from scheduler.manifests.redaction import redact_manifest
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
-from tests.what_if.asking import ask, load
+from tests.what_if.admission_objects import policy
+from tests.what_if.asking import ask, load, redact
+from tests.what_if.installed_objects import NODES, get_container, manage, store
 from tests.what_if.manifests import deployment, node, running
-from tests.what_if.test_admission import policy
-from tests.what_if.test_tools import NODES, get_container, manage, store
 
 KEYS = [b"key", b"other", b""]
-
-
-def redact(objects, key=b"key", keep=()):
-    return [redact_manifest(json.loads(json.dumps(item)), key, keep) for item in objects]
 
 
 def apply(cluster, manifest, **fields):

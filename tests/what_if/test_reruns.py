@@ -14,6 +14,8 @@ from tests.autoscaler_inputs import TYPE, a_pool, require
 from tests.engine.autoscalers.node_group_world import EKS
 from tests.what_if.asking import ask, find, load, read
 from tests.what_if.manifests import (
+    KEY,
+    SCRATCH,
     ZONE,
     budget,
     deployment,
@@ -27,8 +29,7 @@ from tests.what_if.manifests import (
     workload,
     zoned_nodes,
 )
-from tests.what_if.test_autoscalers import TYPES, WEB, a_cluster, limited
-from tests.what_if.test_short_answers import KEY, SCRATCH
+from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 
 SECRET = "hunter2"
 OUTAGE = Question("outage", selector=f"{ZONE}=a", seeds=1)

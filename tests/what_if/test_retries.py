@@ -14,9 +14,9 @@ from scheduler.what_if.over_time.retries import RetryFilter
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task
 from tests.sampling import sample_cases
+from tests.what_if.arrival_inputs import NEAR_DB, SPECS
 from tests.what_if.asking import load
 from tests.what_if.manifests import ZONE, node, pod, priority_class, workload, zoned_nodes
-from tests.what_if.test_arrivals import NEAR_DB, SPECS
 
 VERSIONS = ["1.34", "1.30", "1.16"]
 MORE_SPECS = [

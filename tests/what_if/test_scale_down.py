@@ -12,31 +12,17 @@ from scheduler.engine.values.cron import find_last_start
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.solver import Task
-from tests.autoscaler_inputs import POOL, TYPE, a_pool, require
-from tests.engine.autoscalers.karpenter.manifests import CAPACITY_TYPE, GPU, instance_type
+from tests.autoscaler_inputs import TYPE, require
+from tests.engine.autoscalers.karpenter.manifests import GPU, instance_type
 from tests.what_if.asking import ask, load
-from tests.what_if.manifests import HOSTNAME, apart, budget, deployment, node, pod, running, spread, workload
+from tests.what_if.manifests import HOSTNAME, apart, budget, node, pod, spread, workload
+from tests.what_if.node_pools import PRICES, machines, pool, web
 
 SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict"
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
 EMPTY_DIR = {"volumes": [{"name": "tmp", "emptyDir": {}}]}
 NOW = "2026-05-04T10:30:00Z"  # a Monday
-PRICES = CatalogSpec((instance_type("m.small", 2, price=0.1), instance_type("m.medium", 4, price=0.15)))
 NOT_READY = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
-
-
-def pool(*requirements, replicas=None, **disruption):
-    spec = {"disruption": {"consolidateAfter": "5m", **disruption}, "replicas": replicas}
-    return a_pool(requirements=requirements, spec=spec)
-
-
-def machines(*names, kind="m.medium", cpu=4, capacity_type="on-demand"):
-    labels = {POOL: "general", TYPE: kind, CAPACITY_TYPE: capacity_type}
-    return [node(name, "a", cpu, labels=labels) for name in names]
-
-
-def web(*nodes, cpu="1", name="web", **spec):
-    return running(deployment(name, len(nodes), cpu, **spec), *nodes)
 
 
 def in_kube_system(objects, at):

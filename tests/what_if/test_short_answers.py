@@ -13,11 +13,8 @@ from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.nodes import set_cordon
 from scheduler.what_if.result import Result
 from tests.what_if.asking import ask, find, load
-from tests.what_if.manifests import ZONE, budget, deployment, pod, running, workload, zoned_nodes
-from tests.what_if.test_autoscalers import TYPES, WEB, a_cluster, limited
-
-KEY = ("Deployment", "default", "web")
-SCRATCH = {"volumes": [{"name": "tmp", "emptyDir": {}}]}
+from tests.what_if.manifests import KEY, SCRATCH, ZONE, budget, deployment, pod, running, workload, zoned_nodes
+from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 
 
 def list_groups(result):

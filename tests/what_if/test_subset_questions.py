@@ -12,7 +12,7 @@ from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.fixes.effects import find_undone_scaling
 from scheduler.fixes.plan import Plan
 from scheduler.fixes.trial_run import TrialRun
-from tests.diagnosis.test_subsets import (
+from tests.diagnosis.subset_cases import (
     ADAPTIVE,
     CONTAINER,
     KEY,

@@ -11,10 +11,10 @@ from scheduler.manifests.live.dry_run.client import Reply
 from scheduler.reports.controls import word_for_page
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
+from tests.what_if.admission_objects import DEFINITION, MONITOR
 from tests.what_if.asking import ask, load, read
+from tests.what_if.installed_objects import NODES, REPLICAS, install, manage, store
 from tests.what_if.manifests import deployment, running
-from tests.what_if.test_admission import DEFINITION, MONITOR
-from tests.what_if.test_tools import NODES, REPLICAS, install, manage, store
 
 
 def build_scaled(manager, operation):

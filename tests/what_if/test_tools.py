@@ -9,7 +9,7 @@ import pytest
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
-from scheduler.engine.objects.field_sets import LAST_APPLIED, condense_managed_fields, list_fields
+from scheduler.engine.objects.field_sets import LAST_APPLIED, list_fields
 from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.manifests.redaction import note_missing_values, redact_manifest
@@ -19,39 +19,11 @@ from scheduler.manifests.sources import Source
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from tests.what_if.asking import ask, find, load
-from tests.what_if.manifests import deployment, node, pod, priority_class, running, volume_and_claim, workload
+from tests.what_if.installed_objects import NODES, REPLICAS, get_container, install, manage, store
+from tests.what_if.manifests import deployment, pod, priority_class, running, volume_and_claim, workload
 
-NODES = [node("big", cpu=8), node("small", cpu=2, labels={"size": "small"})]
 SMALL = {"spec": {"template": {"spec": {"nodeSelector": {"size": "small"}}}}}
 SELECTOR = {"f:spec": {"f:template": {"f:spec": {"f:nodeSelector": {}}}}}
-REPLICAS = {"f:spec": {"f:replicas": {}}}
-
-
-def get_container(manifest):
-    return manifest["spec"]["template"]["spec"]["containers"][0]
-
-
-def store(manifest, **annotations):
-    """The object as an API server returns it."""
-    live = merge_patch(copy.deepcopy(manifest), {"metadata": {"annotations": annotations}})
-    if live["kind"] == "Deployment":
-        get_container(live)["terminationMessagePolicy"] = "File"
-        rolling = {"maxSurge": "25%", "maxUnavailable": "25%"}
-        live["spec"].setdefault("strategy", {"type": "RollingUpdate", "rollingUpdate": rolling})
-    return live
-
-
-def install(manifest, release="shop", **annotations):
-    return store(
-        manifest, **{"meta.helm.sh/release-name": release, "meta.helm.sh/release-namespace": "default"}, **annotations
-    )
-
-
-def manage(live, *managers):
-    entries = [{"manager": name, "operation": operation, "fieldsV1": fields} for name, operation, fields in managers]
-    live["metadata"]["managedFields"] = entries
-    condense_managed_fields(live)
-    return live
 
 
 def hook(name, events, cpu="1", weight=0):

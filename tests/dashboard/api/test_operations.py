@@ -17,7 +17,7 @@ from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.imports.import_page import BAD, a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.roles import ApiClient, create_user
 from tests.scheduler.builders import a_cluster, a_pod
-from tests.scheduler.services.test_keyed_draws import is_keyed
+from tests.scheduler.playing import is_keyed
 from tests.sensitive import CANARY, build_pod
 
 OBJECTS = "/clusters/demo/objects"

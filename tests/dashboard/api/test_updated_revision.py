@@ -4,8 +4,8 @@ import pytest
 
 from scheduler.manifests.export import cluster_objects
 from scheduler.services.workloads import controllers_step
-from tests.dashboard.test_masked_twins import connect, create_cluster
-from tests.engine.test_united_deployment_versions import ALPHA, with_strategy
+from tests.dashboard.twin_clusters import connect, create_cluster
+from tests.engine.united_builders import ALPHA, with_strategy
 
 OBJECTS = "/api/v1/clusters/demo/objects"
 

@@ -9,8 +9,8 @@ from scheduler import services
 from scheduler.models.what_if import WhatIfJob
 from scheduler.selectors.harm_at_end import load_groups_at_end
 from scheduler.services import what_if_tasks
+from tests.dashboard.edits.editing import import_objects
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit, import_production
-from tests.dashboard.edits.test_edits import import_objects
 from tests.scheduler.builders import a_node, a_pod
 
 pytestmark = pytest.mark.django_db

@@ -14,6 +14,7 @@ from scheduler.runner.run import Run
 from scheduler.services import cluster_branch, forecasts
 from scheduler.services.imports import cluster_import
 from scheduler.services.runs import run_to_end
+from tests.scheduler.playing import list_decisions
 
 
 def get_last_edit(cluster):
@@ -62,3 +63,7 @@ def import_production():
 
 def read_bar(client, name="test", query=""):
     return " ".join(html.unescape(strip_tags(client.get(f"/c/{name}/edits/forecast/wait/{query}").text)).split())
+
+
+def list_steps(events):
+    return [(event.seq, event.at_us, event.kind) for event in events], list_decisions(events)

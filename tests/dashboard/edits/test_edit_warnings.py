@@ -9,7 +9,7 @@ from scheduler import services
 from scheduler.compat import settled_edits
 from scheduler.engine.objects import merge_patch
 from scheduler.services.tokens import create_api_token
-from tests.dashboard.edits.test_edits import settle
+from tests.dashboard.edits.editing import settle
 from tests.scheduler.builders import a_node
 from tests.what_if.manifests import deployment
 

@@ -1,13 +1,12 @@
 """A snapshot and its edits: their list, their runs, Undo and Reset, and what diagnosis says about them."""
 
-import html
+# ruff: noqa: F811
 import json
 from importlib import import_module
 
 import pytest
 from django.apps import apps
 from django.contrib.auth.models import User
-from django.utils.html import strip_tags
 
 from dashboard.compat import settling
 from scheduler import services, store
@@ -17,77 +16,38 @@ from scheduler.compat.replays import settle_branch
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.export import cluster_objects
-from scheduler.manifests.sources import Source
 from scheduler.models import Cluster, Pod
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
-from scheduler.selectors.edits import load_edits
 from scheduler.selectors.problems import get_audit
-from scheduler.services.imports import autoscaled_create, cluster_import
+from scheduler.services.imports import autoscaled_create
 from scheduler.services.workloads import workloads_scale
-from tests.diagnosis.test_findings import CASES
+from tests.dashboard.edits.editing import (
+    DEPLOYMENT,
+    PAGE,
+    WEB,
+    change_node,
+    cluster,  # noqa: F401
+    import_objects,
+    list_actions,
+    list_findings,
+    list_messages,
+    read_log,
+    restore,
+    settle,
+)
+from tests.diagnosis.finding_cases import CASES
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
 from tests.what_if.custom_resources import postgres
 from tests.what_if.manifests import deployment, node, running, workload, zoned_nodes
-from tests.what_if.test_apply import autoscaler
+from tests.what_if.scaled_workloads import autoscaler
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
-WEB, PAGE = ("Deployment", "default", "web"), "/c/test/workloads/Deployment/default/web/"
-TEMPLATE = {"metadata": {"labels": {"app": "web"}}, "spec": a_pod("web", cpu="1")["spec"]}
-DEPLOYMENT = {
-    "apiVersion": "apps/v1",
-    "kind": "Deployment",
-    "metadata": {"name": "web"},
-    "spec": {"replicas": 0, "selector": {"matchLabels": {"app": "web"}}, "template": TEMPLATE},
-}
-REPORT = {"reason": "Unschedulable", "message": "0/2 nodes are available: 2 Insufficient cpu."}
-LARGE = a_pod("large", cpu="6") | {"status": {"conditions": [{"type": "PodScheduled", "status": "False", **REPORT}]}}
-
-
-def import_objects(folder, objects):
-    path = folder / "dump.json"
-    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
-    return cluster_import("test", [Source(path.name, path)]).cluster
-
-
-@pytest.fixture
-def cluster(tmp_path, browser):
-    browser.force_login(User.objects.create_superuser("mira"))
-    return import_objects(tmp_path, [a_node("a"), a_node("b"), DEPLOYMENT, LARGE])
-
-
-def read_log(cluster):
-    cluster.refresh_from_db()
-    return load_edits(cluster.pk, cluster.seq)
-
-
-def list_actions(cluster):
-    return [f"{edit.action} {edit.subject}".strip() for edit in read_log(cluster).edits]
-
-
-def list_findings(cluster):
-    cluster.refresh_from_db()
-    return {finding.symptoms[0].subject[2]: finding for finding in get_audit(cluster).findings}
-
-
-def settle(cluster, committed):
-    settled_edits.settle_edit(cluster.pk, committed.last_seq)
-    return read_log(cluster).outcome
-
-
-def list_messages(response):
-    return [" ".join(html.unescape(strip_tags(str(message))).split()) for message in response.context["messages"]]
 
 
 def scale(browser, replicas, query="?settle=1"):
     return browser.post(f"{PAGE}scale/{query}", {"replicas": replicas}, follow=True)
-
-
-def restore(browser, cluster, target, **fields):
-    last = read_log(cluster).last
-    fields = {"to": target, "edit": last.first_seq if last else "", **fields}
-    return browser.post("/c/test/edits/restore/", fields, follow=True)
 
 
 @pytest.mark.database
@@ -168,10 +128,6 @@ def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, le
 
 def compare(browser):
     return browser.get("/c/test/what-if/compare/?origin=1", follow=True).context["result"].verdict
-
-
-def change_node(cluster, patch):
-    return services.objects_change(cluster.pk, [("Node", "", "a")], lambda old: merge_patch(old, patch))
 
 
 @pytest.mark.parametrize(("size", "lacking"), [({"cpu": "2"}, ""), ({"cpu": "1"}, "cpu"), ({"pods": "1"}, "pod slots")])

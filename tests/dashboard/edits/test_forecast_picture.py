@@ -1,15 +1,16 @@
 """The rows and the paired lanes that draw an edit's effect."""
 
-# ruff: noqa: F811
 import pytest
 
 from scheduler import services, store
 from scheduler.engine.objects import merge_patch
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.workloads import workloads_scale
-from tests.dashboard.edits.forecasting import finish_run, get_last_edit
-from tests.dashboard.edits.test_edits import import_objects
-from tests.dashboard.edits.test_forecasts import tour  # noqa: F401
+from tests.dashboard.edits.editing import import_objects
+from tests.dashboard.edits.forecasting import (
+    finish_run,
+    get_last_edit,
+)
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 

@@ -13,15 +13,9 @@ from scheduler.services.draws import use_keyed_draws
 from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.what_if.forecast.report import complete_result
-from tests.dashboard.edits.forecasting import finish_run, get_last_edit, import_production
+from tests.dashboard.edits.forecasting import finish_run, get_last_edit, import_production, list_steps
 from tests.sampling import IS_FULL
-from tests.scheduler.services.test_rerun_properties import (
-    list_decisions,
-    make_random_edit,
-    patch,
-    read_head,
-    read_run,
-)
+from tests.scheduler.playing import list_decisions, make_random_edit, patch, read_head, read_run
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 SEEDS = range(int(os.environ.get("TEST_FORECASTS", 8)))
@@ -33,10 +27,6 @@ def annotate(cluster):
     state = store.state_at(cluster.pk)
     kind = "Namespace" if state.settings.behavior.is_classic else "Node"  # 1.16 recounts an updated node's images
     patch(cluster, identify(kind, next(iter(state.objects(kind)))), {"metadata": {"annotations": {"note": "unread"}}})
-
-
-def list_steps(events):
-    return [(event.seq, event.at_us, event.kind) for event in events], list_decisions(events)
 
 
 @pytest.mark.sweep

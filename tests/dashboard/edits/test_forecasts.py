@@ -18,25 +18,21 @@ from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Effect, Fate
 from tests import twins
 from tests.agreement.change_cases import generate_case
-from tests.dashboard.edits.forecasting import finish_run, forecast_last, read_bar
-from tests.dashboard.edits.test_edits import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
-from tests.dashboard.test_masked_twins import administrator, observe_twins, reader  # noqa: F401
-from tests.diagnosis.test_findings import CASES
+from tests.dashboard.edits.editing import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
+from tests.dashboard.edits.forecasting import (
+    finish_run,
+    forecast_last,
+    read_bar,
+)
+from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
+from tests.diagnosis.finding_cases import CASES
 from tests.scheduler.builders import a_node, a_pod
+from tests.what_if import lifecycle_hooks as hooks
 from tests.what_if import manifests as build
-from tests.what_if import test_lifecycle_hooks as hooks
-from tests.what_if.test_admission import policy
+from tests.what_if.admission_objects import policy
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 WEB_ON_A = [a_node("a"), a_node("b"), *build.running(build.deployment("web", 2), "a", "a")]
-
-
-@pytest.fixture
-def tour():
-    tour = DEMOS["tour"]()
-    services.take_step(tour.pk)
-    tour.refresh_from_db()
-    return tour
 
 
 def read_answer(cluster):

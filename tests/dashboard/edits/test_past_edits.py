@@ -24,7 +24,7 @@ from scheduler.services.restrictions import restrict_cluster
 from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.admin.admin_page import edited, fields_of, log_in_with, opened, page
 from tests.scheduler.builders import a_cluster, a_pod
-from tests.scheduler.services.test_rerun_properties import read_head, read_run
+from tests.scheduler.playing import read_head, read_run
 from tests.sensitive import CANARY, build_objects
 
 pytestmark = pytest.mark.django_db

@@ -14,7 +14,7 @@ from scheduler.models.edit import Edit
 from scheduler.services import forecasts, withholding
 from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
-from tests.dashboard.edits.test_edits import list_actions, list_messages, read_log, restore
+from tests.dashboard.edits.editing import list_actions, list_messages, read_log, restore
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed
 

@@ -9,8 +9,8 @@ from scheduler.models import Event, Job, QueueEntry
 from scheduler.services.import_jobs import job_run
 from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.manifests.api_server import PODS, TOKEN, api
-from tests.manifests.test_describe import NODE, POD
-from tests.manifests.test_input_forms import as_zip
+from tests.manifests.descriptions import NODE, POD
+from tests.manifests.reading import as_zip
 from tests.scheduler.builders import a_node, a_pod
 from tests.sensitive import CANARY, build_pod
 

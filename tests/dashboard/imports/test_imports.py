@@ -15,7 +15,7 @@ from scheduler.services import import_jobs
 from scheduler.services.import_jobs import job_run
 from tests.dashboard.imports.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.services.test_keyed_draws import is_keyed
+from tests.scheduler.playing import is_keyed
 
 pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]
 

@@ -20,7 +20,7 @@ from tests.scheduler.builders import a_cluster, a_node
 from tests.scheduler.mirror.feed import Feed, change_randomly
 from tests.scheduler.random_life import Life
 from tests.scheduler.run_stories import FRONT, begin_rollout, build_template, change, finish
-from tests.scheduler.selectors.test_lives import check_run
+from tests.scheduler.selectors.lives_check import check_run
 
 pytestmark = pytest.mark.django_db
 QUEUES = ("active", "backoff", "unschedulable", "gated")

@@ -18,7 +18,7 @@ from scheduler.models.mirror import DEFAULT_MAX_BYTES, Mirror
 from scheduler.selectors import owned_pods, queue_counts
 from scheduler.services import mirrors, retention
 from scheduler.store.size import read_size
-from tests.dashboard.mirror.test_page_work import build_workloads
+from tests.dashboard.mirror.builders import build_workloads
 from tests.scheduler.builders import a_pod
 from tests.scheduler.mirror.feed import Feed, failing
 

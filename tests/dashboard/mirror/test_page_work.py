@@ -9,6 +9,7 @@ from dashboard.queue import views as queue_views
 from scheduler import store
 from scheduler.analysis.ignored_fields import IgnoredFields
 from scheduler.selectors import mirrors, owned_pods, queue_counts
+from tests.dashboard.mirror.builders import build_workloads
 from tests.scheduler.builders import a_pod
 from tests.scheduler.mirror.feed import Feed, failing
 
@@ -25,22 +26,6 @@ PAGES = """
     uniteddeployments/ uniteddeployments/default/web/ ?at=LAST pods/?at=LAST cycles/?at=LAST pods/default/huge/?at=LAST
 """.split()  # noqa: SIM905
 PODS = 450  # replaced before each measurement: more than any page looks back
-
-
-def build_workloads():
-    template = {"metadata": {"labels": {"app": "web"}}, "spec": a_pod("web")["spec"]}
-    selector, metadata = {"matchLabels": {"app": "web"}}, {"name": "web", "namespace": "default"}
-    spec = {"replicas": 1, "selector": selector, "template": template}
-    united = {
-        "replicas": 1,
-        "selector": selector,
-        "template": {"deploymentTemplate": {"metadata": template["metadata"], "spec": spec}},
-        "topology": {"subsets": [{"name": "a"}]},
-    }
-    return [
-        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec},
-        {"apiVersion": "apps.kruise.io/v1alpha1", "kind": "UnitedDeployment", "metadata": metadata, "spec": united},
-    ]
 
 
 def count_steps(client, url):

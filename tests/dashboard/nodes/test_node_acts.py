@@ -16,7 +16,7 @@ from scheduler.engine.simulation.driver import Driver
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services.imports import rollout_create
 from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.services.test_controllers_tables import run as run_rollout
+from tests.scheduler.playing import run as run_rollout
 from tests.what_if.manifests import HOSTNAME, budget, deployment, running, workload
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

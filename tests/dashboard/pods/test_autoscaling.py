@@ -10,8 +10,7 @@ from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.services.imports import cluster_import
 from tests.dashboard.roles import ApiClient, create_user
-from tests.diagnosis.autoscaled import Dump
-from tests.diagnosis.test_autoscalers import AT_MAXIMUM
+from tests.diagnosis.autoscaled import AT_MAXIMUM, Dump
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

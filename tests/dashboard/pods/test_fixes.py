@@ -18,10 +18,10 @@ from scheduler.manifests.diff import manifest_diff
 from scheduler.models import Cluster, Event
 from scheduler.store.cache import LRUCache
 from tests.dashboard.shapes import faults
+from tests.fixes.dumps import build_cluster, dump
 from tests.fixes.fix_cases import CASES as FIX_CASES
-from tests.fixes.test_fix_plans import build_cluster, dump
-from tests.fixes.test_fixes_storage import CASES as CLAIMS
-from tests.fixes.test_fixes_storage import demanding
+from tests.fixes.storage_cases import CASES as CLAIMS
+from tests.fixes.storage_cases import demanding
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler import services
 from tests.diagnosis.objects import node, pod
-from tests.diagnosis.test_preemption_records import BOUND, FAILURE, PREEMPTION
+from tests.diagnosis.waiting_cases import BOUND, FAILURE, PREEMPTION
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

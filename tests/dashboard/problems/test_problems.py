@@ -17,12 +17,13 @@ from scheduler.models import Pod
 from scheduler.selectors.problems import get_audit, get_remedies
 from scheduler.services.commit import execute
 from scheduler.services.imports import DEMOS, cluster_import
-from tests.dashboard.what_if.test_results import deployment, read_heading, running
-from tests.diagnosis.test_subsets import build_node, build_united
+from tests.dashboard.what_if.pages import read_heading
+from tests.diagnosis.subset_cases import build_node, build_united
 from tests.fixes import fix_cases
 from tests.scheduler.builders import a_pod
 from tests.scheduler.commands import run
-from tests.scheduler.management.test_diagnose_command import NODE, PINNED, REAL, build_workload, edit, own, report
+from tests.scheduler.management.builders import NODE, PINNED, REAL, build_workload, edit, own, report
+from tests.what_if.manifests import deployment, running
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

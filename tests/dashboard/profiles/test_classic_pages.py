@@ -11,9 +11,8 @@ from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.versions import get_behavior
 from scheduler.models import Pod
 from scheduler.models.what_if import WhatIfJob
-from tests.engine.test_classic import PACKING, SPREAD
+from tests.classic_inputs import PACKING, POLICY, SPREAD, UNEVEN
 from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.management.test_classic_commands import POLICY, UNEVEN
 
 pytestmark = pytest.mark.django_db(transaction=True)
 V116 = get_behavior("1.16")

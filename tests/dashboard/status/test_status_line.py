@@ -1,6 +1,5 @@
 """Every state of the status line on each kind of page."""
 
-import html
 import re
 from functools import partial
 
@@ -15,6 +14,7 @@ from scheduler.services import forecasts
 from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
 from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.status.status_line import read_sentence, read_text
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.what_if.manifests import workload
 
@@ -27,17 +27,8 @@ def cluster():
     return a_cluster(2, 2, 0, name="test")
 
 
-def read_text(markup, pattern):
-    match = re.search(pattern, markup, re.DOTALL)
-    return " ".join(html.unescape(strip_tags(match[1] if match else "")).split())
-
-
 def load_line(client, kind="lanes", page="", **query):
     return client.get("/c/test/status/wait/", {"page": kind, "next": page or PAGES[kind], **query}).text
-
-
-def read_sentence(line):
-    return read_text(line, r'id="status-sentence">(.*?)</p>')
 
 
 def read_state(line):

@@ -15,19 +15,13 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.uniteddeployment.defaulting import copy_with_defaults
 from scheduler.manifests.check import validate_manifest
 from scheduler.models import Cluster, Event, UnitedDeployment
-from tests.engine.test_controllers_adopting import an_orphan
+from tests.dashboard.uniteddeployments.united_page import ADDRESS, made, rows
+from tests.engine.united_builders import an_orphan
 from tests.engine.workload_world import a_united_deployment, a_workload
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
-ADDRESS = "/c/demo/uniteddeployments/default/ud/"
-
-
-def made(*subsets, controllers=True, replicas=4, **spec) -> Cluster:
-    cluster = a_cluster(nodes=3, pods=0, bound=0, name="demo", settings=Settings(controllers=controllers))
-    services.objects_apply(cluster.pk, [a_united_deployment(replicas, subsets or ("a", "b"), **spec)])
-    return cluster
 
 
 @pytest.fixture
@@ -41,10 +35,6 @@ def cluster() -> Cluster:
 def head(cluster: Cluster) -> int:
     cluster.refresh_from_db()
     return cluster.seq
-
-
-def rows(answer) -> dict[str, dict]:
-    return {row["name"]: row for row in answer.context["rows"]}
 
 
 def test_the_list_prints_the_columns_of_kubectl(browser, cluster):

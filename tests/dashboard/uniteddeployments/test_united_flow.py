@@ -6,9 +6,9 @@ from dashboard.uniteddeployments.presenters import preview as rehearsal
 from dashboard.uniteddeployments.presenters.flow import PodPlacement, build_flow
 from dashboard.uniteddeployments.presenters.summary import Moment, describe_replicas
 from scheduler import services
-from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
+from tests.dashboard.uniteddeployments.united_page import ADDRESS, made
 from tests.scheduler.builders import a_node
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

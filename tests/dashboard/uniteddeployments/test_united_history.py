@@ -6,11 +6,11 @@ from dashboard.clusters.presenters.timeline import list_marks
 from scheduler import services
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event
-from tests.dashboard.uniteddeployments.test_united import ADDRESS
+from tests.dashboard.uniteddeployments.united_page import ADDRESS, told
 from tests.engine.builders import a_node
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 pytestmark = pytest.mark.django_db(transaction=True)
 SECOND = 1_000_000
@@ -30,15 +30,6 @@ def adaptive() -> Cluster:
 
 def _in_zone(name: str) -> dict:
     return {"matchExpressions": [{"key": "zone", "operator": "In", "values": [name]}]}
-
-
-def told(answer) -> list[tuple[str, str, int, int]]:
-    """(second, words, pods gone, pods made), oldest first."""
-    found = []
-    for line in reversed(answer.context["moments"]):
-        one = line["moment"]
-        found.append((line["clock"][6:8], "; ".join(word.text for word in one.words), len(one.gone), len(one.made)))
-    return found
 
 
 def test_a_subset_that_cannot_take_its_pods_is_seen_to_give_them_up_and_to_come_back(browser, adaptive):

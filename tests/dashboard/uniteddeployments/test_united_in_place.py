@@ -3,9 +3,9 @@
 import pytest
 
 from scheduler.models import Pod
-from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
-from tests.engine.test_in_place import change_container
-from tests.scheduler.services.test_controllers_tables import run
+from tests.dashboard.uniteddeployments.united_page import ADDRESS, made
+from tests.engine.united_builders import change_container
+from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
 

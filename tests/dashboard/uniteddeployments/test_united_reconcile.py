@@ -11,9 +11,9 @@ from dashboard.uniteddeployments.presenters.yaml_diff import compare_yaml
 from scheduler import services, store
 from scheduler.engine.controllers.united_deployments import existing_subsets
 from scheduler.engine.state.objects import owners_of
-from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
+from tests.dashboard.uniteddeployments.united_page import ADDRESS, made
 from tests.engine.workload_world import a_united_deployment
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 

@@ -10,12 +10,11 @@ from scheduler.models import Cluster, Pod, UnitedDeployment
 from scheduler.services.commit import execute
 from scheduler.services.imports import rollout_create
 from scheduler.services.steps import take_step
-from tests.dashboard.uniteddeployments.test_united import ADDRESS, made, rows
-from tests.dashboard.uniteddeployments.test_united_history import told
-from tests.engine.test_controllers_united import in_zone
+from tests.dashboard.uniteddeployments.united_page import ADDRESS, made, rows, told
+from tests.engine.united_builders import in_zone
 from tests.engine.workload_world import a_united_deployment
 from tests.sampling import sample_cases
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
 

@@ -6,7 +6,7 @@ import pytest
 
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.fit_errors import explain_fit_errors
-from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
+from tests.dashboard.what_if.pages import PAGE, answer
 from tests.what_if.manifests import deployment
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("cluster")]

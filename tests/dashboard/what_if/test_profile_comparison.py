@@ -13,9 +13,8 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.commands import run
-from tests.what_if.manifests import pod
-from tests.what_if.test_over_time import HEADER
-from tests.what_if.test_profiles import PACKING
+from tests.what_if.arrival_inputs import HEADER
+from tests.what_if.manifests import PACKING, pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static", "cluster")]
 START = "/c/shop/what-if/start/"

@@ -14,8 +14,7 @@ from scheduler.selectors.problems import get_audit
 from scheduler.services.imports import DEMOS
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import create_user, log_in
-from tests.dashboard.what_if.test_results import read_heading
-from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
+from tests.dashboard.what_if.pages import PAGE, answer, read_heading
 from tests.what_if.manifests import ZONE, deployment, node, pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -1,6 +1,5 @@
 """Actions that end on their result: a fix or an analysis is run in a branch, and compared with its parent."""
 
-import html
 import re
 
 import pytest
@@ -13,15 +12,12 @@ from scheduler.services import what_if
 from scheduler.services.imports import cluster_import
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.what_if.question import Question
+from tests.dashboard.what_if.pages import read_heading
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.management.test_diagnose_command import REAL
+from tests.scheduler.management.builders import REAL
 from tests.what_if.manifests import ZONE, budget, deployment, running, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
-
-
-def read_heading(response):
-    return " ".join(html.unescape(re.sub("<.*?>", "", re.search("<h1.*?</h1>", response.text, re.DOTALL)[0])).split())
 
 
 def show_result(client, question, *objects):

@@ -24,9 +24,8 @@ from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.what_if.question import Question
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
 from tests.dashboard.roles import create_user, log_in
-from tests.dashboard.status.test_status_line import read_sentence
-from tests.dashboard.what_if.test_results import read_heading
-from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
+from tests.dashboard.status.status_line import read_sentence
+from tests.dashboard.what_if.pages import PAGE, answer, read_heading
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -19,20 +19,10 @@ from scheduler.services import what_if, what_if_tasks
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.what_if.analysis import Analysis
 from tests.dashboard.roles import create_user, log_in
+from tests.dashboard.what_if.pages import PAGE, answer
 from tests.what_if.manifests import ZONE, deployment, zoned_nodes
 
 pytestmark = pytest.mark.django_db
-PAGE = "/c/shop/what-if/"
-
-
-def answer(client, **fields):
-    response = client.post(f"{PAGE}start/", fields)
-    assert response.status_code == 302, response.context["given"]
-    job = WhatIfJob.objects.first()
-    what_if_tasks.run_waiting_tasks(job.pk)
-    job.refresh_from_db()
-    assert job.state == "done", job.error
-    return job
 
 
 def start(cluster, **fields):

@@ -3,8 +3,8 @@
 import pytest
 
 from scheduler import services
-from tests.dashboard.uniteddeployments.test_united import made
-from tests.scheduler.services.test_controllers_tables import run
+from tests.dashboard.uniteddeployments.united_page import made
+from tests.scheduler.playing import run
 from tests.what_if.manifests import apart, deployment, node, quota, running, workload
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -17,7 +17,7 @@ from scheduler.engine.objects import Node, Pod, decode
 from scheduler.engine.values.requests import node_allocatable, pod_requests
 from tests.engine.builders import a_node, a_pod
 from tests.engine.oracle.node_resources_fit import used
-from tests.engine.oracle.test_oracle import PROFILE, told, world_of
+from tests.engine.oracle.twins import PROFILE, told, world_of
 from tests.engine.oracle.world import World
 from tests.engine.storage_builders import a_claim, a_csi_node, a_volume, using
 

@@ -1,7 +1,5 @@
 """The columns against the plain version: every verdict, reason, score and sum, on clusters full of collisions."""
 
-from importlib import import_module
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -13,21 +11,13 @@ from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Code
 from scheduler.engine.objects import Node, Pod, decode
-from scheduler.engine.profile import Profiles
 from tests.engine.builders import a_node, a_pod
 from tests.engine.oracle import drawing_storage
 from tests.engine.oracle.drawing import clusters
+from tests.engine.oracle.twins import PROFILE, TWINS, told, world_of
 from tests.engine.oracle.world import Refusal, World
 from tests.sampling import IS_FULL
 
-PROFILE = Profiles.default().first
-HERE = Path(__file__).parent
-TWINS = {
-    name: import_module(f"tests.engine.oracle.{plugin.__module__.rpartition('.')[2]}")
-    for name, plugin in plugins.registry().items()
-    if (HERE / f"{plugin.__module__.rpartition('.')[2]}.py").exists()
-}
-FILTERS = [name for name in PROFILE.enabled("filter") if hasattr(TWINS.get(name), "refusal")]
 SCORERS = [name for name in PROFILE.enabled("score") if hasattr(TWINS.get(name), "score")]
 
 
@@ -48,28 +38,9 @@ def warm_cycle(manifests: list[dict[str, Any]]) -> tuple[Cycle, World]:
     return cycle, world_of(objects[:-1], cycle.snapshot.names)
 
 
-def world_of(objects: list[Any], order: list[str]) -> World:
-    nodes = {one.name: one for one in objects if isinstance(one, Node)}
-    world = World([nodes[name] for name in order])
-    for one in objects:
-        if isinstance(one, Pod):
-            world.pods.setdefault(one.node_name, []).append(one)
-        elif type(one).__name__ == "Namespace":
-            world.namespaces[one.name] = one.labels
-        else:
-            key = f"{one.namespace}/{one.name}" if one.namespace else one.name
-            world.others.setdefault(type(one).__name__, {})[key] = one
-    return world
-
-
 def refusals(cycle: Cycle, row: int) -> dict[str, Refusal]:
     statuses = cycle.trace.all_failures(row)
     return {one.plugin: Refusal(one.reasons, one.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE) for one in statuses}
-
-
-def told(world: World, pod: Pod, node: Node) -> dict[str, Refusal]:
-    found = {name: TWINS[name].refusal(world, pod, node) for name in FILTERS}
-    return {name: refusal for name, refusal in found.items() if refusal is not None}
 
 
 def expected_scores(world: World, pod: Pod, feasible: list[Node]) -> dict[str, tuple[list[int], list[int]]]:

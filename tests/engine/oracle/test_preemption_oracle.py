@@ -15,7 +15,7 @@ from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.plugins.default_preemption.dry_run import evaluate_nodes
 from tests.engine.oracle import default_preemption as plain
 from tests.engine.oracle.drawing import clusters, pods
-from tests.engine.oracle.test_oracle import FILTERS, PROFILE, TWINS, world_of
+from tests.engine.oracle.twins import FILTERS, PROFILE, TWINS, world_of
 from tests.engine.oracle.world import Refusal, World
 from tests.sampling import IS_FULL
 

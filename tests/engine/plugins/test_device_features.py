@@ -35,7 +35,7 @@ from tests.engine.device_builders import (
     a_slice,
     a_taint_rule,
 )
-from tests.engine.plugins.test_dynamic_resources import apply_pod, attempt, start
+from tests.engine.plugins.device_scenarios import apply_pod, attempt, start
 from tests.what_if.asking import ask, read
 from tests.what_if.manifests import deployment, node, pod
 

@@ -14,7 +14,6 @@ from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.framework.fixes.change import Clone
 from scheduler.engine.objects import decode
 from scheduler.engine.plugins.dynamic_resources.selectors import evaluate_selector
-from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.validation import validate
 from scheduler.fixes.trial import simulate_fix
@@ -31,7 +30,7 @@ from tests.engine.device_builders import (
     a_slice,
 )
 from tests.engine.device_selectors import SELECTOR_SLICE, SELECTORS, UNCHECKED_SELECTORS
-from tests.engine.scenario import Scenario
+from tests.engine.plugins.device_scenarios import apply_pod, attempt, start
 from tests.engine.vectors import ROOT, read
 
 ATTRIBUTES = f"device.attributes['{DRIVER}']"
@@ -42,24 +41,6 @@ def test_without_claims_it_leaves_filter_out_and_has_its_word_in_the_message():
     decision = cycle.run()
     assert "DynamicResources" in cycle.skipped_filters
     assert decision.message == "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate"
-
-
-def start(*objects, version="1.34", **settings):
-    scenario = Scenario(set_version(Settings(**settings), version))
-    scenario.add(a_node("n1"), a_node("n2", labels={"pool": "b"}), a_device_class(), *objects)
-    return scenario
-
-
-def attempt(*objects, version="1.34"):
-    simulation = start(*objects, a_pod(resourceClaims=USES_CLAIM), version=version).simulation
-    cycle = simulation.new_cycle(simulation.pods["default/p"])
-    cycle.run()
-    return cycle
-
-
-def apply_pod(scenario, name):
-    scenario.add(a_pod(name, resourceClaims=USES_TEMPLATE))
-    scenario.do(InitializeObjects((("Pod", "default", name),)))
 
 
 def list_held(scenario):

@@ -11,8 +11,7 @@ from scheduler.services.history import edit_undo, versions
 from scheduler.services.objects import manifest_of
 from scheduler.services.projection import differences
 from tests.scheduler.admin.admin_page import page, save
-from tests.scheduler.builders import a_cluster, a_node
-from tests.scheduler.services.test_grace_periods import a_deployment
+from tests.scheduler.builders import a_cluster, a_deployment, a_node
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
 NODE = ("Node", "", "node-0")

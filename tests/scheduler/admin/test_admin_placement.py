@@ -13,7 +13,7 @@ from tests.engine.workload_world import a_workload
 from tests.scheduler.admin.admin_page import PLACEMENT, PREFERRED, REQUIRED, ZONE, errors, fields_of, opened, page
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.what_if.manifests import deployment
-from tests.what_if.test_apply import autoscaler
+from tests.what_if.scaled_workloads import autoscaler
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from tests.scheduler.commands import run, written
-from tests.scheduler.management.test_diagnose_command import REAL, build_rollout, edit, own, report
+from tests.scheduler.management.builders import REAL, build_rollout, edit, own, report
 from tests.what_if.manifests import deployment, node, pod, running, zoned_nodes
 
 GATED = pod("gated", schedulingGates=[{"name": "example.com/wait"}])

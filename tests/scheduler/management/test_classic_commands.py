@@ -12,12 +12,10 @@ from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.manifests import locate
 from scheduler.manifests.anonymize import anonymise_cluster
-from tests.engine.test_classic import SPREAD
+from tests.classic_inputs import POLICY, SPREAD, UNEVEN
 from tests.scheduler.builders import a_node, a_pod
 
 OLD = ("--kube-version", "1.16")
-POLICY = {"kind": "Policy", "apiVersion": "v1", "priorities": [{"name": "MostRequestedPriority", "weight": 2}]}
-UNEVEN = [a_node("empty"), a_node("used"), a_pod("running", cpu="2", nodeName="used"), a_pod("p")]
 
 
 @pytest.fixture

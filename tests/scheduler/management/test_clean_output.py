@@ -18,7 +18,7 @@ from scheduler.management.output import PodiumCommand
 from scheduler.manifests.diff import manifest_diff
 from scheduler.manifests.live.dry_run.client import Reply
 from tests.scheduler.commands import run, written
-from tests.scheduler.management.test_terminal import COLOUR, Screen
+from tests.scheduler.management.screen import COLOUR, Screen
 from tests.what_if.manifests import deployment, mounting, node, pod
 
 pytestmark = pytest.mark.above_the_store

@@ -1,7 +1,6 @@
 """Reported and simulated causes in `diagnose`, `explain` and `simulate`."""
 
 import json
-from pathlib import Path
 from unittest.mock import patch
 
 import pytest
@@ -12,39 +11,18 @@ from scheduler.manifests.anonymize import anonymise_input
 from scheduler.manifests.describe import SOURCE_ANNOTATION
 from tests.scheduler.builders import a_claim, a_cluster, a_node, a_pod, a_storage_class
 from tests.scheduler.commands import run, written
-
-REAL = Path(__file__).parents[2] / "data/real-1.36"
-NODE = a_node("n1")
-
-
-def edit(manifest, **parts):
-    return manifest | {name: manifest.get(name, {}) | part for name, part in parts.items()}
-
-
-def build(api_version, kind, name, **parts):
-    return edit({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}}, **parts)
-
-
-def build_workload(replicas, kind="Deployment", **spec):
-    template = {"metadata": {"labels": {"app": "web"}}, "spec": a_pod("web", cpu="3")["spec"]}
-    spec |= {"replicas": replicas, "selector": {"matchLabels": {"app": "web"}}, "template": template}
-    return build("apps/v1", kind, "web", spec=spec)
-
-
-def own(manifest, kind, name):
-    owner = {"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": name, "controller": True}
-    return edit(manifest, metadata={"ownerReferences": [owner]})
-
-
-def build_rollout(**spec):
-    sets = [own(edit(build_workload(1, "ReplicaSet"), metadata={"name": name}), "Deployment", "web") for name in "ab"]
-    pods = own(a_pod("web-old", "3", nodeName="n1"), "ReplicaSet", "a"), own(a_pod("web-new", "3"), "ReplicaSet", "b")
-    return [NODE, build_workload(1, **spec), *sets, *pods]
-
-
-def report(pod, message, reason="Unschedulable"):
-    condition = {"type": "PodScheduled", "status": "False", "reason": reason, "message": message}
-    return edit(pod, status={"phase": "Pending", "conditions": [condition]})
+from tests.scheduler.management.builders import (
+    NODE,
+    PINNED,
+    REAL,
+    WITH_CLAIM,
+    build,
+    build_rollout,
+    build_workload,
+    edit,
+    own,
+    report,
+)
 
 
 def build_event(kind, reason, message, hour=1, **about):
@@ -62,9 +40,7 @@ def diagnose(call):
     return lambda *arguments, **more: json.loads(call("diagnose", *arguments, "-o", "json", **more).out)["problems"]
 
 
-WITH_CLAIM = a_pod("web", volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}])
 STORAGE = [NODE, a_storage_class("disks"), a_claim("data", "disks")]
-PINNED = edit(WITH_CLAIM, spec={"nodeName": "n1"}, status={"phase": "Pending"})
 TERMINATING = edit(a_pod("old", "3", nodeName="n1"), metadata={"deletionTimestamp": "2026-01-01T00:00:00Z"})
 QUOTA = build("v1", "ResourceQuota", "budget", spec={"hard": {"requests.cpu": "1"}})
 FULL_DISK = edit(

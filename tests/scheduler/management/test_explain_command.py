@@ -7,32 +7,13 @@ import pytest
 from tests.engine.vectors import Vector, load
 from tests.sampling import sample_cases
 from tests.scheduler.commands import run, written
+from tests.scheduler.management.shop import NODES, a_pod
 
 REFUSED_BY_THE_API_SERVER = {
     "cfg-0041", "cfg-0083", "edge-no-terms-at-all", "rich-0068", "t-vz-unparsable", "t-vz-unparsable-zone-good-region",
 }  # fmt: skip
 VECTORS = [vector for kind in ("cycle", "preemption", "volume") for vector in load(kind)]
 POSSIBLE = [vector for vector in VECTORS if vector.name not in REFUSED_BY_THE_API_SERVER]
-NODES = [
-    {
-        "apiVersion": "v1",
-        "kind": "Node",
-        "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
-        "spec": {"taints": [{"key": "old", "effect": "PreferNoSchedule"}] if name == "b" else []},
-        "status": {"allocatable": {"cpu": "4", "memory": "8Gi", "pods": "110"}},
-    }
-    for name in "abc"
-]
-
-
-def a_pod(name, cpu="1", **spec):
-    container = {"name": "app", "image": "app:1", "resources": {"requests": {"cpu": cpu, "memory": "1Gi"}}}
-    return {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": name, "namespace": "shop"},
-        "spec": {"containers": [container], **spec},
-    }
 
 
 @pytest.mark.sweep

@@ -4,7 +4,7 @@ import json
 import re
 
 from tests.scheduler.commands import run, written
-from tests.scheduler.management.test_explain_command import NODES, a_pod
+from tests.scheduler.management.shop import NODES, a_pod
 
 
 def explained(capsys, tmp_path, *objects, json_of=""):

@@ -8,7 +8,7 @@ from scheduler.analysis.admission_parties import find_admission_parties
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.management.offline import read
 from tests.scheduler.commands import run, written
-from tests.scheduler.management.test_explain_command import a_pod
+from tests.scheduler.management.shop import a_pod
 
 SPOT = {"key": "spot", "value": "true", "effect": "NoSchedule"}
 ZONE = "topology.kubernetes.io/zone"

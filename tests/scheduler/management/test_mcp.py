@@ -23,9 +23,9 @@ from tests.scheduler.builders import a_claim, a_storage_class
 from tests.scheduler.commands import run, written
 from tests.sensitive import CANARY, build_container, build_objects
 from tests.services import ROOT
+from tests.what_if.admission_objects import policy
 from tests.what_if.manifests import deployment, node, pod, pod_spec, quota, running, workload
-from tests.what_if.test_admission import policy
-from tests.what_if.test_dips import an_autoscaler
+from tests.what_if.scaled_workloads import an_autoscaler
 
 DUMP = ROOT / "tests/data/real-1.36/all.json.gz"
 SHOP = [node("a"), *running(deployment("db", 1, 2), "a"), *running(deployment("web", 4), "a", "a", "", "")]

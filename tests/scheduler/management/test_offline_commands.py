@@ -11,7 +11,7 @@ import yaml
 
 from scheduler.engine import plugins
 from tests.scheduler.commands import run, written
-from tests.scheduler.management.test_explain_command import NODES, a_pod
+from tests.scheduler.management.shop import NODES, a_pod
 
 ROOT = Path(__file__).parents[3]
 both = pytest.mark.parametrize("command", ["explain", "simulate"])

@@ -7,7 +7,7 @@ import pytest
 
 from tests.engine.vectors import load
 from tests.scheduler.commands import run, written
-from tests.scheduler.management.test_explain_command import NODES, a_pod
+from tests.scheduler.management.shop import NODES, a_pod
 
 SEQUENCES = load("sequence")
 RETRIED = [vector for vector in SEQUENCES if (vector.data.get("options") or {}).get("retry")]

@@ -15,22 +15,15 @@ from scheduler.reports import what_if_text
 from scheduler.reports.tables import align_columns
 from scheduler.reports.text import Verbatim, draw_bar
 from scheduler.what_if.result import Result, SuggestedFix
+from tests.scheduler.management.screen import COLOUR, Screen
 
 WIDTH = 60
-COLOUR = re.compile(r"\x1b\[[\d;]+m")
 ZONE = "topology.kubernetes.io/zone"
 MESSAGE = (
     "0/2 nodes are available: 2 Insufficient cpu. no new claims to deallocate, "
     "preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling."
 )
 OUTAGE = ("what_if", "outage", "-l", f"{ZONE}=a", "--verbose", "--no-fixes")
-
-
-class Screen(io.StringIO):
-    encoding = "utf-8"
-
-    def isatty(self):
-        return True
 
 
 def build_object(kind, name, metadata=(), **fields):

@@ -14,9 +14,9 @@ from scheduler.models import Event, KubeObject, Pod
 from scheduler.services.imports import cluster_import
 from scheduler.services.projection import differences
 from tests.engine.workload_world import a_workload
-from tests.scheduler.admin.test_admin import errors, page, save
+from tests.scheduler.admin.admin_page import errors, page, save
 from tests.scheduler.builders import a_cluster
-from tests.scheduler.services.test_controllers_tables import run
+from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.above_the_store]
 KINDS = {"StatefulSet": "apps/v1", "AdvancedStatefulSet": "apps.kruise.io/v1beta1"}

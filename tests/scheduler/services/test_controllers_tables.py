@@ -5,7 +5,6 @@ import io
 import pytest
 
 from scheduler import services, store
-from scheduler.engine.commands import AdvanceToNextTimer, Schedule
 from scheduler.engine.errors import Refused
 from scheduler.engine.settings import Settings
 from scheduler.manifests.export import cluster_objects
@@ -16,23 +15,9 @@ from scheduler.services.imports import cluster_import, rollout_create
 from scheduler.services.projection import differences
 from tests.engine.workload_world import a_united_deployment, a_workload
 from tests.scheduler.builders import a_cluster
+from tests.scheduler.playing import run
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.above_the_store]
-
-
-def run(cluster_id, seconds):
-    with store.reading(cluster_id) as simulation:
-        end = simulation.now_us + round(seconds * 1_000_000)
-    while True:
-        with store.reading(cluster_id) as simulation:
-            due = simulation.next_timer_us
-            active = simulation.queue.counts()["active"]
-        if active:
-            services.execute(cluster_id, *[Schedule()] * active)
-        elif due is None or due > end:
-            return
-        else:
-            services.execute(cluster_id, AdvanceToNextTimer())
 
 
 @pytest.fixture

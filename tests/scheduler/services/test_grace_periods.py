@@ -35,7 +35,7 @@ from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.question import Question
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
-from tests.scheduler.builders import START_US, a_claim, a_node, a_pod, a_volume
+from tests.scheduler.builders import START_US, a_claim, a_deployment, a_node, a_pod, a_volume
 from tests.scheduler.commands import run, written
 from tests.what_if.manifests import workload
 
@@ -74,10 +74,6 @@ def play(capsys, cluster):
 
 def patch_node(cluster, fields):
     return services.objects_change(cluster.pk, [("Node", "", "n1")], lambda node: merge_patch(node, fields))
-
-
-def a_deployment(replicas=1, **options):
-    return {"apiVersion": "apps/v1", **a_workload("Deployment", replicas, **options)}
 
 
 def lasting(manifest, duration):

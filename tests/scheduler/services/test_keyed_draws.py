@@ -4,7 +4,7 @@ from collections import Counter
 
 import pytest
 
-from scheduler import services, store
+from scheduler import services
 from scheduler.engine.commands import DeleteObject, PopPod, Schedule
 from scheduler.engine.cycle.scores import list_draws
 from scheduler.engine.explain.queue_order import explain_first_place
@@ -21,6 +21,7 @@ from scheduler.services.profiles import profile_change
 from tests import twins
 from tests.engine.storage_builders import a_claim, a_class
 from tests.scheduler.commands import run, written
+from tests.scheduler.playing import is_keyed
 from tests.what_if.manifests import ZONE, deployment, node, pod, workload, zoned_nodes
 
 NODES = [node(f"n{number}") for number in range(12)]
@@ -34,11 +35,6 @@ def load(*objects, keyed_draws=True, **settings):
 def settle(state):
     Driver(state, wait=lambda state: state.work.next_us()).run_until()
     return {pod.name: pod.node_name for pod in state.pods.values()}
-
-
-def is_keyed(name):
-    cluster = Cluster.objects.get(name=name)
-    return bool(store.borrow(cluster.pk, cluster.seq)[1].settings.keyed_draws)
 
 
 def test_every_tied_node_has_the_same_chance():

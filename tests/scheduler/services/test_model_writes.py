@@ -32,8 +32,8 @@ from scheduler.store import replay
 from scheduler.store.cache import LRUCache
 from tests.sampling import IS_FULL
 from tests.scheduler.admin import admin_page
-from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.services.test_grace_periods import a_deployment
+from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
+from tests.scheduler.transactions import roll_back_to_savepoint
 
 pytestmark = pytest.mark.django_db
 TAINT = {"key": "team", "value": "a", "effect": "NoSchedule"}
@@ -54,15 +54,6 @@ def roll_back():
     with transaction.atomic():
         yield
         transaction.set_rollback(True)
-
-
-@contextmanager
-def roll_back_to_savepoint():
-    point = transaction.savepoint()
-    try:
-        yield
-    finally:
-        transaction.savepoint_rollback(point)
 
 
 @contextmanager

@@ -1,111 +1,37 @@
 """A harmless edit at a random moment of the past repeats the old run, with all its later edits."""
 
 import random
-from contextlib import suppress
 from functools import partial
-from pathlib import Path
 
 import pytest
 
 from scheduler import services, store
-from scheduler.analysis.settling import Failures
-from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.events import CycleFinished
-from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.kinds import identify
-from scheduler.engine.simulation import until
 from scheduler.engine.simulation.fork import fork_for_run
-from scheduler.manifests.export import cluster_objects
-from scheduler.manifests.sources import Source
-from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.runner.pace import Pace
-from scheduler.runner.slices import StopConditions, run_slice
-from scheduler.services.commit import write
 from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS, cluster_import
-from scheduler.services.objects import save_objects
-from scheduler.services.pods import pods_clone, pods_requeue
 from scheduler.services.projection import differences
-from scheduler.services.projection.rebuild import history
 from scheduler.services.reruns import edit_at, list_skipped_edits, plan_later_edits
-from scheduler.services.steps import load_snapshot_facts
-from scheduler.services.workloads import workloads_scale
 from tests.sampling import IS_FULL
-from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.playing import (
+    FULL,
+    UNREAD,
+    create_cluster,
+    finish_run,
+    list_decisions,
+    make_random_edit,
+    patch,
+    read_head,
+    read_run,
+    run_to_end,
+)
 
 pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
-PRODUCTION = Path(__file__).parents[2] / "data" / "production-cluster.json.gz"
 QUICK = [("tour", 2), ("tour", 1), ("classic", 1), ("rollout", 0)]
-FULL = [*((name, seed) for name in DEMOS for seed in range(6)), ("production", 0), ("production", 1)]
-UNREAD = "unread"
-
-
-def create_cluster(name):
-    if name in DEMOS:
-        return DEMOS[name]()
-    cluster_import(name, [Source(PRODUCTION.name, PRODUCTION)])
-    return Cluster.objects.get(name=name)
-
-
-def read_head(cluster):
-    return store.identity_of(cluster.pk)[1]
-
-
-def run_to_end(cluster, state):
-    stop = StopConditions(until.parse("done", state), partial(load_snapshot_facts, cluster.pk))
-    return run_slice(state, Pace(0, state.now_us), Failures(), 3600, stop)
-
-
-def finish_run(cluster):
-    return write(cluster.pk, partial(run_to_end, cluster), is_step=True).events
 
 
 def copy_state(cluster, seq):
     return fork_for_run(store.borrow(cluster.pk, seq)[1])
-
-
-def list_decisions(events):
-    cycles = [(event.at_us, event.happening) for event in events if isinstance(event.happening, CycleFinished)]
-    return [(at_us, cycle.pod, cycle.decision["outcome"], cycle.decision.get("node")) for at_us, cycle in cycles]
-
-
-def read_run(cluster):
-    objects = {key_of(manifest["kind"], manifest): manifest for manifest in cluster_objects(cluster)}
-    for key, manifest in objects.items():
-        objects[key] = merge_patch(manifest, {"metadata": {"annotations": {UNREAD: None}, "resourceVersion": None}})
-    return list_decisions(history(cluster.pk, read_head(cluster))), objects
-
-
-def patch(cluster, key, fields):
-    return services.objects_change(cluster.pk, [key], lambda manifest: merge_patch(manifest, fields))
-
-
-def make_random_edit(cluster, rng):
-    state, pk = store.state_at(cluster.pk), cluster.pk
-    name, node = f"extra-{state.seq}", rng.choice(list(state.objects("Node"))[1:] or list(state.objects("Node"))).name
-    taint = {"key": name, "effect": rng.choice(["NoSchedule", "NoExecute"])}
-    edits = [
-        lambda: services.object_create(pk, a_node(name)),
-        lambda: save_objects(pk, [a_pod(f"{name}-b"), a_pod(f"{name}-a")], {}),
-        lambda: services.nodes_cordon(pk, [node]),
-        lambda: services.nodes_drain(pk, [node], ignore_budgets=rng.random() < 0.5, graceful=rng.random() < 0.5),
-        lambda: services.node_delete(pk, node),
-        lambda: patch(cluster, ("Node", "", node), {"spec": {"taints": [taint]}}),
-        lambda: patch(cluster, ("Node", "", node), {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}),
-    ]
-    if bound := [pod for pod in state.pods.values() if pod.node_name]:
-        pod = rng.choice(bound)
-        edits += [
-            lambda: services.objects_delete(pk, [identify("Pod", pod)], grace_period_seconds=rng.choice([-1, 0, 3])),
-            lambda: pods_requeue(pk, [pod.key]),
-            lambda: pods_clone(pk, [pod.key], 2),
-            lambda: patch(cluster, identify("Pod", pod), {"metadata": {"labels": {name: "x"}}}),
-        ]
-    if keys := [identify(kind, owner) for kind in ("Deployment", "UnitedDeployment") for owner in state.objects(kind)]:
-        edits += [lambda: workloads_scale(pk, [rng.choice(keys)], rng.randrange(1, 8))] * 2
-    with suppress(Invalid, Refused):
-        rng.choice(edits)()
 
 
 @pytest.mark.sweep

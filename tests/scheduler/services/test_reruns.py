@@ -31,7 +31,7 @@ from scheduler.services.reruns import NotNow, edit_at, list_skipped_edits, visit
 from scheduler.store.visibility import limit_values
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.other_process import run_python
-from tests.scheduler.services.test_rerun_properties import finish_run, patch, read_head, read_run, run_to_end
+from tests.scheduler.playing import finish_run, patch, read_head, read_run, run_to_end
 from tests.sensitive import CANARY, build_container, build_objects, build_pod
 
 pytestmark = pytest.mark.django_db

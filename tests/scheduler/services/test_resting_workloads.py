@@ -32,7 +32,7 @@ from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
 from scheduler.what_if.forecast.wording import describe_forecast
 from scripts.measure_loop.clusters import make_cluster
-from tests.runs.test_kruise_runs import DUMPS, read_dump
+from tests.runs.kruise import DUMPS, read_dump
 from tests.sampling import IS_FULL, sample_cases
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]

@@ -26,7 +26,7 @@ from scheduler.services.undo import undoable
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.builders import START_US, a_cluster, a_pod
 from tests.what_if import manifests as build
-from tests.what_if.test_apply import united
+from tests.what_if.scaled_workloads import united
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 NODE, WEB, JOB = ("Node", "", "node-0"), ("Deployment", "default", "web"), ("Job", "default", "batch")

@@ -1,13 +1,12 @@
 """Optimistic writing: nothing lost, nothing doubled, nothing half done."""
 
 import asyncio
-import threading
 from contextlib import nullcontext
 
 import pytest
 from channels.db import database_sync_to_async
 from channels.layers import get_channel_layer
-from django.db import connection, transaction
+from django.db import transaction
 
 from scheduler import store
 from scheduler.engine.commands import DeleteObject, Schedule
@@ -16,34 +15,13 @@ from scheduler.models import Checkpoint, Cluster, Event, Node, Pod
 from scheduler.services import Busy, commit, execute, log, notifications, objects_apply, write
 from scheduler.services.projection import differences
 from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.transactions import in_threads
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
 def seqs(cluster) -> list[int]:
     return list(Event.objects.filter(cluster=cluster).order_by("seq").values_list("seq", flat=True))
-
-
-def in_threads(*works) -> list[BaseException]:
-    """Run all at the same moment, each with a connection of its own; what they raised."""
-    raised: list[BaseException] = []
-    start = threading.Barrier(len(works))
-
-    def run(work):
-        try:
-            start.wait()
-            work()
-        except BaseException as fault:
-            raised.append(fault)
-        finally:
-            connection.close()
-
-    threads = [threading.Thread(target=run, args=(work,)) for work in works]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    return raised
 
 
 def test_a_cluster_is_created_with_its_log_and_tables():

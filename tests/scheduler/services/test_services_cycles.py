@@ -12,7 +12,7 @@ from scheduler.services import commit, cycle_step, cycle_step_phase, cycles, exe
 from scheduler.services.projection import differences
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.other_process import run_python
-from tests.scheduler.services.test_services_commit import in_threads
+from tests.scheduler.transactions import in_threads
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

@@ -14,7 +14,7 @@ from scheduler.store import bases, replay
 from scheduler.store.cache import LRUCache
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node
-from tests.scheduler.services.test_rerun_properties import FULL, create_cluster, make_random_edit, patch, read_head
+from tests.scheduler.playing import FULL, create_cluster, make_random_edit, patch, read_head
 
 pytestmark = pytest.mark.django_db
 

@@ -9,7 +9,7 @@ from scheduler import store
 from scheduler.models import Cluster, Node, Pod
 from scheduler.services import commit, take_step
 from scheduler.store.cache import LRUCache
-from tests.scheduler.services.test_model_writes import roll_back_to_savepoint
+from tests.scheduler.transactions import roll_back_to_savepoint
 
 pytestmark = pytest.mark.django_db(transaction=True)
 

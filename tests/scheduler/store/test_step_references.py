@@ -19,7 +19,7 @@ from scheduler.services.log_faults import check_readable, find_first_contradicti
 from scheduler.services.reruns import edit_at
 from scheduler.store.step_references import StepReferences
 from tests.scheduler.builders import a_cluster, a_node, a_pod
-from tests.scheduler.services.test_rerun_properties import finish_run, patch, read_head
+from tests.scheduler.playing import finish_run, patch, read_head
 
 pytestmark = pytest.mark.django_db
 MIGRATION = "0031_step_references"

@@ -1,0 +1,73 @@
+"""A small imported cluster to edit, and readers of its edits and their outcome."""
+
+import html
+import json
+
+import pytest
+from django.contrib.auth.models import User
+from django.utils.html import strip_tags
+
+from scheduler import services
+from scheduler.compat import settled_edits
+from scheduler.engine.objects import merge_patch
+from scheduler.manifests.sources import Source
+from scheduler.selectors.edits import load_edits
+from scheduler.selectors.problems import get_audit
+from scheduler.services.imports import cluster_import
+from tests.scheduler.builders import a_node, a_pod
+
+WEB, PAGE = ("Deployment", "default", "web"), "/c/test/workloads/Deployment/default/web/"
+TEMPLATE = {"metadata": {"labels": {"app": "web"}}, "spec": a_pod("web", cpu="1")["spec"]}
+DEPLOYMENT = {
+    "apiVersion": "apps/v1",
+    "kind": "Deployment",
+    "metadata": {"name": "web"},
+    "spec": {"replicas": 0, "selector": {"matchLabels": {"app": "web"}}, "template": TEMPLATE},
+}
+REPORT = {"reason": "Unschedulable", "message": "0/2 nodes are available: 2 Insufficient cpu."}
+LARGE = a_pod("large", cpu="6") | {"status": {"conditions": [{"type": "PodScheduled", "status": "False", **REPORT}]}}
+
+
+def import_objects(folder, objects):
+    path = folder / "dump.json"
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+    return cluster_import("test", [Source(path.name, path)]).cluster
+
+
+@pytest.fixture
+def cluster(tmp_path, browser):
+    browser.force_login(User.objects.create_superuser("mira"))
+    return import_objects(tmp_path, [a_node("a"), a_node("b"), DEPLOYMENT, LARGE])
+
+
+def read_log(cluster):
+    cluster.refresh_from_db()
+    return load_edits(cluster.pk, cluster.seq)
+
+
+def list_actions(cluster):
+    return [f"{edit.action} {edit.subject}".strip() for edit in read_log(cluster).edits]
+
+
+def list_findings(cluster):
+    cluster.refresh_from_db()
+    return {finding.symptoms[0].subject[2]: finding for finding in get_audit(cluster).findings}
+
+
+def settle(cluster, committed):
+    settled_edits.settle_edit(cluster.pk, committed.last_seq)
+    return read_log(cluster).outcome
+
+
+def list_messages(response):
+    return [" ".join(html.unescape(strip_tags(str(message))).split()) for message in response.context["messages"]]
+
+
+def restore(browser, cluster, target, **fields):
+    last = read_log(cluster).last
+    fields = {"to": target, "edit": last.first_seq if last else "", **fields}
+    return browser.post("/c/test/edits/restore/", fields, follow=True)
+
+
+def change_node(cluster, patch):
+    return services.objects_change(cluster.pk, [("Node", "", "a")], lambda old: merge_patch(old, patch))
