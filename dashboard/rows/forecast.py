@@ -2,11 +2,13 @@
 
 from collections import Counter
 from collections.abc import Iterator
+from functools import partial
 
 from dashboard.cycles.schemas import RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.rows.bars import build_pod_bar, pair_resources
 from dashboard.rows.nodes import Group, RowQuery, Selection, assemble_view, present_node, select_rows, sort_by_zone
+from dashboard.rows.scale import measure_scale
 from dashboard.rows.schemas import NodeRow
 from dashboard.rows.zones import NodeChange
 from scheduler.engine.cluster.node_info import NodeInfo
@@ -26,6 +28,8 @@ def present_forecast_rows(cluster_id: int, state: Simulation, pair: RunPair, que
     ends = dict.fromkeys(present, _ABSENT) | compare_node_ends(pair)
     nodes = [present.get(name) or end.edited or end.without or NodeInfo(name) for name, end in ends.items()]
     resources, styles = pair_resources(), load_owner_styles(cluster_id, state)
+    scale = measure_scale(present.values() or nodes, resources)  # as in the steps before and after the forecast
+    build_bar = partial(build_pod_bar, resources=resources, styles=styles, scale=scale)
     edited = {key[2] for key in pair.assessment.edited if key[0] == "Node"}
     redrawn, affected = find_redrawn_owners(pair), set(list_affected_owners(pair))
 
@@ -39,11 +43,11 @@ def present_forecast_rows(cluster_id: int, state: Simulation, pair: RunPair, que
 
     def build_row(index: int) -> NodeRow:
         node, end = nodes[index], ends[nodes[index].name]
-        row = present_node(node, build_pod_bar(node, resources, styles))
+        row = present_node(node, build_bar(node))
         row["forecast"] = {
             "exists": node.name in present,
             "is_edited": node.name in edited,
-            "ends": [build_pod_bar(info, resources, styles) if info else None for info in (end.without, end.edited)],
+            "ends": [build_bar(info) if info else None for info in (end.without, end.edited)],
             "difference": ", ".join(_list_differences(end)),
             "chance": describe_chance(end),
         }

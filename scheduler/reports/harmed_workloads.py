@@ -184,9 +184,10 @@ def arrange_groups(groups: Sequence[WorkloadGroup], moment: Moment) -> list[Harm
         if group.fate == "short" and not columns[-1].is_harmed and not columns[-1].more:
             _fold_rows(columns[-1], heading, rows)
         elif len(columns) < _MAX_COLUMNS:
-            column = HarmColumn(heading, _explain_group(group, moment), group.is_harmed, rows[:_MAX_ROWS])
+            shown = _MAX_ROWS if len(rows) > _MAX_ROWS + 1 else len(rows)  # "1 more" would take that row's place
+            column = HarmColumn(heading, _explain_group(group, moment), group.is_harmed, rows[:shown])
             column.explanation = group.explanation
-            if rest := rows[_MAX_ROWS:]:
+            if rest := rows[shown:]:
                 _fold_rows(column, f"{len(rest):,} more", rest)
             columns.append(column)
     return columns

@@ -27,7 +27,7 @@ class Plugin:
 
     Override the hooks that apply; the scheduling cycle checks `implements("score")` and never calls the others.
 
-    `name` identifies the plugin, and `short` is an optional label for narrow dashboard columns. `weight` is the score
+    `name` identifies the plugin, and the optional `short` stands for it where space is tight. `weight` is the score
     weight in the default profile (0 = no Score). `Args` is an optional frozen msgspec Struct whose fields become the
     profile editor's form. `lower_is_better` tells the dashboard how to read raw scores.
 

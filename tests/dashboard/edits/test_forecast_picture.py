@@ -74,3 +74,11 @@ def test_only_a_tie_is_called_chance(tmp_path, admin_client, cpu, chance):
     old = read_rows(admin_client)["old"]
     assert (old["difference"], old["chance"]) == ("−1 `web`", chance)
     assert read_lanes(admin_client) == [("web", chance or None, "1 pod goes elsewhere")]
+
+
+def test_a_forecast_keeps_the_scale_of_the_board(tour, admin_client):
+    services.nodes_cordon(tour.pk, ["node-a3"])
+    rows = admin_client.get("/c/tour/edits/forecast/rows.json").json()["nodes"]
+    bars = [bar for row in rows for bar in (row["bar"], *row["forecast"]["ends"])]
+    board = admin_client.get("/c/tour/node-rows.json").json()["nodes"]
+    assert {tuple(bar["scale"]) for bar in bars} == {tuple(row["bar"]["scale"]) for row in board} == {(8000, 32 << 30)}
