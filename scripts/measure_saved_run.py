@@ -8,16 +8,23 @@ ten times the steps cost over twelve times as much.
 """
 
 import os
+import signal
+import subprocess
 import sys
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
+from typing import Any
 
-from measure_lanes import create_cluster, log_in, serve
-from measure_run import chromium
-from playwright.sync_api import Page, sync_playwright
-from temporary import temporary_site
+from measure_run import chromium, free_port, wait_for
+from playwright.sync_api import Page, Playwright, sync_playwright
+from temporary import ROOT, temporary_site
 
+_WORKLOADS, _LATER_PODS = 10, 100
+_CONTAINER = {"name": "c", "image": "app:1", "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}}}
+_PASSWORD = "only-to-measure-1"
 _RUNS = {60: 500, 1_000: 50}
 _MAX_BYTES, _MAX_GROWTH, _TOUR_STEPS = 2_000_000, 12, 28
 _STEP = """async () => {
@@ -60,7 +67,7 @@ def _measure_growth(nodes: int, steps: int) -> float:
     from scheduler.models import Event
 
     name = f"nodes-{nodes}"
-    create_cluster(steps, nodes, is_bare=False, name=name)
+    _create_cluster(name, steps, nodes)
     starts = Event.objects.filter(cluster__name=name, kind="CycleStarted").order_by("seq")
     seqs = list(starts.values_list("seq", flat=True))
     costs = []
@@ -93,8 +100,8 @@ def _open(page: Page, url: str) -> Page:
 
 
 def _compare_steps(tour: Path) -> float:
-    with serve() as (address, _), sync_playwright() as playwright:
-        served = log_in(playwright, address)
+    with _serve() as address, sync_playwright() as playwright:
+        served = _log_in(playwright, address)
         start = served.request.get(f"{address}/c/tour/position.json?to=restart").json()["at"]
         saved = chromium(playwright).new_page(viewport=served.viewport_size)  # a second tab would be throttled
         pages = (_open(saved, tour.as_uri()), _open(served, f"{address}/c/tour/?at={start}"))
@@ -108,6 +115,59 @@ def _compare_steps(tour: Path) -> float:
         print(f"A new Step: {alone:.0f} ms alone, {beside:.0f} ms while a run is saved: {beside / alone:.2f}")
         served.close()
     return float(in_file / on_server)
+
+
+def _log_in(playwright: Playwright, address: str) -> Page:
+    page = chromium(playwright).new_page(viewport={"width": 1440, "height": 900})
+    page.goto(f"{address}/login/")
+    page.fill("[name=username]", "admin")
+    page.fill("[name=password]", _PASSWORD)
+    with page.expect_navigation():
+        page.press("[name=password]", "Enter")
+    return page
+
+
+def _create_cluster(name: str, cycles: int, nodes: int) -> None:
+    from scheduler import services, store
+    from scheduler.engine.commands import Schedule
+
+    pods = cycles + _LATER_PODS
+    manifests = [_build_node(index) for index in range(nodes)]
+    manifests += (_build_deployment(f"app-{index}", pods // _WORKLOADS) for index in range(_WORKLOADS))
+    cluster = services.cluster_create(name, manifests)
+    while not store.state_at(cluster.pk).can_schedule:
+        services.take_step(cluster.pk)
+    services.execute(cluster.pk, *[Schedule()] * cycles)
+
+
+def _build_deployment(name: str, replicas: int) -> dict[str, Any]:
+    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [_CONTAINER]}}
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
+    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
+
+
+@contextmanager
+def _serve() -> Iterator[str]:
+    port = free_port()
+    env = os.environ | {"HOST": "127.0.0.1", "PORT": str(port), "PODIUM_ADMIN_PASSWORD": _PASSWORD}
+    with subprocess.Popen([sys.executable, "manage.py", "up"], cwd=ROOT, env=env, stdout=subprocess.DEVNULL) as podium:
+        try:
+            wait_for(f"http://127.0.0.1:{port}/healthz")
+            yield f"http://127.0.0.1:{port}"
+        finally:
+            podium.send_signal(signal.SIGINT)
+
+
+def _build_node(index: int) -> dict[str, Any]:
+    name = f"node-{index:05}"
+    labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": f"zone-{index % 5}"}
+    capacity = {"cpu": "16", "memory": "64Gi", "pods": "110"}
+    return {
+        "apiVersion": "v1",
+        "kind": "Node",
+        "metadata": {"name": name, "labels": labels},
+        "status": {"capacity": capacity, "allocatable": capacity},
+    }
 
 
 if __name__ == "__main__":

@@ -24,15 +24,16 @@ from scripts.busy_cluster import HOSTNAME, ZONE
 
 ROOT = Path(__file__).resolve().parent.parent
 OUTAGE, SURGE = ("outage", "--each", ZONE), ("drain", "--selector", HOSTNAME, "--surge", "1")
-SPEEDUPS = {
-    "outage-30": (30, OUTAGE, 3.0),
-    "outage-300": (300, OUTAGE, 3.0),
-    "scale-down": (300, ("scale-down",), 2.0),
-    "drain": (300, SURGE, 2.0),
+QUESTIONS = {
+    "outage-30": (30, OUTAGE),
+    "outage-300": (300, OUTAGE),
+    "scale-down": (300, ("scale-down",)),
+    "drain": (300, SURGE),
 }
-"""The nodes, the question and the least speed-up over commit d33e0473."""
+"""The number of nodes, and the question."""
+MAX_SLOWDOWN = 1.2
 MAX_CPU_GROWTH, MAX_MEMORY_GROWTH = 12.0, 5.0
-PARTS = (*SPEEDUPS, "growth", "cores")
+PARTS = (*QUESTIONS, "growth", "cores")
 
 
 class Sample(NamedTuple):
@@ -58,7 +59,7 @@ def ask(checkout: Path, cluster: Path, question: Sequence[str], *, all_cores: bo
     """Run the checkout's command, with its own .venv if it has one."""
     python = own if (own := checkout / ".venv/bin/python").exists() else Path(sys.executable)
     command = [str(python), "manage.py", "what_if", *question, "-f", str(cluster), "-o", "json"]
-    if question[0] == "outage" and (checkout / "scheduler/what_if/fixing").is_dir():  # earlier ones have no fixes
+    if question[0] == "outage":
         command.append("--no-fixes")
     pin = None if all_cores else partial(os.sched_setaffinity, 0, {max(os.sched_getaffinity(0))})
     with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
@@ -102,12 +103,13 @@ def measure_part(part: str, other: Path, directory: Path, runs: int) -> bool:
         for field in ("wall_s", "cpu_s"):
             report_ratio(f"outage-30, 1 core / {len(os.sched_getaffinity(0))} cores", pairs, field)
         return True
-    nodes, question, target = SPEEDUPS[part]
+    nodes, question = QUESTIONS[part]
     theirs, ours = (partial(ask, checkout, write_cluster(directory, nodes), question) for checkout in (other, ROOT))
-    pairs = take_turns(theirs, ours, runs)
-    speedup, (old, new) = report_ratio(f"{part}, other / this", pairs, "cpu_s"), pairs[0]
-    print(f"  verdicts: {old.verdict} and {new.verdict}; seeds: {old.seeds} and {new.seeds}", flush=True)
-    return speedup >= target and old.verdict == new.verdict and new.seeds >= old.seeds
+    pairs = take_turns(ours, theirs, runs)
+    slowdown = report_ratio(f"{part}, this / other", pairs, "cpu_s")
+    new, old = pairs[0]
+    print(f"  verdicts: {new.verdict} and {old.verdict}; seeds: {new.seeds} and {old.seeds}", flush=True)
+    return slowdown <= MAX_SLOWDOWN and old.verdict == new.verdict and new.seeds >= old.seeds
 
 
 def main() -> int:

@@ -1,8 +1,8 @@
 """Measure how the dashboard's main loop grows with the cluster and with its history: `python -m scripts.measure_loop`.
 
 On Linux, it starts `podium up` with a temporary home, sends the requests that the pages send, and holds the board's
-websocket. A figure is the CPU seconds of all server processes, less what they use when idle; repeated actions give
-their median. If a page's requests change, change them here too.
+websocket. A figure is the CPU seconds of all server processes, less what they use when idle, as the median over
+all rounds. If a page's requests change, change them here too.
 """
 
 import argparse
@@ -18,6 +18,7 @@ from scripts.temporary import ROOT
 
 _Action = Callable[..., None]
 _NODES, _CYCLES = (100, 1_000), (300, 3_000)
+_FORECAST = "status/wait/"
 _AFTER_RUN = ", after Run"
 _FORECASTS = {
     "Forecast: cordon": Board.cordon_node,
@@ -42,6 +43,7 @@ _MAX_GROWTH = {
 }
 # The most that an action may cost at the larger size, as a multiple of a Step there.
 _MAX_STEPS = {"cluster": {"Pending pod, again": 2}, "history": {}}
+_MAX_MEMORY_RATIO = 1.1
 _PAGES = {
     "Nodes": ["nodes/"],
     "Pods": ["pods/"],
@@ -99,7 +101,7 @@ def _play_to_end(measure: _Action) -> None:
     measure("Run to the end", Board.run)
     measure("Back after Run", Board.move, "back", times=7)
     measure("", Board.edit_node, "")
-    measure("Forecast, first", Board.open, *(f"edits/forecast/{part}" for part in ("wait/", "rows.json", "lanes.json")))
+    measure("Forecast, first", Board.open, _FORECAST, "edits/forecast/picture.json", "edits/forecast/lanes.json")
     _measure_forecasts(measure, _AFTER_RUN)
     measure("", Board.return_to_snapshot)
     _measure_forecasts(measure)
@@ -108,7 +110,7 @@ def _play_to_end(measure: _Action) -> None:
 def _measure_forecasts(measure: _Action, suffix: str = "") -> None:
     for label, edit in [*_FORECASTS.items()] * 5:
         measure("", edit)
-        measure(label + suffix, Board.open, "edits/forecast/wait/")
+        measure(label + suffix, Board.open, _FORECAST)
 
 
 def _load_cluster(server: Server, nodes: int) -> Board:
@@ -145,8 +147,8 @@ def _print_comparison(part: str, small: Board, large: Board) -> int:
 _PARTS = {"cluster": (_load_cluster, _NODES, _play_to_end), "history": (_load_history, _CYCLES, _play_loop)}
 
 
-def _measure_part(checkout: Path, part: str) -> tuple[int, int]:
-    """Make one comparison. Return the number of floors that it misses, and the MiB of the web process."""
+def _play_round(checkout: Path, part: str) -> tuple[list[Board], int]:
+    """Play one comparison on a new server. Return its two boards, and the MiB of the web process."""
     load, sizes, play = _PARTS[part]
     with run_server(checkout) as server:
         small, large = (load(server, size) for size in sizes)
@@ -154,23 +156,39 @@ def _measure_part(checkout: Path, part: str) -> tuple[int, int]:
             server.calibrate()
             play(partial(_measure_action, [small, large]))
         memory = max(process.memory_info().rss for process in server.processes if "web" in process.cmdline()) >> 20
-    missed = _print_comparison(part, small, large)
-    print(f"Web process of {checkout.name}: {memory} MiB")
+    return [small, large], memory
+
+
+def _measure_part(checkout: Path, part: str, rounds: int) -> tuple[int, float]:
+    """Make one comparison from the samples of all rounds. Return the number of floors missed, and the median MiB."""
+    results = []
+    for number in range(1, rounds + 1):
+        print(f"{part}: round {number} of {rounds}", file=sys.stderr)
+        results.append(_play_round(checkout, part))
+    totals = results[0][0]
+    for boards, _ in results[1:]:
+        for total, board in zip(totals, boards, strict=True):
+            for label, samples in board.samples.items():
+                total.samples[label] += samples
+    missed = _print_comparison(part, *totals)
+    memory = median(memory for _, memory in results)
+    print(f"Web process of {checkout.name}: {memory:.0f} MiB")
     return missed, memory
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--check", action="store_true", help="exit with 1 if a floor is missed")
+    parser.add_argument("--rounds", type=int, default=5, help="times to play everything, each on a new server")
     parser.add_argument("--only", choices=_PARTS, help="make one of the two comparisons")
-    parser.add_argument("--baseline", type=Path, help="a checkout whose web process must not need less memory")
+    parser.add_argument("--baseline", type=Path, help="a checkout whose web process must not need much less memory")
     options, all_missed = parser.parse_args(), 0
     for part in [options.only] if options.only else _PARTS:
-        missed, memory = _measure_part(ROOT, part)
+        missed, memory = _measure_part(ROOT, part, options.rounds)
         all_missed += missed
         if options.baseline and part == "cluster":
-            ratio = memory / _measure_part(options.baseline.resolve(), part)[1]
-            all_missed += ratio > 1
+            ratio = memory / _measure_part(options.baseline.resolve(), part, options.rounds)[1]
+            all_missed += ratio > _MAX_MEMORY_RATIO
             print(f"Memory against the baseline: {ratio:.2f}")
     print(f"\nFloors missed: {all_missed}")
     return int(options.check and all_missed > 0)

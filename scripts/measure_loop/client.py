@@ -27,7 +27,6 @@ from scripts.team import find_free_port
 
 FRAME = ("status/", "run.json")
 """What a stepping page asks for after each change."""
-_BEFORE_STATUS = {"status/": "step.json?thrifty=1", "status/?page=quiet": "step.json?quick=1"}
 _PENDING_POD = "pods/shop/render-abc-0/"
 _PATIENCE_SECONDS = 600
 
@@ -169,18 +168,12 @@ class Board:
             yield
 
     def get(self, path: str, **query: object) -> requests.Response:
-        if path.startswith(("run.json", "edits/forecast/")) and not (self.server.checkout / "dashboard/lanes").is_dir():
-            path = "marks.json"  # an older baseline has only its timeline
-        if not (self.server.checkout / "dashboard/status").is_dir():
-            path = _BEFORE_STATUS.get(path, path)
         return self.server.request("GET", self.base + path, params=query)
 
     def open(self, *paths: str) -> None:
         self.at = None
-        has_room = (self.server.checkout / "dashboard/status").is_dir()  # an older baseline lacks that panel
         for path in paths:
-            if has_room or not path.endswith("/room/"):
-                self.get(path)
+            self.get(path)
 
     def post(self, path: str, **options: object) -> requests.Response:
         token = next(value for name, value in self.server.http.cookies.items() if "csrf" in name)
@@ -211,8 +204,8 @@ class Board:
             self.get(path, at=self.at)
 
     def open_pending_pod(self) -> None:
-        attempt = re.search(rf'data-base="{self.base}({_PENDING_POD}cycles/\d+/)"', self.get(_PENDING_POD).text)
-        self.open(f"{attempt[1]}node-rows.json" if attempt else f"{_PENDING_POD}nodes.json")  # as an older baseline
+        (attempt, *_) = re.findall(rf'data-base="{self.base}({_PENDING_POD}cycles/\d+/)"', self.get(_PENDING_POD).text)
+        self.open(f"{attempt}node-rows.json")
         first = 0
         while first is not None:
             first = self.get(f"{_PENDING_POD}fixes.json", **{"from": first}).json()["next"]
