@@ -31,10 +31,10 @@ def _suits_either_database(item) -> bool:
 
 
 def _mark_slow_cases(items):
-    """Leave only the first case of each sweep, and every tenth after it, among the quick tests."""
+    """Of a sweep's cases that are not slow already, leave the first, and every tenth after it, among the quick ones."""
     counts = Counter()
     for item in items:
-        if item.get_closest_marker("sweep"):
+        if item.get_closest_marker("sweep") and not item.get_closest_marker("slow"):
             if counts[item.function] % 10:
                 item.add_marker(pytest.mark.slow)
             counts[item.function] += 1
@@ -80,7 +80,7 @@ def pytest_collection():
         return (yield)
     finally:
         gc.freeze()
-        gc.set_threshold(50_000, 10, 100)  # reading a cluster unfreezes them, and then a full collection takes seconds
+        gc.set_threshold(10_000, 100, 100)  # reading a cluster unfreezes them, and then a full collection takes seconds
         gc.enable()
 
 
@@ -90,6 +90,9 @@ def django_db_modify_db_settings(django_db_modify_db_settings_parallel_suffix, t
     a test read it too, which rules out a database in memory.)"""
     if connection.vendor == "sqlite":
         connection.settings_dict["TEST"]["NAME"] = str(tmp_path_factory.mktemp("database") / "test.sqlite3")
+        options = connection.settings_dict["OPTIONS"]
+        options["init_command"] += "PRAGMA synchronous=OFF; PRAGMA temp_store=MEMORY;"  # it need not survive a crash
+        options["cached_statements"] = 2000
 
 
 LEAVE = """

@@ -12,7 +12,7 @@ from scheduler.analysis.workloads import is_workload
 from scheduler.engine.formatting import strip_markup
 from scheduler.manifests.sources import Source
 from scheduler.services.imports import DEMOS, cluster_import
-from tests.sampling import sample_cases
+from tests.sampling import keep_quick, sample_cases
 from tests.scheduler.commands import run
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -72,8 +72,7 @@ def list_cause_disputes(browser, name, problems, command):
                 yield page, first.subject, strip_markup(cause)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", [*DEMOS, *DUMPS])
+@pytest.mark.parametrize("name", keep_quick([*DEMOS, *DUMPS], "tour"))
 def test_no_two_pages_disagree_on_a_cause_or_a_count(browser, capsys, name):
     if name in DUMPS:
         cluster_import(name, [Source(DUMPS[name].name, DUMPS[name])])

@@ -25,6 +25,7 @@ def a_heap(*items: Item) -> Heap[Item]:
     return heap
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", read(ROOT / "numeric" / "heap_order.json")["cases"])
 def test_equal_elements_come_out_as_in_go(case):
     heap = Heap(lambda a, b: a[0] > b[0], lambda item: str(item[1]))

@@ -287,6 +287,7 @@ def test_a_pod_on_an_unreachable_node_stays_terminating_until_it_is_released(rel
     assert count_pods(world) == (1, 0)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(6))
 def test_a_random_run_replays_from_its_log_and_goes_on_alike_from_a_checkpoint(seed):
     chance, world = random.Random(seed), World(4, grace_periods=seed % 3 > 0)

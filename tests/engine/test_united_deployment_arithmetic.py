@@ -32,6 +32,7 @@ def numbers(data):
         yield number, steps[name]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("data", READ, ids=[one["name"] for one in READ])
 def test_the_steps_of_every_recorded_number_come_to_it(data):
     for number, steps in numbers(data):

@@ -12,7 +12,7 @@ REFUSED_ON_PURPOSE |= {"cfg-0041", "cfg-0083", "rich-0068"}
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("kind", ["cycle", "preemption", "volume", "sequence", "queue"])
+@pytest.mark.parametrize("kind", ["volume", "cycle", "preemption", "sequence", "queue"])
 def test_objects_of_a_real_cluster_have_no_faults(kind):
     for vector in load(kind):
         context = Context.of(vector.objects)

@@ -263,6 +263,7 @@ def test_every_object_is_found_taken_ignored_or_wrong():
     }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("newline", ["\n", "\r\n"])
 @pytest.mark.parametrize("before", [0, 1, 2])
 @pytest.mark.parametrize("after", [0, 1, 2])

@@ -230,6 +230,7 @@ def build_step(**fields):
     return {"scenario": [step | fields]}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fields", "error"),
     [

@@ -1,7 +1,6 @@
 """A kubeconfig that skips the check of the server's certificate."""
 
 # ruff: noqa: F811
-import pytest
 
 from scheduler.manifests.live import connection
 from tests.manifests.api_server import api  # noqa: F401
@@ -9,7 +8,6 @@ from tests.manifests.certificates import create_certificates, enable_tls
 from tests.scheduler.commands import run
 
 
-@pytest.mark.slow
 def test_all_requests_and_logins_give_one_warning(api, tmp_path, capsys, recwarn):
     connection._warn_unverified.cache_clear()
     create_certificates(tmp_path)

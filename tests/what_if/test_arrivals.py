@@ -32,6 +32,7 @@ def draw_steps(rng):
     yield {"at": "90s", "action": "patch", "object": workload("StatefulSet", "web", 3, "700m")}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", sample_cases(range(100), every=53))
 def test_skipping_the_queue_changes_no_placement_or_metric(seed, monkeypatch):
     tainted = node("brief") | {"spec": {"taints": [{"key": "brief", "effect": "NoExecute"}]}}

@@ -225,7 +225,7 @@ def test_only_a_clear_saving_without_drawbacks_is_recommended(metrics, chosen, t
     assert text in summary
 
 
-@pytest.mark.slow
+@pytest.mark.sweep
 @pytest.mark.parametrize("number", sample_cases(range(9), every=9))
 def test_a_recorded_trace_has_the_real_placements_and_metrics(number):
     case = list(cases_of(ROOT / "traces/mixed-day/real.json.gz"))[number]

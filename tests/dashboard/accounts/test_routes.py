@@ -151,13 +151,16 @@ def test_another_local_account_reads_only_the_demos_on_every_route(monkeypatch):
     assert "Only the built-in demos are shown" in client.get("/").content.decode()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "role",
     [
-        "local",
-        *(pytest.param(role, marks=pytest.mark.sqlite_only) for role in ("remote", "user", "viewer", "operator")),
-        "admin",
+        pytest.param("local", marks=pytest.mark.slow),
+        pytest.param("remote", marks=pytest.mark.sqlite_only),
+        *(
+            pytest.param(role, marks=[pytest.mark.sqlite_only, pytest.mark.slow])
+            for role in ("user", "viewer", "operator")
+        ),
+        pytest.param("admin", marks=pytest.mark.slow),
     ],
 )
 def test_every_route_for_every_role(role, settings, monkeypatch):

@@ -53,6 +53,7 @@ def let_win(client, cluster, node, **fields):
     return client.post(f"/c/{cluster.name}/commands/", body, content_type="application/json")
 
 
+@pytest.mark.sweep
 @EVERY_DRAW
 @EVERY_VERSION
 def test_another_node_replaces_the_choice_and_the_drawn_one_undoes_it(admin_client, version, keyed):

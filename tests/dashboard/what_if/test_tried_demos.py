@@ -22,7 +22,7 @@ from tests.dashboard.edits.forecasting import finish_run, get_last_edit, list_st
 from tests.sampling import IS_FULL
 from tests.what_if.manifests import deployment
 
-pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.slow]
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 PACKING = {
     "apiVersion": "kubescheduler.config.k8s.io/v1",
     "kind": "KubeSchedulerConfiguration",
@@ -96,6 +96,7 @@ def list_fix_urls(client, cluster):
                     yield f"{base}what-if/fix/try/?event={cluster.seq}&pod={pod.key}&fix={fix['id']}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "has_run"), STARTS if IS_FULL else [("tour", False)])
 def test_a_tried_fix_gives_what_its_forecast_said(admin_client, monkeypatch, name, has_run):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600)
@@ -106,6 +107,7 @@ def test_a_tried_fix_gives_what_its_forecast_said(admin_client, monkeypatch, nam
         check_try(admin_client, cluster, url)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("name", "has_run", "kind"), ALL_CASES if IS_FULL else [("tour", True, "surge")])
 def test_a_tried_what_if_gives_what_its_forecast_said(admin_client, name, has_run, kind):
     cluster = create_demo(name, has_run)

@@ -433,6 +433,7 @@ def has_rules(pod):
     return not is_node_bound(pod) and bool(pod.spec.affinity or pod.spec.topology_spread_constraints)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(10))
 def test_counting_replicas_plans_as_many_nodes_as_trying_each(seed, monkeypatch):
     world = build_random_world(seed)

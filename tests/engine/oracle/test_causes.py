@@ -7,7 +7,6 @@ from tests.engine.oracle.cause_check import check_cause
 from tests.sampling import sample_cases
 
 
-@pytest.mark.slow
 def test_causes_hold_on_random_clusters():
     results = {seed: check_cause(seed) for seed in range(150)}
     assert {seed: faults for seed, (_, faults) in results.items() if faults} == {}

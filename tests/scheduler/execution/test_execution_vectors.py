@@ -7,7 +7,7 @@ from scheduler.engine import plugins
 from scheduler.engine.explain.report import cycle_report
 from scheduler.execution import decide
 from tests.engine.vectors import load
-from tests.sampling import IS_FULL, sample_cases
+from tests.sampling import IS_FULL, keep_quick, sample_cases
 
 pytestmark = pytest.mark.services
 EVERY = 4 if IS_FULL else 12
@@ -35,8 +35,7 @@ def by_workers(data, range_size):
     return report, [task for task in tasks if task["kind"] != "phase"]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("range_size", [1, 7, ALL])
+@pytest.mark.parametrize("range_size", keep_quick([1, 7, ALL], 1))
 def test_workers_give_the_numbers_of_one_process(shared_worker, range_size):
     vectors = scored_vectors(range_size)
     assert len(vectors) > 20

@@ -277,6 +277,7 @@ def test_a_port_in_use_is_one_line(home):
             {"REDIS_URL": "redis://:hunter2@127.0.0.1:1/0"},
             "error: REDIS_URL: cannot connect to redis://127.0.0.1:1/0: ",
             id="redis away",
+            marks=pytest.mark.slow,
         ),
         pytest.param({"REDIS_URL": "http://127.0.0.1"}, "error: REDIS_URL must begin", id="no redis URL"),
         pytest.param({"REDIS_URL": "redis://127.0.0.1:port"}, "error: REDIS_URL", id="bad redis port"),

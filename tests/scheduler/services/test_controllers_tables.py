@@ -25,6 +25,7 @@ def cluster():
     return a_cluster(nodes=3, pods=0, bound=0, settings=Settings(controllers=True))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["cloneSet", "deployment", "statefulSet"])
 def test_pods_of_a_united_deployment_have_rows_on_nodes_and_are_ready(cluster, kind):
     services.objects_apply(cluster.pk, [a_united_deployment(4, kind=kind)])

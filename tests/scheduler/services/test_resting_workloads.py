@@ -33,7 +33,7 @@ from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
 from scheduler.what_if.forecast.wording import describe_forecast
 from scripts.measure_loop.clusters import make_cluster
 from tests.runs.kruise import DUMPS, read_dump
-from tests.sampling import IS_FULL, sample_cases
+from tests.sampling import IS_FULL, keep_quick, sample_cases
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 PRODUCTION = Path(__file__).parents[2] / "data" / "production-cluster.json.gz"
@@ -166,9 +166,10 @@ def reconcile_everything():
         yield
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", ["production", "generated", *sample_cases(list(DEMOS), 2), *sample_cases(DUMPS, 8)], ids=str
+    "name",
+    keep_quick(["production", "generated", *sample_cases(list(DEMOS), 2), *sample_cases(DUMPS, 8)], DUMPS[0]),
+    ids=str,
 )
 def test_a_session_is_the_same_as_when_everything_is_reconciled(name):
     start = load_state(name)
