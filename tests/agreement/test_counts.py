@@ -190,6 +190,7 @@ def test_equal_names_get_their_kind_and_older_harm_is_counted_apart(play):
     assert "Its pod is replaced only once it is confirmed gone" in doors.forecast.details
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("instances", [5, 2])
 def test_a_release_changes_a_databases_count_and_names_its_stand_in(play, instances):
     doors = play(run_database(ZONES), {"kind": "apply", "manifest": json.dumps(build_database(instances))})

@@ -121,6 +121,7 @@ def test_replicas_that_wait_their_turn_count_for_their_own_subset():
     assert {item.cause.variant: item.impact for item in findings} == {"a": "1 Pending", "b": "2 missing, 1 Pending"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_dump", [False, True])
 @pytest.mark.parametrize("kind", KINDS[:3])
 def test_a_withdrawn_pod_keeps_its_cause_and_fix(kind, is_dump):

@@ -102,6 +102,7 @@ def _comparable(step: dict[str, Any], key: str) -> Any:
     return sorted(step[key]) if key == "rejected" and "narrowed_to" in step else step[key]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("row", rows("tables", "num_feasible_nodes"))
 def test_how_many_nodes_are_enough(row: dict[str, int]):
     assert feasible_nodes_to_find(row["percentage"], row["nodes"]) == row["find"]

@@ -91,6 +91,7 @@ def test_a_gang_that_may_fit_is_unknown_and_preempts_nothing(objects):
     assert run.after.last_message("default/p0").startswith(UNKNOWN)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(40))
 def test_cannot_fit_is_never_said_of_a_gang_that_some_placement_completes(seed):
     rng = random.Random(seed)

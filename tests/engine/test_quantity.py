@@ -35,6 +35,7 @@ def is_beyond_int64(text, factor=1):
     return abs(amount.value) * (quantity.NANO if is_negative_decimal else factor) > MAX
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("row", quantity_rows())
 def test_reads_what_the_api_server_reads(row):
     text = source_text(row)

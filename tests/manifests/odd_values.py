@@ -1,4 +1,4 @@
-"""Unusual names and quantities. The tests in `tests/cluster` ask a real API server about them."""
+"""Unusual names and quantities, and objects that hold such a quantity."""
 
 from tests.what_if.manifests import deployment, pod
 

@@ -37,6 +37,7 @@ def test_a_run_from_manifests_is_as_recorded(name):
         check_look(world, RUNS[name], index)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("name", "index"), DUMPS)
 def test_a_dump_stays_as_it_is_and_goes_on_as_recorded(name, index):
     objects = read_dump(name, index)
@@ -131,6 +132,7 @@ def test_the_original_manifest_changes_nothing(name):
     assert running == list_running(world)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("rewrite", [list, anonymise, add_defaults, drop_revisions])
 @pytest.mark.parametrize("name", ["cloneset-by-hand", "statefulset-by-hand", "deployment-scale"])
 def test_a_rollback_finds_the_imported_revision(name, rewrite):

@@ -26,7 +26,7 @@ from scheduler.services.steps import load_snapshot_facts
 from scheduler.services.workloads import workloads_scale
 from tests.scheduler.builders import a_node, a_pod
 
-PRODUCTION = Path(__file__).parents[2] / "data" / "production-cluster.json.gz"
+PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
 FULL = [*((name, seed) for name in DEMOS for seed in range(6)), ("production", 0), ("production", 1)]
 UNREAD = "unread"
 

@@ -22,7 +22,7 @@ from tests.scheduler.builders import a_cluster, a_node
 from tests.scheduler.mirror.feed import Feed
 
 EVERY_DRAW = pytest.mark.parametrize("keyed", [True, False])
-EVERY_VERSION = pytest.mark.parametrize("version", ["1.16", "1.34"])
+EVERY_VERSION = pytest.mark.parametrize("version", ["1.34", "1.16"])
 
 
 def create_tie(version="1.34", keyed=True):

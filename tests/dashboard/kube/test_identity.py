@@ -86,6 +86,7 @@ def test_the_services_and_a_scenario_give_new_uids(kube):
         assert copy.retired_uids == {"uid-default-a": 3}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("keyed_draws", [False, True])
 def test_all_that_a_recreated_stateful_set_brings_is_new(db, keyed_draws):
     kube, uids = connect(controllers=True, keyed_draws=keyed_draws), []

@@ -44,6 +44,7 @@ def list_stored(cluster):
     return {(type(row), getattr(row, "namespace", ""), row.name): row.manifest for row in rows}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_in_drawer", [True, False] if IS_FULL else [True])
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.name)
 def test_each_pasted_object_is_stored_as_an_import_stores_it(admin_client, file, is_in_drawer):

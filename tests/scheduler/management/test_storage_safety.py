@@ -25,6 +25,8 @@ from scheduler.management.database import describe_foreign_tables, refuse_foreig
 from scheduler.management.workspaces import create_workspace
 from tests.services import ROOT
 
+BACKUP = ROOT / "tests/release/d33e0473/backup.sqlite3.gz"
+
 sqlite_only = pytest.mark.skipif(connection.vendor != "sqlite", reason="about SQLite files")
 STOCK_DJANGO = "CREATE TABLE django_migrations (id); CREATE TABLE auth_user (id); INSERT INTO auth_user VALUES (1);"
 
@@ -68,8 +70,16 @@ def restored(tmp_path_factory):
     """A data directory that others can enter, with the last release's backup in it."""
     home = tmp_path_factory.mktemp("restored")
     home.chmod(0o755)
-    result = run_podium(home, "restore", ROOT / "tests/release/d33e0473/backup.sqlite3.gz")
+    result = run_podium(home, "restore", BACKUP)
     assert result.returncode == 0, result.stderr
+    return home
+
+
+@pytest.fixture
+def unpacked(tmp_path_factory):
+    """A data directory with the same backup, unpacked but not migrated, which saves seconds."""
+    home = tmp_path_factory.mktemp("unpacked")
+    (home / "podium.sqlite3").write_bytes(gzip.decompress(BACKUP.read_bytes()))
     return home
 
 
@@ -183,22 +193,22 @@ def test_up_keeps_running_when_the_login_link_cannot_be_stored(monkeypatch, caps
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP, signal.SIGINT])
-def test_a_terminated_backup_leaves_nothing_behind(restored, tmp_path, number):
+def test_a_terminated_backup_leaves_nothing_behind(unpacked, tmp_path, number):
     handler = signal.signal(number, lambda *_: pytest.fail("the backup did not handle the signal"))
     try:
         with pytest.raises(SystemExit) as end:
-            save_backup(restored / "podium.sqlite3", tmp_path / "backup.gz", lambda *_: signal.raise_signal(number))
+            save_backup(unpacked / "podium.sqlite3", tmp_path / "backup.gz", lambda *_: signal.raise_signal(number))
     finally:
         signal.signal(number, handler)
     assert (end.value.code, list(tmp_path.iterdir())) == (128 + number, [])
 
 
-def test_the_next_backup_removes_abandoned_directories_but_not_running_ones(home, tmp_path):
+def test_the_next_backup_removes_abandoned_directories_but_not_running_ones(unpacked, tmp_path):
     with create_workspace(tmp_path) as running:
-        for parent in (home, tmp_path):
+        for parent in (unpacked, tmp_path):
             (parent / ".podium-backup-killed").mkdir()
             (parent / ".podium-backup-killed" / "snapshot").write_text("unmasked")
-        (tmp_path / ".podium-backup-link").symlink_to(home)
-        save_backup(home / "podium.sqlite3", tmp_path / "backup.gz", lambda *_: None)
+        (tmp_path / ".podium-backup-link").symlink_to(unpacked)
+        save_backup(unpacked / "podium.sqlite3", tmp_path / "backup.gz", lambda *_: None)
         assert set(tmp_path.rglob(".podium-backup-*")) == {running, tmp_path / ".podium-backup-link"}
     assert gzip.decompress((tmp_path / "backup.gz").read_bytes()).startswith(b"SQLite")

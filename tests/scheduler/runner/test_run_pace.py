@@ -41,6 +41,7 @@ def read_head(cluster):
     return cluster.cycle, cluster.now_us
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("demo", "steps_per_second"), [("tour", 3), ("rollout", 10), ("autoscaled", 50)])
 def test_a_paced_run_writes_the_events_of_one_slice_at_full_speed(clock, demo, steps_per_second):
     cluster, twin = DEMOS[demo]("paced"), DEMOS[demo]("twin")
