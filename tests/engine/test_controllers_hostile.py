@@ -82,7 +82,6 @@ def test_an_annotation_that_should_be_a_number_counts_as_none():
     assert len(world.pods) == 3
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["cloneSet", "deployment", "statefulSet", "advancedStatefulSet"])
 @pytest.mark.parametrize(
     "change",
@@ -188,7 +187,6 @@ def test_nothing_is_planned_beyond_the_end_of_the_clock():
     world.checkpoint()
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize(
     ("path", "value", "where"),

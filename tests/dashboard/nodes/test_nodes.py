@@ -104,7 +104,6 @@ def test_a_two_level_picture_holds_every_node_once_in_the_order_of_its_groups(la
     assert drawn["share"] == shares
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("labels", [(), ("pool",), (ZONE, "pool"), ("pool", "kubernetes.io/hostname")])
 def test_a_small_map_has_a_tile_for_each_node_in_its_group(browser, lab, labels):
     layout = browser.get("/c/lab/nodes/", {"view": "map", "group": ",".join(labels), "sort": "name"}).context["map"]
@@ -341,7 +340,6 @@ def test_exports_hold_what_the_search_finds(browser, lab):
     assert sum(one["requested"]["cpu"] for one in data["groups"]) == data["total"]["requested"]["cpu"]
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize("sort", ["name", "-name", "cpu", "free.memory", "zone", "age"])
 def test_orders_are_total_and_can_be_turned_round(lab, sort):
     with store.reading(lab.pk) as simulation:

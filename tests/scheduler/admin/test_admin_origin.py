@@ -98,7 +98,6 @@ def test_within_the_admin_a_list_is_come_back_to_as_it_was(cluster, admin_client
     assert add(admin_client, Node, cluster=str(cluster.pk), name="n9").url == f"{page(Node)}?{filters}"
 
 
-@pytest.mark.sweep
 @pytest.mark.parametrize(
     "path", ["pods/?q=x", "nodes/", "uniteddeployments/", "uniteddeployments/default/{united}/", "pods/default/{pod}/"]
 )
