@@ -10,7 +10,7 @@ from dashboard.common.findings import present_finding
 from dashboard.common.tries import may_try
 from dashboard.common.views import json_response, paginate_rows, past_view, show
 from scheduler import store
-from scheduler.diagnosis.findings import Extent, Finding
+from scheduler.diagnosis.findings import Audit, Extent, Finding, Status
 from scheduler.diagnosis.problem_tiles import mark_findings
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
@@ -37,7 +37,9 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         with store.reading(cluster.pk, cluster.seq) as simulation:
             node_map = arrange_maps(mark_findings(simulation, audit.findings))[0]
     text, counter = request.GET.get("q", "").strip().lower(), request.GET.get("show", "")
-    page = paginate_rows(request, [pair for pair in enumerate(audit.findings, 1) if _matches(pair[1], text, counter)])
+    page = paginate_rows(
+        request, [pair for pair in enumerate(audit.findings, 1) if _matches(audit, pair[1], text, counter)]
+    )
     return show(
         request,
         "problems/list.html",
@@ -55,10 +57,13 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     )
 
 
-def _matches(finding: Finding, text: str, counter: str) -> bool:
+def _matches(audit: Audit, finding: Finding, text: str, counter: str) -> bool:
     """Return whether the finding has the search text and, if `counter` names one, adds to that counter."""
-    if counter in Extent._fields and not getattr(Extent.measure([finding]), counter):
-        return False
+    if counter in Extent._fields:
+        subjects = (symptom.subject for symptom in finding.symptoms if finding.status is Status.WAITING)
+        short = {key: audit.short[key] for key in subjects if key in audit.short}
+        if not getattr(Extent.measure([finding], short), counter):
+            return False
     title = strip_markup(finding.title)
     return any(text in "{} {}/{} {}".format(*symptom.subject, title).lower() for symptom in finding.symptoms)
 

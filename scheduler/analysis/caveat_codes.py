@@ -177,7 +177,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "disputed-budget": ({_UNKNOWN}, "The cluster's status of a disruption budget contradicts Podium's."),
         "eviction-refused": ({_BLOCKER}, "Admission refuses an eviction."),
         "failing-replacement": ({_UNKNOWN}, "A failing pod's replacement may fail too, and use up its budget."),
-        "finalizer": ({_UNKNOWN}, "A drain waits until a controller removes a pod's finalizer."),
+        "finalizer": ({_UNKNOWN, _UNCHECKED}, "A drain or a deletion waits until a controller removes a finalizer."),
         "exit-code": ({_ASSUMED}, "A killed container exits with code 137, which a Job's podFailurePolicy reads."),
         "job-disruption": ({_UNKNOWN}, "It is unknown whether a Job survives the loss of its pods."),
         "local-data": ({_BLOCKER, _ASSUMED}, "A pod's emptyDir data blocks the drain, or is deleted."),

@@ -9,8 +9,8 @@ import msgspec
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause, format_key
 from scheduler.analysis.evidence import Evidence
-from scheduler.analysis.health import NO_STANDING
-from scheduler.analysis.workloads import WorkloadSummary, list_owners
+from scheduler.analysis.health import NO_STANDING, Health
+from scheduler.analysis.workloads import WorkloadSummary, is_workload, list_owners
 from scheduler.diagnosis.containers import awaits_resize, trace_assigned, trace_pod_resize
 from scheduler.diagnosis.creation import (
     describe_held_name,
@@ -23,7 +23,7 @@ from scheduler.diagnosis.custom_resources import get_subject, list_owner_reports
 from scheduler.diagnosis.disruptions import list_disruption_reports
 from scheduler.diagnosis.exits import find_crash
 from scheduler.diagnosis.failures import trace_failures
-from scheduler.diagnosis.findings import Audit, Symptom, convert_problem, group_symptoms
+from scheduler.diagnosis.findings import Audit, Status, Symptom, convert_problem, group_symptoms
 from scheduler.diagnosis.notes import list_notes
 from scheduler.diagnosis.objects import may_fall_short, trace_object
 from scheduler.diagnosis.problems import Problem, ProblemFinder
@@ -66,11 +66,13 @@ def audit_cluster(
     )
     symptoms += _list_object_symptoms(evidence, symptoms)
     symptoms += [Symptom(cause.subject, cause) for cause in list_notes(evidence)]
+    short = _find_short_workloads(evidence, symptoms, expanded)
     if namespace:
         related = {key for key, summary in evidence.workloads.items() if namespace in summary.namespaces}
         related.add(("Namespace", "", namespace))
         problems = [problem for problem in problems if problem.workload[1] == namespace or problem.workload in related]
         symptoms = [symptom for symptom in symptoms if symptom.subject[1] == namespace or symptom.subject in related]
+        short = {key: health for key, health in short.items() if key in related}
     state = finder.simulation
     is_incomplete = any(notice.is_omission for notice in state.settings.get_coverage().list_notices())
     is_incomplete |= not (state.pods or expanded) or not any(state.objects("Node"))
@@ -78,8 +80,24 @@ def audit_cluster(
     is_cut_short = any(problem.is_unfinished for problem in problems) and finder.run.is_exhausted
     checked, lacking = count_checked(evidence, namespace), list_lacking(evidence, state)
     cut_short = join_sentences("The simulation was cut short.", finder.run.describe_rest()) if is_cut_short else ""
-    audit = Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short)
+    audit = Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short, short=short)
     return audit if audit.has_problems else replace(audit, all_clear=describe_all_clear(evidence, audit, namespace))
+
+
+def _find_short_workloads(
+    evidence: Evidence, symptoms: list[Symptom], expanded: set[ObjectKey]
+) -> dict[ObjectKey, Health]:
+    """Leave out what has never had pods, and what only a note is about, such as an old failed Job."""
+    noted = {symptom.subject for symptom in symptoms if symptom.status is Status.NOTE and symptom.health.is_down}
+    short = {}
+    for key, summary in evidence.workloads.items():
+        if not (summary.health.is_short and is_workload(key) and evidence.shows_replicas(key)):
+            continue
+        if key in expanded and not any(getattr(member, "status", None) for member in summary.members.values()):
+            continue
+        if not (summary.health is Health.FAILED and key in noted):
+            short[key] = summary.health
+    return short
 
 
 def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:

@@ -1,7 +1,7 @@
 """Groups symptoms by root cause into findings, and summarises a whole diagnosis."""
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from hashlib import sha256
@@ -469,10 +469,11 @@ class Extent(NamedTuple):
     nodes: int
 
     @classmethod
-    def measure(cls, findings: Iterable[Finding]) -> Self:
+    def measure(cls, findings: Iterable[Finding], other_short: Mapping[ObjectKey, Health] | None = None) -> Self:
+        """`other_short` are further workloads to count, with their health."""
         findings = [finding for finding in findings if finding.status is not Status.NOTE]
         symptoms = [symptom for finding in findings if finding.status.is_problem for symptom in finding.symptoms]
-        short = {
+        short = dict(other_short or {}) | {
             symptom.subject: symptom.health
             for symptom in symptoms
             if symptom.health.is_short and is_workload(symptom.subject) and not symptom.is_unapplied
@@ -501,6 +502,7 @@ class Audit:
     is true if that includes objects that every answer depends on. `edit_warnings` say what edits may yet break.
     `cut_short` says what the dry run left undecided, which also makes the audit incomplete.
     `all_clear` says what is in order, if there is no problem.
+    `short` has the health of every workload that lacks a ready replica, even if that is no problem so far.
     """
 
     NEVER_CHECKED: ClassVar[str] = "logs, Services and networking, Secrets and ConfigMaps, the cloud provider"
@@ -513,6 +515,7 @@ class Audit:
     edit_warnings: list[str] = field(default_factory=list)
     cut_short: str = ""
     all_clear: str = ""
+    short: dict[ObjectKey, Health] = field(default_factory=dict)
 
     @property
     def has_pending(self) -> bool:

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from scheduler.diagnosis.findings import Audit
+from scheduler.diagnosis.findings import Audit, Extent
 
 
 class Counter(NamedTuple):
@@ -15,7 +15,8 @@ class Counter(NamedTuple):
 
 
 def list_counters(audit: Audit) -> list[Counter]:
-    down, degraded, pending, nodes = audit.extent
+    """Unlike the headline, they also count the workloads that are only short for now."""
+    down, degraded, pending, nodes = Extent.measure(audit.findings, audit.short)
     return [
         Counter("down", down, 0, f"workload{'s' * (down != 1)} down"),
         Counter("degraded", degraded, 0, "degraded"),

@@ -234,6 +234,8 @@ def _describe_fate(fate: str, rows: list[WorkloadResult], verdict: Verdict) -> t
         case "interrupted":
             down_seconds = max(get_down_seconds(row) or 0 for row in rows)
             return describe_time_down(down_seconds), "no" if down_seconds else "warn"
+        case "below budget" if not seconds:
+            return "below budget for a while", "warn"
         case "below budget":
             return f"below budget for up to {format_duration(seconds)}", "warn"
         case "already short":

@@ -1,5 +1,6 @@
-"""Checks whether the workloads that an outage degrades stay within their PodDisruptionBudgets."""
+"""Checks whether the workloads that lose their nodes stay within their PodDisruptionBudgets."""
 
+from collections.abc import Container
 from typing import cast
 
 from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget
@@ -23,11 +24,14 @@ def check_budgets(assessment: Assessment, result: Result) -> bool:
     return not result.blockers and len(holding) == sum(workload.status in FAILING for workload in result.workloads)
 
 
-def mark_broken_budgets(assessment: Assessment, result: Result) -> None:
-    """Mark the workloads that are below a budget when the nodes are lost, before any pod is replaced."""
+def mark_broken_budgets(assessment: Assessment, result: Result, deleted_pods: Container[str] = ()) -> None:
+    """Mark the workloads that are below a budget before any pod is replaced, when nodes are lost or deleted.
+
+    `deleted_pods` has the keys of the pods that went with a deleted node.
+    """
     broken = set[ObjectKey]()
     for budget in assessment.baseline.budgets:
-        lost = [pod for pod in budget.healthy if pod.node_name in assessment.lost]
+        lost = [pod for pod in budget.healthy if pod.node_name in assessment.lost or pod.key in deleted_pods]
         if len(budget.healthy) - len(lost) < (budget.required or 0):
             broken.update(map(assessment.find_controller, lost))
     for row in (row for row in result.workloads if row.controller in broken and row.status != "unaffected"):

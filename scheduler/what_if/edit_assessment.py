@@ -37,8 +37,9 @@ from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
 from scheduler.what_if.admission.reviews import has_reviewers, review_admitted
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.budgets import mark_broken_budgets
 from scheduler.what_if.drain import is_unreachable
-from scheduler.what_if.outage import judge_control_plane
+from scheduler.what_if.outage import judge_deleted_nodes
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.dips import REPLICAS_CUT, Dips, describe_cut
 from scheduler.what_if.releases.rollouts import explain_self_blocking, judge_rollouts
@@ -57,7 +58,7 @@ TIES = Caveat.unknown("ties", "With other tie-breaks or another order of pods, t
 class Unsimulated(Struct, frozen=True):
     """The Pending `pods` and the `workloads` that are stuck for a reason outside the simulation.
 
-    An `EditRun` leaves them alone, or any edit would seem to fix them.
+    The run of an edit leaves them alone, or any edit would seem to fix them.
     `quota_usage` is that of objects that the input lacks.
     `faults` has the title of each such problem, and of crashes and the like, by top-level owner.
     """
@@ -171,7 +172,16 @@ class EditAssessment(Assessment):
         task = super().finish()
         explain_self_blocking(self, task.result)
         self._doubt_faulty(task.result)
+        deleted_pods = self._find_pods_of_deleted_nodes()
+        if deleted_pods or self.lost:
+            mark_broken_budgets(self, task.result, deleted_pods)
         return task
+
+    def _find_pods_of_deleted_nodes(self) -> set[str]:
+        """Return the keys of the pods that the edit removed with their nodes. A drain before that obeys budgets."""
+        nodes = {key[2] for key in self.deleted if key[0] == "Node"} - set(self._drained)
+        deletions = (change for change in self.writes if isinstance(change, ObjectDeleted))
+        return {f"{change.namespace}/{change.name}" for change in deletions if change.by in nodes}
 
     def _judge_cuts(self) -> Iterator[Caveat]:
         """Yield the workloads that lose too many pods before their autoscalers restore the replicas."""
@@ -199,7 +209,7 @@ class EditAssessment(Assessment):
     def _judge_nodes(self) -> Iterator[Caveat]:
         state = self.run.after
         if deleted := [key[2] for key in self.deleted if key[0] == "Node"]:
-            yield from judge_control_plane(self, deleted)
+            yield from judge_deleted_nodes(self, deleted)
         planned = (name for name in list_stuck_drains(state) if name not in self.run.before.node_timers.drains.blocked)
         for name in dict.fromkeys([*self._drained, *(planned if self._plans_drains else ())]):
             node = state.cluster.get("Node", "", name)

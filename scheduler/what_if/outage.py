@@ -17,7 +17,7 @@ from scheduler.engine.formatting import age, count, join_sentences, list_some
 from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.labels.parser import parse
 from scheduler.engine.objects import Pod
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.disruption import is_ready
@@ -145,6 +145,16 @@ def _list_unavailable(state: SimulationState, question: Question, names: list[st
         (ZONE, zone) for zone, number in Counter(map(get_zone, lost)).items() if zone and number == sizes[zone] > 1
     )
     return tuple(sorted(found))
+
+
+def judge_deleted_nodes(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:
+    """Yield what a deletion of these nodes without a drain does to the control plane, and what might delay it."""
+    yield from judge_control_plane(assessment, names)
+    nodes = (node for node in list_nodes(assessment.run.before) if node.name in names)
+    finalizers = {name for node in nodes for name in read_field(node.metadata.finalizers, list[str], [])}
+    if finalizers:
+        named = list_some(sorted(finalizers))
+        yield Caveat.not_checked("finalizer", f"whether the finalizer {named} drains a node first")
 
 
 def judge_control_plane(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:

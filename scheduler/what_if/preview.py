@@ -5,7 +5,7 @@ from typing import Literal
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.commands import DeleteNodes, DrainNodes
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.simulation import Simulation
@@ -13,10 +13,11 @@ from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_evic
 from scheduler.what_if import drain
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment, TaskResult
-from scheduler.what_if.headings import summarize_failure
-from scheduler.what_if.outage import judge_control_plane
+from scheduler.what_if.budgets import mark_broken_budgets
+from scheduler.what_if.headings import describe_downtime, name_workloads, summarize_failure
+from scheduler.what_if.outage import judge_deleted_nodes
 from scheduler.what_if.question import Question
-from scheduler.what_if.result import FAILING, VERDICTS, Result, WorkloadResult
+from scheduler.what_if.result import FAILING, VERDICTS, Result, WorkloadResult, describe_launches, merge_by_owner
 from scheduler.what_if.run import Progress, Run
 from scheduler.what_if.solver import Task
 
@@ -133,14 +134,28 @@ class _CommandAnalysis(Analysis):
 
 
 def _play_deletion(assessment: Assessment, names: list[str]) -> TaskResult:
-    assessment.collect(judge_control_plane(assessment, names))
+    assessment.collect(judge_deleted_nodes(assessment, names))
     drain.delete_nodes(assessment.run, names)
     outcome = assessment.finish()
     result, nodes = outcome.result, count(len(names), "node")
+    deleted_pods = {info.key for name in names for info in assessment.run.before.cluster.pods_on(name)}
+    mark_broken_budgets(assessment, result, deleted_pods)
     result.nodes_affected = result.nodes_removed = names
-    moves = f"{nodes} can be deleted, which moves {count(len(result.moves), 'pod') if result.moves else 'no pod'}."
-    result.summary = moves if result.verdict == "ok" else summarize_failure(result, f"Deleting {nodes}")
+    summarize = _summarize_deletion if result.verdict == "ok" else summarize_failure
+    result.summary = summarize(result, f"Deleting {nodes}")
     return outcome
+
+
+def _summarize_deletion(result: Result, deletion: str) -> str:
+    moves = f"{deletion} moves {count(len(result.moves), 'pod') if result.moves else 'no pod'}"
+    launches = f", if {describe_launches(result.launches)}" if result.launches else ""
+    downtime = describe_downtime(result)
+    broken = [row for row in merge_by_owner(result.workloads) if row.breaks_budget]
+    return join_sentences(
+        f"{moves}{launches}.",
+        f"It {downtime}." if downtime else "",
+        f"It breaks the disruption budget of {name_workloads(broken)}." if broken else "",
+    )
 
 
 class _LandingFinder:

@@ -29,8 +29,7 @@ def list_count_disputes(browser, name, problems):
     audit, workloads = problems.context["audit"], browser.get(f"/c/{name}/workloads/").context
     rows = {workload.key: (workload.ready, workload.desired) for workload in workloads["paging"].paginator.object_list}
     symptoms = [symptom for found in audit.findings if found.status.is_problem for symptom in found.symptoms]
-    subjects = {symptom.subject for symptom in symptoms}
-    health = [workload.health for workload in workloads["paging"].paginator.object_list if workload.key in subjects]
+    health = [workload.health for workload in workloads["paging"].paginator.object_list]
     counters = {counter.name: counter.number for counter in problems.context["counters"]}
     pairs = {
         "workloads": (audit.checked["workload"], workloads["total"]),

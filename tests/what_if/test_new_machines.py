@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import CatalogSpec
-from tests.autoscaler_inputs import a_node_class, a_pool
+from tests.autoscaler_inputs import a_node_class, a_pool, require
 from tests.engine.autoscalers.karpenter.manifests import instance_type
 from tests.engine.autoscalers.node_group_world import EKS
 from tests.what_if.asking import ask
@@ -47,6 +47,12 @@ def assert_doubt(result, doubt):
 @pytest.mark.parametrize("types", [TYPES, None], ids=["supplied", "observed"])
 def test_the_node_class_and_the_pool_must_deliver_the_simulated_node(node_class, release, doubt, types):
     assert_doubt(ask(a_cluster(a_pool(), node_class), "apply", [*WEB, *release], instance_types=types), doubt)
+
+
+@pytest.mark.parametrize(("allowed", "launched"), [(("spot", "on-demand"), "spot"), (("on-demand",), "on-demand")])
+def test_a_pool_that_lists_spot_launches_it_although_no_spot_node_is_left(allowed, launched):
+    pool = a_pool(requirements=[require("karpenter.sh/capacity-type", "In", *allowed)])
+    assert {launch.capacity_type for launch in ask(a_cluster(pool), "apply", WEB).launches} == {launched}
 
 
 def test_a_startup_taint_that_todays_nodes_have_lost_is_no_doubt():

@@ -117,7 +117,8 @@ class _Wording:
 
     def write_details(self) -> str:
         caveats = list_caveat_texts(self._result)
-        clauses = [*self._describe_duration(), *self._describe_waits(), *self._lesser[:3], *self._describe_context()]
+        clauses = [*self._describe_budgets(), *self._describe_duration(), *self._describe_waits()]
+        clauses += [*self._lesser[:3], *self._describe_context()]
         return join_sentences(
             *describe_causes(self._pair, self._tense),
             *(caveats[1:] if self._is_only_doubt else caveats),
@@ -131,7 +132,8 @@ class _Wording:
         if self._result.verdict == "unknown":
             subjects = {effect.owner for effect in self._effects if effect in self._told or effect.fate in _HARMS}
             return "" if self._is_only_doubt else explain_doubt(self._pair, subjects)
-        clauses = (*self._describe_autoscalers(), *self._describe_duration(), *self._describe_waits(), *self._lesser)
+        clauses = [*self._describe_budgets(), *self._describe_autoscalers(), *self._describe_duration()]
+        clauses += [*self._describe_waits(), *self._lesser]
         return next(filter(None, map(make_clause, clauses)), "")
 
     def _choose_lead(self) -> tuple[str, list[Effect]]:
@@ -181,6 +183,13 @@ class _Wording:
         if down := [row.key for row in merge_by_owner(self._result.workloads) if row.down_seconds is not None]:
             names = list_objects(down, 1 if down[2:] else 2)
             yield f"{names} {self._tense.inflect('be', len(down))} down for a while"
+
+    def _describe_budgets(self) -> Iterator[str]:
+        rows = merge_by_owner(self._result.workloads)
+        if broken := [row.key for row in rows if row.breaks_budget and row.status not in FAILING]:
+            subject = count(len(broken), "workload") if broken[1:] else list_objects(broken)
+            budgets = "their disruption budgets" if broken[1:] else "its disruption budget"
+            yield f"{subject} {self._tense.inflect('be', len(broken))} below {budgets} for a while"
 
     def _describe_duration(self) -> Iterator[str]:
         """Yield how long minReadySeconds delays the last pod that the edited workload loses or gains."""

@@ -20,7 +20,8 @@ def observe_types(
 ) -> dict[str, list[InstanceType]]:
     """Return, for each pool, the types of the cluster's machines and those of machines that were `removed`.
 
-    Each type is offered in every zone that has a machine, on demand and in the capacity types in which it was seen.
+    Each type is offered in every zone that has a machine, on demand, and as spot if it was seen so or the
+    pool asks for spot.
     """
     machines = [machine for machine in list_machines(state.cluster.objects) if _shows_type(machine)]
     by_type = defaultdict(list)
@@ -71,7 +72,7 @@ def _build_type(
         key: (labels[key],) if key in labels else () for key in keys if key in labels or key not in vouched
     }
     seen = {machine.labels.get(CAPACITY_TYPE_LABEL) for machine in machines}
-    capacity_types = ("on-demand", "spot") if "spot" in seen else ("on-demand",)
+    capacity_types = ("on-demand", "spot") if "spot" in seen or _asks_for_spot(pool) else ("on-demand",)
     requirements |= {ZONE: tuple(sorted(zones)), CAPACITY_TYPE_LABEL: capacity_types}
     capacity, allocatable = {**sample.allocatable, **sample.capacity}, sample.allocatable
     del capacity[NODES]
@@ -80,6 +81,12 @@ def _build_type(
         overhead[MEMORY] -= sum(amount for resource, amount in capacity.items() if resource.startswith("hugepages-"))
     offerings = tuple(Offering(zone, capacity_type) for zone in sorted(zones) for capacity_type in capacity_types)
     return InstanceType(name, requirements, format_units(capacity), format_units(overhead), offerings)
+
+
+def _asks_for_spot(pool: NodePool) -> bool:
+    requirements = pool.parsed.template.spec.requirements if pool.parsed else ()
+    wanted = (requirement for requirement in requirements if requirement.key == CAPACITY_TYPE_LABEL)
+    return any(requirement.operator == "In" and "spot" in requirement.values for requirement in wanted)
 
 
 def format_units(units: Mapping[str, int]) -> ResourceList:
