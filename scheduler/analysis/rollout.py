@@ -5,6 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from scheduler.analysis.autoscaling.review import Launch, list_launches
 from scheduler.analysis.dry_run import DryRun, SettlingRun
 from scheduler.analysis.health import Health
 from scheduler.analysis.settling import ROLLOUT_US
@@ -65,7 +66,7 @@ class RolloutPreview:
     `waiting` counts each subset's pending pods at the end. If there was no dry run, it is None and `why_not` says why.
     `kept` holds the existing pods that remain, by name. `shortfall` has the ready and the wanted replicas, if it ends
     short of pods, and `cause` says why the first of them finds no node. `nodes` are those that its pods are on before
-    or after, as the dry run leaves them.
+    or after, as the dry run leaves them, and `launches` those of them that an autoscaler adds.
     """
 
     made: list[NewPod] = field(default_factory=list)
@@ -78,6 +79,7 @@ class RolloutPreview:
     shortfall: tuple[int, int] | None = None
     cause: str = ""
     nodes: dict[str, NodeInfo] = field(default_factory=dict)
+    launches: list[Launch] = field(default_factory=list)
 
     @property
     def updated_in_place(self) -> int:
@@ -107,7 +109,7 @@ def simulate_rollout(
 ) -> RolloutPreview:
     before = get_pod_subsets(simulation, key)
     nodes = {name: simulation.pods[name].node_name for name in before}
-    run = SettlingRun(simulation, max_steps=_MAX_STEPS)
+    run = SettlingRun(simulation, max_steps=_MAX_STEPS, autoscalers=True)
     run.after.stops_at_once = simulation.stops_at_once  # as in Run, a replacement finds its predecessor on the node
     try:
         run.apply([UpdateObject(key[0], manifest)])
@@ -139,6 +141,7 @@ def simulate_rollout(
             preview.made.append(NewPod(subset, pod.node_name, describe_pending(run, pod)))
     infos, used = run.after.cluster.infos, {*nodes.values(), *(run.after.pods[name].node_name for name in after)}
     preview.nodes = {name: infos[name].clone() for name in used if name in infos}
+    preview.launches = [launch for launch in list_launches(simulation, run.after) if launch.node in used]
     return preview
 
 

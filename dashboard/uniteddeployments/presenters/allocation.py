@@ -151,7 +151,8 @@ def _write_summary(read: PageData, rows: list[dict[str, Any]]) -> str:
     if view.wish.is_changed:
         rollout = view.rehearsed
         effects = len(rollout.gone), rollout.shortfall, rollout.updated_in_place
-        return sentence.describe_plan(moment, key, rows, done, *effects, has_dry_run=rollout.waiting is not None)
+        has_dry_run, launches = rollout.waiting is not None, rollout.launches
+        return sentence.describe_plan(moment, key, rows, done, *effects, has_dry_run=has_dry_run, launches=launches)
     if moment.number:
         return sentence.describe_reconcile(moment, key, rows, done)
     return sentence.describe_state(moment, key, rows, _count_wanted(view.ud, rows), read.fault, done.error)

@@ -9,6 +9,7 @@ from typing import Any
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
 from dashboard.uniteddeployments.presenters.labels import assign_colours, shorten_names
 from scheduler.analysis.rollout import RolloutPreview
+from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
@@ -51,12 +52,12 @@ class PodPlacement:
     node_state: str = ""  # why the node may take no pods
 
 
-def _list_placements(simulation: Simulation, subsets: Sequence[Iterable[str]]) -> list[PodPlacement]:
+def _list_placements(infos: Mapping[str, NodeInfo], subsets: Sequence[Iterable[str]]) -> list[PodPlacement]:
     """Return the subset, zone and node of each pod. `subsets` lists each subset's pods by node name, "" if pending."""
     found = []
     for index, nodes in enumerate(subsets):
         for node in nodes:
-            info = simulation.cluster.infos.get(node) if node else None
+            info = infos.get(node) if node else None
             zone = get_zone(info.node) if info is not None and info.node is not None else ""
             if node:
                 node_state = _describe_node(info.node if info is not None else None)
@@ -68,7 +69,7 @@ def _list_placements(simulation: Simulation, subsets: Sequence[Iterable[str]]) -
 
 def _describe_node(node: Node | None) -> str:
     if node is None:
-        return ""  # a dry run may have added it
+        return ""
     if is_down(node):
         return "not ready"
     if node.spec.unschedulable:
@@ -85,7 +86,8 @@ def place_pods(
 ) -> list[PodPlacement]:
     """Return the pods of the named subsets as they are, or as they would be after the dry run `rollout`."""
     subsets = [_list_pods(name, result, rollout, (departing or {}).get(name, ())) for name in names]
-    placed = _list_placements(simulation, [[node for node, _ in pods] for pods in subsets])
+    infos = {**(rollout.nodes if rollout else {}), **simulation.cluster.infos}  # a dry run may add nodes
+    placed = _list_placements(infos, [[node for node, _ in pods] for pods in subsets])
     states = (state for pods in subsets for _, state in pods)
     return [replace(pod, state=state) for pod, state in zip(placed, states, strict=True)]
 

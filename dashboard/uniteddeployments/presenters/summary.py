@@ -7,9 +7,11 @@ from typing import Any
 from dashboard.common.ages import render_countdown
 from dashboard.uniteddeployments.presenters import partitions as partitioned
 from dashboard.uniteddeployments.presenters.timers import AllocationChange
+from scheduler.analysis.autoscaling.review import Launch
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
+from scheduler.what_if.result import describe_launches
 
 Rows = Sequence[Mapping[str, Any]]
 NAMED = 3
@@ -213,6 +215,7 @@ def describe_plan(
     updated_in_place: int = 0,
     *,
     has_dry_run: bool = True,
+    launches: Sequence[Launch] = (),
 ) -> str:
     """Return the summary sentence of the plan for unsaved edits. `gone` counts the existing
     pods that would be deleted.
@@ -225,6 +228,8 @@ def describe_plan(
     if shortfall and not waiting:  # the missing pods are withdrawn or refused
         ready, wanted = shortfall
         tail = f"; only {ready:,} of {wanted:,} would be ready" if ready < wanted else "; the rollout would not finish"
+    if growth := describe_launches(launches):
+        tail = f"{tail}, even if {growth}" if tail else f"; the pods would fit if {growth}"
     numbers = ", ".join(str(row["planned"]) for row in rows) if len(rows) <= 8 else f"over {count(len(rows), 'subset')}"
     in_place = f"update {count(updated_in_place, 'pod')} in place" if updated_in_place else ""
     if any(row["change"] for row in rows):

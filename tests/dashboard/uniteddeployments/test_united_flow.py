@@ -6,9 +6,13 @@ from dashboard.uniteddeployments.presenters import preview as rehearsal
 from dashboard.uniteddeployments.presenters.flow import PodPlacement, build_flow
 from dashboard.uniteddeployments.presenters.summary import Moment, describe_replicas
 from scheduler import services
+from scheduler.engine.settings import Settings
+from tests.autoscaler_inputs import a_pool
 from tests.dashboard.uniteddeployments.united_page import ADDRESS, made
+from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_node
 from tests.scheduler.playing import run
+from tests.what_if.node_pools import a_cluster
 
 pytestmark = pytest.mark.django_db(transaction=True)
 
@@ -22,6 +26,19 @@ def test_the_flow_foretells_until_there_are_pods(browser):
     assert b"Pods, by node" in after.content
     planned, real = ([(row["subset"], row["node"]) for row in page.context["flow"]["rows"]] for page in (before, after))
     assert planned == real != []
+
+
+@pytest.mark.parametrize(
+    ("cpu_limit", "ending"),
+    [
+        ("100", "; the pods would fit if Karpenter adds 2 nodes."),
+        ("16", "; 1 pod would be Pending, even if Karpenter adds 1 node."),
+    ],
+)
+def test_the_preview_counts_on_the_nodes_that_an_autoscaler_adds(browser, cpu_limit, ending):
+    objects = [*a_cluster(a_pool(spec={"limits": {"cpu": cpu_limit}})), a_united_deployment(0, ("a",), cpu="3")]
+    services.cluster_create("demo", objects, settings=Settings(controllers=True))
+    assert browser.get(ADDRESS, {"replicas": 2}).context["sentence"].endswith(ending)
 
 
 def test_the_smallest_of_many_subsets_are_one_band_and_each_a_row():
