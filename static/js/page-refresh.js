@@ -27,9 +27,19 @@ export function followPage(refresh = refreshPage) {
   follower = { refresh, duringRun: true };
 }
 
-/** Return this page as it is now. Return null if that fails, or if its object is absent, which is then shown. */
+/** @param {string} address */
+function isAnotherClusterPage(address) {
+  const { pathname } = new URL(address);
+  return pathname !== location.pathname && pathname.startsWith(dataset.base ?? '');
+}
+
+/** Return this page as it is now. Return null if that fails, or if its object is absent or has moved, which is then shown. */
 export async function fetchPage() {
   const response = await fetchWithRetry(location.href, IN_BACKGROUND).catch(() => null);
+  if (response?.redirected && isAnotherClusterPage(response.url)) {
+    location.replace(response.url);
+    return null;
+  }
   const page = new DOMParser().parseFromString((await response?.text().catch(() => '')) ?? '', 'text/html');
   const fresh = page.documentElement.dataset.page === dataset.page ? page.querySelector(CONTENT) : null;
   hasFailed = !fresh;

@@ -211,6 +211,14 @@ def test_the_list_leads_to_the_page(visit, cluster):
     expect(page.get_by_role("heading", level=1)).to_contain_text("shop/storefront")
 
 
+def test_saving_the_first_one_leads_to_its_page(visit, cluster, writer):
+    elsewhere(services.objects_delete, cluster.pk, [("UnitedDeployment", "shop", "storefront")])
+    page = visit().log_in().open("/c/rollout/uniteddeployments/?lone=1")
+    page.locator(".verdict-bar").get_by_text("Add").click()
+    page.locator("#edit-drawer .button-primary").click()
+    expect(page.get_by_role("heading", level=1)).to_contain_text("/united-1")
+
+
 def test_who_discards_a_wrong_wish_by_keys_goes_on_in_the_first_field(visit, cluster):
     page = visit().open(f"{ADDRESS}?critical=soon&find=nothing")
     expect(page.locator("#u-faults")).to_contain_text("Enter a whole number")
