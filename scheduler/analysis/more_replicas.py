@@ -72,7 +72,7 @@ def count_workload_room(state: Simulation, workload: WorkloadSummary, max_tried:
     """Count further pods of a top-level owner's newest template, also in a rollout. Raises `Invalid`."""
     if not has_replicas(workload):
         raise Invalid(f"{workload.title} has no replicas to count")
-    makers = _list_newest_makers(state, workload)
+    makers = list_newest_makers(state, workload)
     for pod in filter(None, (build_sample_pod(state, maker) for maker in makers)):
         if obstacle := _describe_obstacle(state, pod):
             raise Invalid(f"The pods of {workload.title} {obstacle}")
@@ -90,7 +90,8 @@ def _describe_obstacle(state: Simulation, pod: Pod) -> str:
     return "" if has_matching_profile(state, pod) else "use a scheduler that is not simulated"
 
 
-def _list_newest_makers(state: Simulation, workload: WorkloadSummary) -> list[ObjectKey]:
+def list_newest_makers(state: Simulation, workload: WorkloadSummary) -> list[ObjectKey]:
+    """Return the workloads that create pods of a top-level owner's newest template. Raises `Invalid`."""
     if find_composite(state, workload.key):
         if parts := list_parts(state, workload.key):
             return [_find_current_maker(state, part) for part in parts]

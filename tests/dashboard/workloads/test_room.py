@@ -5,6 +5,7 @@ import pytest
 from scheduler import services
 from tests.dashboard.uniteddeployments.united_page import made
 from tests.scheduler.playing import run
+from tests.scheduler.run_stories import finish
 from tests.what_if.manifests import apart, deployment, node, quota, running, workload
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -12,7 +13,7 @@ WEB = "/c/c/workloads/Deployment/default/web/"
 
 
 def create(*objects, nodes=2):
-    services.cluster_create("c", [*(node(f"n{number}") for number in range(nodes)), *objects])
+    return services.cluster_create("c", [*(node(f"n{number}") for number in range(nodes)), *objects])
 
 
 def build_revision(number, cpu, replicas):
@@ -31,7 +32,7 @@ def build_revision(number, cpu, replicas):
         (running(deployment("web", 2, cpu="3"), "n0", "n1"), "no more fit"),
         ([*running(deployment("web", 1), "n0"), quota({"pods": "3"})], "2 more fit in its quota"),
         ([deployment("web", 0, cpu="2")], "4 more fit"),
-        ([deployment("web", 1, cpu="2"), *running(deployment("web", 1), "n0")[1:]], "3 more fit"),
+        ([deployment("web", 1, cpu="2"), *running(deployment("web", 1), "n0")[1:]], ""),
         (running(deployment("web", 3), "n0"), ""),
         ([deployment("web", 0, nodeName="n0")], ""),
         ([deployment("web", 0, schedulerName="volcano")], ""),
@@ -48,6 +49,18 @@ def test_a_workloads_page_counts_further_replicas_after_its_sentence(browser, ob
     assert browser.get(f"{WEB}room/").context["text"] == text
 
 
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
+def test_no_step_of_a_rollout_promises_room_that_its_end_lacks(browser, kind):
+    cluster, address = create(workload(kind, "web", 2, "500m"), nodes=1), f"/c/c/workloads/{kind}/default/web/room/"
+    finish(cluster)
+    services.objects_apply(cluster.pk, [workload(kind, "web", 2, "1")])
+    texts = [browser.get(address).context["text"]]
+    while services.take_step(cluster.pk):
+        texts.append(browser.get(address).context["text"])
+    assert set(texts) <= {"", "2 more fit"}
+    assert browser.get(address).context["text"] == "2 more fit"
+
+
 def test_a_search_that_stops_early_gives_a_lower_bound(browser, monkeypatch):
     monkeypatch.setattr("dashboard.workloads.presenters.room._MAX_TRIED", 2)
     create(*running(deployment("web", 1, **apart("web")), "n0"), nodes=4)
@@ -56,7 +69,7 @@ def test_a_search_that_stops_early_gives_a_lower_bound(browser, monkeypatch):
 
 def test_a_rollout_is_counted_by_its_newest_revision(browser):
     create(*build_revision(9, "1", 1), *build_revision(10, "2", 1))
-    assert browser.get("/c/c/workloads/Rollout/default/web/room/").context["text"] == "2 more fit"
+    assert browser.get("/c/c/workloads/Rollout/default/web/room/").context["text"] == ""
     for name in ("web", "default/web", "rollout/default/web"):
         assert browser.get("/c/c/nodes/", {"fit": name}).context["room"].startswith(f"2 more of `{name}` would fit")
 
