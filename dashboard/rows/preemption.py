@@ -79,7 +79,9 @@ def _format_measure(attempt: Attempt, record: Preemption, index: int, node: str)
     if index == _START:
         return _format_start(attempt, value)
     if index == _SUM:  # each victim adds 2³¹, so their number counts first
-        return f"{count(len(victims), 'victim')} (sum {sum(pod.priority for pod in victims):,})"
+        total = sum(pod.priority for pod in victims)
+        offset = f"{count(len(victims), 'victim')} × 2³¹"
+        return f"{offset} {'−' if total < 0 else '+'} {abs(total):,}" if total else offset
     return f"{value:,}"
 
 
@@ -102,9 +104,14 @@ def present_victims(attempt: Attempt, record: Preemption, node: str, resource: s
     freed = sum(get_request(pod, resource) for pod in victims)
     is_made = attempt.record.number and not attempt.record.observation
     verb = "will" if node == record.nominated and is_made else "would"
-    remarks = [f"{verb} free {describe_amount(resource, freed)}"] if freed else []
+    remarks = []
     if protected := [pod.key for pod in victims if pod.key in record.candidates[node].breaking]:
-        remarks.append(f"evicting {list_some(protected)} violates a budget")
+        # It comes first, because a narrow cell cuts off the end.
+        remarks.append(
+            "violates a budget" if len(victims) == 1 else f"violates a budget by evicting {list_some(protected)}"
+        )
+    if freed:
+        remarks.append(f"{verb} free {describe_amount(resource, freed)}")
     compared = [index for index, comparison in enumerate(record.comparisons) if node in comparison.values]
     if _START in compared and (len(victims) > 1 or not is_made):  # a row has a column for one start
         remarks.append(_describe_starts(attempt, victims))

@@ -29,7 +29,7 @@ def preempting(*others: dict[str, Any]) -> None:
 def test_candidates_victims_and_the_deciding_rule_are_shown(visit):
     preempting(a_pod("kept-1", cpu="4", nodeName="left"), a_pod("run-1", cpu="4", nodeName="right"))
     page = visit().open("/c/demo/cycles/1/")
-    spared = "kept-1 would free 4 cpu; evicting default/kept-1 violates a budget"
+    spared = "kept-1 violates a budget; would free 4 cpu"
     expect(page.locator(".rows-victims")).to_have_text([spared, "run-1 will free 4 cpu"])
     expect(page.locator(".rows-measure")).to_have_text(["1", "0"])
     expect(page.locator("[data-state=victim] > span")).to_have_text(["run-1"])

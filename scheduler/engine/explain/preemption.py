@@ -2,7 +2,7 @@
 
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.formatting import list_names
+from scheduler.engine.formatting import join_sentences, list_names
 from scheduler.engine.plugins.default_preemption.choice import RULES
 from scheduler.engine.plugins.default_preemption.record import RANDOM_TIE_BREAK, Preemption
 from scheduler.engine.plugins.default_preemption.victims import Victims
@@ -13,10 +13,15 @@ def describe_eviction(pod: str, decision: Decision) -> str:
 
 
 def describe_nomination(cycle: Cycle) -> str:
-    """Say why preemption chose its node over the next best candidate, or return "" if it chose none."""
+    """Say whether preemption violates a budget, and why it chose its node. Return "" if it chose none."""
     record = cycle.post_filter_result.details if cycle.post_filter_result else None
     if not isinstance(record, Preemption) or not record.nominated:
         return ""
+    violation = "The eviction violates a PodDisruptionBudget." if record.candidates[record.nominated].violations else ""
+    return join_sentences(violation, _explain_choice(record))
+
+
+def _explain_choice(record: Preemption) -> str:
     if equals := [node for node in record.tied if node != record.nominated]:
         way = "at random" if record.decided_by == RANDOM_TIE_BREAK else "by name"
         return f"Chosen {way}: it ties with {list_names(equals)} on every rule."

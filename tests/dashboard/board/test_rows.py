@@ -78,7 +78,7 @@ def test_a_shortage_counts_the_room_that_is_kept_for_a_nominated_pod():
 def test_the_sum_of_priorities_is_told_as_victims():
     pods = [a_pod("x", cpu="4", nodeName="a"), *(a_pod(name, cpu="2", nodeName="b") for name in "yz")]
     view = load_rows(step_once(a_node("a"), a_node("b"), *pods, a_pod("high", cpu="4", priority=9)))
-    assert view["preemption"]["rules"][-1]["result"] == "1 victim (sum 0) against 2 victims (sum 0)"
+    assert view["preemption"]["rules"][-1]["result"] == "1 victim × 2³¹ against 2 victims × 2³¹"
 
 
 def test_a_reconcile_says_what_changed_in_each_subset():

@@ -46,6 +46,11 @@ def told(*others: dict[str, Any], pod: dict[str, Any] | None = None) -> Preempti
     return view
 
 
+def test_the_only_candidate_is_said_to_violate_a_budget():
+    reason = told(a_node("a"), low("kept-1", "a"), BUDGET)["reason"]
+    assert reason == "The eviction violates a PodDisruptionBudget. Preemption helps on no other node."
+
+
 def test_candidates_come_with_victims_and_the_rule_that_decided():
     budget = [a_node("a"), a_node("b"), a_node("c"), low("kept-1", "a"), low("x-1", "b", priority=7), low("y-1", "c")]
     view = told(*budget, BUDGET)
