@@ -69,9 +69,9 @@ CAUSES = {
     "toleration": ([node(taints=SPOT), node("b"), *start_bare("a", tolerations=SPOT)], "A toleration allows `a`"),
     "scale-down": (
         [*TWO, *start_replicas("aaa")],
-        "All 3 pods are on `a`. The simulation does not reproduce this for 2",
+        "All 3 pods are on `a`. Scheduling them again gives another result for 2",
     ),
-    "a later pod is no cause": ([*TWO, start_pod("db", "b", "4", 30), *start_replicas("aa")], "does not reproduce"),
+    "a later pod is no cause": ([*TWO, start_pod("db", "b", "4", 30), *start_replicas("aa")], "gives another result"),
     "a later pod is no obstacle": ([*TWO, start_pod("db", "a", "3", 30), *start_bare("a")], "nodes tied"),
     "tainted since": ([node(taints=SPOT), node("b"), *start_bare("a")], "The filters reject the node of `x-0`"),
     "registered again": ([add_node("a", 30), node("b"), *start_bare("a")], "nodes tied"),

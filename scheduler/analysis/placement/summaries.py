@@ -130,7 +130,8 @@ def _describe_causes(pattern: Pattern, flaws: list[str], facts: list[Fact], caus
     shape, differing = _describe_shape(pattern), pattern.replay.differing
     clauses = [*flaws, *(fact.text for fact in facts), *causes]
     if differing and not (flaws or facts):
-        mismatch = f"{shape}. The simulation does not reproduce this{_format_share(pattern, len(differing))}"
+        subject, share = "it" if len(pattern.pods) == 1 else "them", _format_share(pattern, len(differing))
+        mismatch = f"{shape}. Scheduling {subject} again gives another result{share}"
         gap = next((fact for fact in list_facts(pattern) if fact.kind != "node"), None)
         yield f"{mismatch}, probably because {gap.text}." if gap else f"{mismatch}."
         yield from _describe_unsimulated(pattern) if gap else _describe_difference(pattern)

@@ -125,7 +125,7 @@ def test_the_replay_is_loaded_afterwards_and_its_fixes_on_request(browser):
     create(*build_web("a1", "a1"), nodes=zoned_nodes())
     assert f"{WEB}placement/" in browser.get(WEB).text
     replay, fixes = (browser.get(f"{WEB}placement/{query}").text for query in ("", "?fixes=1"))
-    assert "The simulation does not reproduce this for 1 of 2." in replay
+    assert "Scheduling them again gives another result for 1 of 2." in replay
     assert ["Add a topology spread constraint" in text for text in (replay, fixes)] == [False, True]
 
 
