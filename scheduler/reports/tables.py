@@ -28,7 +28,7 @@ class Table:
     """A titled table of strings. With an empty `head` it is rendered as a list, with one cell per row.
 
     `numbers` holds the indexes of right-aligned columns, and `omitted` is the number of rows left out. Code tells
-    tables apart by `code`.
+    tables apart by `code`. `total` is the number of things that the title names, if a row can stand for several.
     """
 
     title: str
@@ -37,6 +37,11 @@ class Table:
     numbers: tuple[int, ...] = ()
     omitted: int = 0
     code: str = ""
+    total: int = 0
+
+    @property
+    def size(self) -> int:
+        return self.total or len(self.rows) + self.omitted
 
     @property
     def status(self) -> int | None:

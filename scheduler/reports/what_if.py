@@ -168,7 +168,8 @@ def _build_launches(result: Result) -> Table:
     numbers = tuple(place for place, column in enumerate(shown) if column >= head.index("Nodes"))
     head[2] = head[2] if rows and all(row[-1] for row in rows) else "Type"
     rows = [[row[column] for column in shown] for row in rows]
-    return Table("Nodes that the autoscaler adds", tuple(head[column] for column in shown), rows, numbers)
+    total = sum(map(len, groups.values()))
+    return Table("Nodes that the autoscaler adds", tuple(head[column] for column in shown), rows, numbers, total=total)
 
 
 def _format_cost(launches: list[Launch]) -> str:

@@ -11,6 +11,7 @@ from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.karpenter import POOL_LABEL, CatalogSpec
 from scheduler.engine.simulation.driver import Driver
+from scheduler.reports.what_if import build_tables
 from scheduler.reports.what_if_text import format_table
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
@@ -239,3 +240,9 @@ def test_a_branch_plays_the_scale_up_with_the_questions_instance_types():
     Driver(simulation, wait=wait_for_controllers).run_until()
     assert all(found.node_name for found in simulation.pods.values())
     assert [found.labels[TYPE] for found in simulation.objects("Node")][3:] == ["m.small"] * 2
+
+
+def test_the_table_of_new_nodes_counts_nodes_and_not_its_rows():
+    result = ask(a_cluster(a_pool()), "apply", [deployment("web", 3, "3", nodeSelector={ZONE: "a"})])
+    [table] = [table for table in build_tables(result, 10) if table.title == "Nodes that the autoscaler adds"]
+    assert (len(table.rows), table.size) == (1, 3)

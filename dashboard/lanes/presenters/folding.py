@@ -57,9 +57,9 @@ class LaneChooser:
         needed = sum(len(_select_groups(family)) for family in shown) + (len(shown) < len(ranked))
         yield from self._iterate_families(shown, 0, has_room=needed <= MAX_LANES)
         groups = [group for family in shown for group in family.groups.values()]
-        if not (others := lives.life_count - sum(len(group.lives) for group in groups)):
+        if lives.life_count == sum(len(group.lives) for group in groups):
             return
-        yield self._fold(self._painter.draw_rest(count(others, "other pod"), lives.census, groups), _REST)
+        yield self._fold(self._painter.draw_rest("other pods", lives.census, groups), _REST)
         if _REST in self._opened:
             yield from self._iterate_families(ranked[len(shown) :], 1)
             listed = sum(len(group.lives) for family in ranked for group in family.groups.values())

@@ -76,7 +76,7 @@ def test_an_edit_in_the_past_replaces_the_lanes_and_the_old_run_keeps_its_own(ad
     cluster = DEMOS["tour"]()
     start, end = cluster.seq, finish(cluster).seq
     old = list_notes(admin_client, cluster)
-    assert list(old) == ["report", "payments", "preview", "web", "6 other pods"]
+    assert list(old) == ["report", "payments", "preview", "web", "other pods"]
     edit_at(cluster.pk, start, end, lambda: services.object_create(cluster.pk, a_node("node-c3")))
     assert set(list_notes(admin_client, cluster).values()) == {"in ActiveQ"}
     assert [flag["label"] for flag in get(admin_client, cluster)["picture"]["flags"]] == ["Add: node-c3"]
