@@ -10,7 +10,7 @@ from scheduler import store
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.validation.api_versions import is_built_in
-from scheduler.engine.versions import DEFAULT_VERSION
+from scheduler.engine.versions import DEFAULT_VERSION, get_served_version
 from scheduler.manifests.record import FORMAT, RECORD_FIELD, Record, build_record
 from scheduler.models import Cluster
 from scheduler.services.coverage import complete_settings
@@ -36,9 +36,9 @@ def build_version(cluster: Cluster) -> Manifest:
     """It also has the record of an export, so that Podium reads the cluster back with its settings."""
     with reveal_values(), store.reading(cluster.pk, cluster.seq) as state:
         record = build_record(complete_settings(cluster, state.settings), state.configuration) or Record(FORMAT)
-    major, minor, *patch = (record.kube_version or DEFAULT_VERSION).split(".")
+    major, minor, patch = get_served_version(record.kube_version or DEFAULT_VERSION).split(".")
     empty = dict.fromkeys(("buildDate", "compiler", "gitCommit", "gitTreeState", "goVersion", "platform"), "")
-    version = {"major": major, "minor": minor, "gitVersion": f"v{major}.{minor}.{''.join(patch) or 0}+podium"}
+    version = {"major": major, "minor": minor, "gitVersion": f"v{major}.{minor}.{patch}+podium"}
     return version | empty | {RECORD_FIELD: msgspec.to_builtins(record)}
 
 

@@ -223,6 +223,7 @@ LIMITED_APIS = {
     "resource.k8s.io/v1 DeviceTaintRule": range(37, 1000),
 }
 """The minor versions that serve Kubernetes' long-standing kinds, or the named one, in these API versions."""
+_OLDEST_SERVED = 31
 _NEWER_DIFFERENCES = "Its changes to scheduling, and the features that it turns on by default, are not simulated."
 _OLDEST_UNPINNED, _NEWEST_UNPINNED = (31, 4), (36, 3)
 """The oldest and newest version of the releases that did not store which version they simulated."""
@@ -238,6 +239,11 @@ def parse_version(text: str) -> tuple[int, int]:
 def is_api_served(api_version: str, version: str) -> bool:
     """Return False if `LIMITED_APIS` rules out the API version for this Kubernetes version."""
     return api_version not in LIMITED_APIS or parse_version(version)[0] in LIMITED_APIS[api_version]
+
+
+def get_served_version(version: str) -> str:
+    """Return the version that Podium's Kubernetes API reports. It has none of the API versions of older releases."""
+    return normalize_version(version if parse_version(version)[0] >= _OLDEST_SERVED else f"1.{_OLDEST_SERVED}")
 
 
 def normalize_version(text: str) -> str:

@@ -2,6 +2,8 @@
 
 import pytest
 
+from scheduler.services.profiles import change_version
+
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 BETA = AGGREGATED.replace("v2", "v2beta1")
 
@@ -60,3 +62,11 @@ def test_only_explain_gets_schemas(kube):
     assert schemas["core.PodSpec"]["properties"]["nodeSelector"]["additionalProperties"] == {"type": "string"}
     assert schemas["apps.StatefulSetSpec"]["required"] == ["selector", "template"]  # JSON always has serviceName too
     assert "no schema" in kube.send("GET", "openapi/v3/apis/apps.kruise.io/v1beta1", **explain)["Warning"]
+
+
+@pytest.mark.parametrize(("version", "reported"), [("1.16", "1.31.4"), ("1.18.10", "1.31.4"), ("1.31.1", "1.31.1")])
+def test_the_reported_version_is_one_that_has_the_served_apis(kube, cluster, version, reported):
+    change_version(cluster.pk, version)
+    about = kube.get("version")
+    assert (about["gitVersion"], about["minor"]) == (f"v{reported}+podium", "31")
+    assert about["podium"]["kube_version"].startswith(version)
