@@ -92,7 +92,7 @@ def describe_edits(cluster_id: int, edits: Sequence[Edit]) -> Change:
     ranges = reduce(or_, (Q(seq__range=(edit.first_seq, edit.last_seq)) for edit in edits))
     rows = Event.objects.filter(ranges, cluster_id=cluster_id).order_by("seq")
     change = _describe_events(rows)
-    if is_helm_session(edits[0].session) and (name := name_command(rows.values_list("kind", "object_key"))):
+    if is_helm_session(edits[0].session) and (name := name_command(rows)):
         return change._replace(action=name[0], subject=name[1])
     return change
 

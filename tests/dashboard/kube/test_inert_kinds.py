@@ -159,6 +159,13 @@ def test_a_command_is_not_given_the_forecast_of_only_its_last_part(kube, has_ser
     assert ("default/web" in entry.sentence, bool(entry.sentence)) == (not has_service, not has_service)
 
 
+def test_a_rollback_is_named_as_one(kube):
+    for revision, command in enumerate(("install", "rollback"), 1):
+        record_release(kube, revision, f"pending-{command}")
+        record_release(kube, revision, "deployed")
+    assert list_entries(kube) == ["Install Helm release", "Roll back Helm release"]
+
+
 def test_each_helm_command_is_one_entry_which_undo_takes_back_whole(kube, monkeypatch):
     monkeypatch.setattr("scheduler.selectors.edits._LISTED", 4)
 
@@ -175,7 +182,7 @@ def test_each_helm_command_is_one_entry_which_undo_takes_back_whole(kube, monkey
     for path in (f"{DEPLOYMENTS}/web-0", *(f"{SECRETS}/sh.helm.release.v1.site.v{number}" for number in (1, 2))):
         require_success(kube.send("DELETE", path, **HELM))
         kube.run()
-    assert list_entries(kube) == [f"{verb} Helm release" for verb in ("Install", "Update", "Uninstall")]
+    assert list_entries(kube) == [f"{verb} Helm release" for verb in ("Install", "Upgrade", "Uninstall")]
     browser = log_in(create_user("eve", "admin"))
     for secrets, deployments in ((2, 3), (1, 3), (0, 0)):
         browser.post(reverse("edit-restore", args=["lab"]), {"to": "last", "edit": reload(kube)[1].last.first_seq})
