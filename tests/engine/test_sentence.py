@@ -7,6 +7,7 @@ import pytest
 
 from scheduler.compat.placement import describe_deciding_plugins, describe_runner_up
 from scheduler.engine.cycle.scores import Scores
+from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.diagnosis import list_capacities
 from scheduler.engine.explain.pending.text import count_reasons
 from scheduler.engine.explain.placement import (
@@ -158,3 +159,17 @@ def test_an_overcommitted_node_has_nothing_free():
     cycle.run()
     found = list_capacities(cycle)[0]
     assert (found.resource, found.asked, found.free.tolist()) == ("cpu", 1000, [0])
+
+
+@pytest.mark.parametrize("twins", [2, 1])
+def test_a_rule_that_also_rejects_every_full_node_is_part_of_the_cause(twins):
+    term = {"topologyKey": "host", "labelSelector": {"matchLabels": {"app": "db"}}}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    nodes = [a_node(f"n{at}", labels={"host": f"n{at}"}) for at in range(2)]
+    labels = [{"app": "db" if at < twins else "web"} for at in range(2)]
+    running = [a_pod(f"old-{at}", node=f"n{at}", cpu="3", labels=labels[at]) for at in range(2)]
+    cycle = a_cycle(a_pod(cpu="2", labels={"app": "db"}, affinity=affinity), *nodes, *running)
+    cycle.run()
+    conflict = find_conflict(cycle)
+    for text in (conflict.summary, conflict.text):
+        assert ("cpu" in text, "anti-affinity" in text) == (True, twins == 2)

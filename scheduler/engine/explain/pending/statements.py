@@ -55,10 +55,10 @@ def state_cause(
     nodes = describe_remaining_nodes(cycle, narrowing)
     queries = [CauseQuery(item, group.rows, nodes) for item, group in zip(deciding, narrowing.deciding, strict=True)]
     found = _state_one(cycle, queries[0]) if len(queries) == 1 else _state_several(cycle, narrowing, queries)
-    if len(queries) == 1 and narrowing.level in (Distance.TOO_SMALL, Distance.RESERVED):
-        found = _add_lasting_obstacle(cycle, narrowing, found, nodes)
     if narrowing.level is Distance.IN_USE:
         found = _name_collisions(cycle, found, deciding)
+    if other := _find_second_obstacle(narrowing):
+        found = _add_obstacle(cycle, found, CauseQuery(other, narrowing.rows, nodes))
     rows = narrowing.order[narrowing.rows[narrowing.order]]
     if narrowing.level is Distance.IN_USE and (spared := list_spared_pods(cycle, rows)):
         name = cycle.pod.pod.spec.priority_class_name
@@ -94,17 +94,29 @@ def _name_collisions(cycle: Cycle, statement: Statement, deciding: Sequence[Cons
     return replace(statement, text=f"{statement.text} It {verb} {listed}.")
 
 
-def _add_lasting_obstacle(cycle: Cycle, narrowing: Narrowing, found: Statement, nodes: str) -> Statement:
-    """Add another constraint that would reject all the remaining nodes without their pods too, if there is one."""
-    blocker, rows = narrowing.deciding[0].constraint, narrowing.rows
-    for other in narrowing.constraints:
-        if other is not blocker and other.distances[rows].min() >= Distance.UNAVAILABLE:
-            query = CauseQuery(other, rows, nodes)
-            subject = query.inflect("that node", "they") if nodes.lower() in found.text.lower() else nodes
-            figures = other.explain(cycle, query).figures if other.explain and other.reason.resource else ()
-            text = f"{found.text} Also, {subject} {describe_constraint(cycle, other, rows)}."
-            return replace(found, text=text, figures=(*found.figures, *figures))
-    return found
+def _find_second_obstacle(narrowing: Narrowing) -> Constraint | None:
+    """Return another constraint that rejects all the remaining nodes, so that meeting the deciding one is not enough.
+
+    If the deciding one would reject them without their pods, so must the other. Otherwise, it is another plugin's
+    or else another resource, because the rules of one plugin mirror each other.
+    """
+    if narrowing.deciding[1:] or narrowing.level not in (Distance.IN_USE, Distance.TOO_SMALL, Distance.RESERVED):
+        return None
+    blocker, least = narrowing.deciding[0].constraint, min(narrowing.level, Distance.UNAVAILABLE)
+    others = (item for item in narrowing.constraints if item is not blocker)
+    obstacles = [item for item in others if item.distances[narrowing.rows].min() >= least]
+    if narrowing.level is Distance.IN_USE:
+        rules = [item for item in obstacles if item.plugin != blocker.plugin]
+        obstacles = rules or [item for item in obstacles if item.reason.resource]
+    return next(iter(obstacles), None)
+
+
+def _add_obstacle(cycle: Cycle, statement: Statement, query: CauseQuery) -> Statement:
+    other, is_named = query.constraint, query.nodes.lower() in statement.text.lower()
+    subject = query.inflect("that node", "they") if is_named else query.nodes
+    figures = other.explain(cycle, query).figures if other.explain and other.reason.resource else ()
+    text = f"{statement.text} Also, {subject} {describe_constraint(cycle, other, query.rows)}."
+    return replace(statement, text=text, figures=(*statement.figures, *figures))
 
 
 def _convert(cause: Cause) -> Statement:
@@ -162,15 +174,12 @@ def list_named_nodes(cycle: Cycle, narrowing: Narrowing, blocker: Constraint) ->
 
 
 def summarize_cause(cycle: Cycle, narrowing: Narrowing) -> str:
-    """Return the first deciding constraint as a phrase in plain text."""
+    """Return the first deciding constraint as a phrase in plain text, with any rule that more room would not meet."""
     group = narrowing.deciding[0]
-    reason, label = group.constraint.reason, group.constraint.label
-    if reason.code is ReasonCode.UNTOLERATED_TAINT:
-        text = f"untolerated {label}"
-    elif reason.code in _SELF_EXPLANATORY or not reason.summary:
-        text = reason.summary or label
-    else:
-        text = reason.summary if label == reason.summary else f"{reason.summary} ({label})"
+    reason, text = group.constraint.reason, _name_constraint(group.constraint)
+    other = _find_second_obstacle(narrowing) if group.level is Distance.IN_USE else None
+    if other and other.plugin != group.constraint.plugin:
+        text = f"{text} and {_name_constraint(other)}"
     if reason.code is ReasonCode.INSUFFICIENT_RESOURCE and group.level > Distance.IN_USE:
         nodes = "node" if (group.constraint.distances >= group.level).all() else "suitable node"
         return f"{text} (no {nodes} {'is large enough' if group.level is Distance.TOO_SMALL else 'has any'})"
@@ -178,3 +187,12 @@ def summarize_cause(cycle: Cycle, narrowing: Narrowing) -> str:
         name = cycle.snapshot.names[int(narrowing.order[0])]
         return f"{name} is cordoned" if reason.code is ReasonCode.NODE_UNSCHEDULABLE else f"{text} on {name}"
     return text
+
+
+def _name_constraint(constraint: Constraint) -> str:
+    reason, label = constraint.reason, constraint.label
+    if reason.code is ReasonCode.UNTOLERATED_TAINT:
+        return f"untolerated {label}"
+    if reason.code in _SELF_EXPLANATORY or not reason.summary:
+        return reason.summary or label
+    return reason.summary if label == reason.summary else f"{reason.summary} ({label})"
