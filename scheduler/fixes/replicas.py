@@ -1,15 +1,19 @@
 """Suggest fixes for a whole workload: unblock its rollout, or scale up a fix that helps only some replicas."""
 
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
+from functools import reduce
 from itertools import count, islice
 from math import ceil
 
+import numpy as np
 from msgspec.structs import replace
 
 from scheduler.analysis.subsets import CompositeWorkload, split_by_subset
 from scheduler.analysis.workloads import get_workload, summarize_workload
 from scheduler.engine.cluster.affinity_terms import get_valid_terms
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.pending.failures import find_failures, union_rows
 from scheduler.engine.framework.fixes.change import Aim, Candidate, Clone, Effort, Fix, Patch, Put, add_nodes
 from scheduler.engine.framework.fixes.combining import combine_fixes
 from scheduler.engine.framework.fixes.manifests import name_node_copy
@@ -19,6 +23,7 @@ from scheduler.engine.plugins.node_resources_fit.fixes import suggest_requests
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.defaults import DEFAULT_ROLLING_UPDATES
+from scheduler.engine.values.requests import PODS
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
 from scheduler.fixes.execution import get_daemon_node
 from scheduler.fixes.patches import get_path
@@ -106,9 +111,43 @@ def extend_to_replicas(
     elif fix.kind == "request" and left and get_daemon_node(pod):
         yield from _fit_every_node(cycle, fix, others)
     elif fix.kind == "request" and 0 < left < needed:
-        for divisor in sorted({2, ceil(needed / (needed - left))}):
-            targets = {name: value // divisor for name, value in find_reduced_requests(pod, fix).items()}
-            yield from suggest_requests(cycle, targets, 1 - (1 - fix.size) / divisor)
+        yield from _reduce_further(cycle, find_reduced_requests(pod, fix), needed, needed - left)
+
+
+def _reduce_further(cycle: Cycle, reduced: dict[str, int], needed: int, placed: int) -> Iterator[Fix]:
+    """Yield the requests for which the nodes have room, and fractions in case that is not enough, the largest first."""
+
+    def measure_cut(targets: dict[str, int]) -> float:
+        return max(1 - amount / cycle.pod.requests[name] for name, amount in targets.items())
+
+    divisors = sorted({2, ceil(needed / placed)})
+    options = [{name: amount // divisor for name, amount in reduced.items()} for divisor in divisors]
+    if (largest := _find_largest_requests(cycle, reduced, needed)) not in (reduced, *options):
+        options.append(largest)
+    for targets in sorted(filter(None, options), key=measure_cut):
+        yield from suggest_requests(cycle, targets, measure_cut(targets))
+
+
+def _find_largest_requests(cycle: Cycle, limits: dict[str, int], pods: int) -> dict[str, int]:
+    """Return the largest requests within `limits` at which the nodes' free resources hold that many pods, or {}."""
+    columns, requests = cycle.snapshot.columns, {**cycle.pod.requests, PODS: 1}
+    failures = (failure for failure in find_failures(cycle) if failure.reason.resource not in limits)
+    rows = ~union_rows(failures, len(cycle.snapshot))
+    free = {name: (columns["allocatable", name] - columns["requested", name])[rows].clip(0) for name in requests}
+
+    def lacks_room(targets: dict[str, int]) -> bool:
+        slots = [free[name] // amount for name, amount in (requests | targets).items() if amount]
+        return bool(np.min(slots, axis=0).clip(max=pods).sum() < pods)
+
+    def scale(percent: int) -> dict[str, int]:
+        return {name: max(limit * percent // 100, 1) for name, limit in limits.items()}
+
+    def maximize(targets: dict[str, int], name: str) -> dict[str, int]:
+        amounts = range(1, limits[name] + 1)
+        return targets | {name: bisect_left(amounts, True, key=lambda amount: lacks_room(targets | {name: amount}))}
+
+    percent = bisect_left(range(1, 101), True, key=lambda percent: lacks_room(scale(percent)))
+    return reduce(maximize, limits, scale(percent)) if percent else {}
 
 
 def _unblock_other_rollouts(state: Simulation, pod: Pod, fix: Fix) -> Iterator[Fix]:

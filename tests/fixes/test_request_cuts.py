@@ -1,10 +1,12 @@
-"""How a smaller request is shared among a pod's containers."""
+"""How a smaller request is chosen, and shared among a pod's containers."""
 
 import pytest
 
 from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.engine.framework.fixes.requests import lowered
 from scheduler.engine.objects import decode
+from tests.engine.builders import a_node, a_pod
+from tests.fixes.searching import find_fixes
 
 
 @pytest.mark.parametrize(
@@ -18,3 +20,9 @@ def test_no_container_is_starved_to_spare_another(before, total, after):
 
     puts, _ = lowered(decode("Pod", build_pod(before)), {"memory": total * 2**20})
     assert apply_puts(build_pod(before), puts) == build_pod(after)
+
+
+def test_a_request_is_cut_no_further_than_all_pending_pods_need():
+    nodes = [a_node(f"n{at}", cpu=cpu) for at, cpu in enumerate(("7", "5", "4"))]
+    titles = [tried.fix.title for tried in find_fixes([*nodes, *(a_pod(f"p{at}", cpu="8") for at in range(3))])]
+    assert [title for title in titles if title.startswith("Reduce")] == ["Reduce CPU request to **4**"]
