@@ -22,9 +22,8 @@ from scheduler import store
 from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL, SYSTEM_PRIORITIES, assign_identity
 from scheduler.engine.clock import format_second
 from scheduler.engine.objects import key_of, merge_patch
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
 from scheduler.models import Cluster
-from scheduler.services.api_requests import SYSTEM_NAMESPACES
 
 _API_SERVICE = {"clusterIP": "10.96.0.1", "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
 _IMPLIED: dict[str, list[Manifest]] = {

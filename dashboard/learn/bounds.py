@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from dashboard.learn.lesson import Lesson
+from scheduler.engine.objects.kinds import identify_kind
 
 SIZE_LIMITS = {"nodes": 40, "objects": 300, "choices": 60, "changes": 8, "steps": 100}
 MAX_REPLICAS, MAX_PODS = 200, 2_000
@@ -16,7 +17,7 @@ def check_size_limits(lesson: Lesson) -> Iterator[tuple[str, str]]:
     """Yield (field, error message) for each size limit that the lesson violates."""
     head = lesson.head
     sizes = {
-        "nodes": ("", sum(one["kind"] == "Node" for one in lesson.objects)),
+        "nodes": ("", sum(identify_kind(one) == "Node" for one in lesson.objects)),
         "objects": ("", len(lesson.objects)),
         "choices": ("choices", len(lesson.choices)),
         "changes": ("tasks", len(head.tasks)),

@@ -14,6 +14,7 @@ import msgspec
 
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.unwrap import unwrap_item
 from scheduler.manifests.yaml_reader import read_yaml
@@ -105,9 +106,9 @@ class Lesson(msgspec.Struct, frozen=True):
             return [
                 get_namespaced_name(one)
                 for one in self.objects
-                if one["kind"] == "Pod" and not one["spec"].get("nodeName")
+                if identify_kind(one) == "Pod" and not one["spec"].get("nodeName")
             ]
-        return [one["metadata"]["name"] for one in self.objects if one["kind"] == "Node"] + [PENDING]
+        return [one["metadata"]["name"] for one in self.objects if identify_kind(one) == "Node"] + [PENDING]
 
     def changed(self, task: Task) -> list[Manifest]:
         """Return the lesson's objects with a task's patches applied."""

@@ -13,6 +13,7 @@ from dashboard.learn.lesson import Lesson, get_namespaced_name
 from dashboard.learn.play import Played, simulate_lesson
 from scheduler.analysis.rollout import get_pod_subsets
 from scheduler.engine.explain.plugin_names import abbreviate_plugin
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.selectors.attempts import Attempt
 from scheduler.store.cache import LRUCache
 
@@ -113,7 +114,7 @@ def _list_evidence(lesson: Lesson, played: Played) -> list[tuple[str, str]]:
     ran = {
         get_namespaced_name(one)
         for one in lesson.objects
-        if one["kind"] == "Pod" and (one.get("spec") or {}).get("nodeName")
+        if identify_kind(one) == "Pod" and (one.get("spec") or {}).get("nodeName")
     }
     return [(pod, end) for pod, end in ends if pod not in ran]
 

@@ -13,8 +13,9 @@ from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.events import ReconcilePlanned
 from scheduler.engine.labels import label_selector
-from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of, kind_of
+from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.scenario import Agenda
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
@@ -26,9 +27,7 @@ _OWNER_LEVELS = 4  # UnitedDeployment, Deployment, ReplicaSet, and one reconcile
 
 def list_unapplied(manifests: Iterable[dict[str, Any]]) -> list[ObjectKey]:
     """Return the keys of the manifests that still need the initialization that a real cluster does on creation."""
-    return [
-        key_of(kind_of(one.get("apiVersion") or "", one["kind"]), one) for one in manifests if needs_initializing(one)
-    ]
+    return [key_of(identify_kind(one), one) for one in manifests if needs_initializing(one)]
 
 
 def initialize_unapplied(

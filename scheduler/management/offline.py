@@ -24,7 +24,7 @@ from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.hooks import HELM_HOOK, list_hooks
-from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.kinds import identify_kind, identify_manifest
 from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
@@ -322,7 +322,7 @@ def read(
 
 def _is_live_pod(manifest: Manifest) -> bool:
     """Return whether this is a pod of a real cluster, which only that cluster's nodes can explain."""
-    return manifest["kind"] == "Pod" and bool(manifest.get("status"))
+    return identify_kind(manifest) == "Pod" and bool(manifest.get("status"))
 
 
 def _build_configuration_error(reader: Reader, kube_version: str) -> Unreadable:

@@ -5,6 +5,7 @@ from typing import Any
 
 from scheduler.engine.clock import LATEST_US, parse_time
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.kinds import identify_kind
 
 Order = tuple[int, int]
 """The sort key for adding objects to a cluster. Objects with equal keys stay in file order."""
@@ -24,12 +25,13 @@ def order_of(manifest: Manifest) -> Order:
     """Return an object's import sort key. Pending pods come last, oldest first, so they queue as in the source
     cluster.
     """
-    return (WAITING_POD, _created(manifest)) if _waits(manifest) else (rank_of(manifest["kind"]), 0)
+    kind = identify_kind(manifest)
+    return (WAITING_POD, _created(manifest)) if kind == "Pod" and _waits(manifest) else (rank_of(kind), 0)
 
 
-def _waits(manifest: Manifest) -> bool:
-    spec = manifest.get("spec") if manifest["kind"] == "Pod" else None
-    return manifest["kind"] == "Pod" and not (isinstance(spec, dict) and spec.get("nodeName"))
+def _waits(pod: Manifest) -> bool:
+    spec = pod.get("spec")
+    return not (isinstance(spec, dict) and spec.get("nodeName"))
 
 
 def _created(manifest: Manifest) -> int:

@@ -6,6 +6,7 @@ from scheduler.engine.admission.admission import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.warnings import FINISHED
@@ -46,14 +47,14 @@ def reschedule_pods(reader: Reader) -> None:
 def _why_it_stays(pod: Manifest) -> str:
     """Return why a pod must stay on its node, such as "static" or "terminating", or "" if it can be rescheduled."""
     metadata = pod["metadata"]
-    owners = {one.get("kind") for one in metadata.get("ownerReferences", ()) if one.get("controller")}
+    owners = [owner for owner in metadata.get("ownerReferences", ()) if owner.get("controller")]
     if pod.get("status", {}).get("phase") in FINISHED:
         return "finished"
     if metadata.get("deletionTimestamp"):
         return "terminating"
-    if MIRROR in metadata.get("annotations", ()) or "Node" in owners:
+    if MIRROR in metadata.get("annotations", ()) or "Node" in map(identify_kind, owners):
         return "static"
-    if "DaemonSet" in owners:
+    if any(owner.get("kind") == "DaemonSet" for owner in owners):
         return "managed by DaemonSets"
     is_ours = (pod["spec"].get("schedulerName") or DEFAULT_SCHEDULER_NAME) == DEFAULT_SCHEDULER_NAME
     return "" if is_ours else "using other schedulers"

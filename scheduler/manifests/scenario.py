@@ -12,6 +12,7 @@ from scheduler.engine.clock import duration_us, from_rfc3339
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import copy_without_nulls
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.simulation.actions import FILE_ACTIONS
 from scheduler.manifests.csv_tables import Table, find_table
 from scheduler.manifests.documents import strip_surroundings
@@ -230,8 +231,8 @@ def _object(file: ScenarioFile, path: str, value: dict[str, Any]) -> dict[str, A
         file.add_error(f"{path}.object.metadata.namespace", f"expected a string, got {type_name(namespace)}")
         return None
     action = FILE_ACTIONS.get(str(value.get("action")))
-    if action and action.is_for_nodes and manifest["kind"] != "Node":
-        file.add_error(f"{path}.object.kind", f"only a Node can be {action.name}ed, got {manifest['kind']}")
+    if action and action.is_for_nodes and (kind := identify_kind(manifest)) != "Node":
+        file.add_error(f"{path}.object.kind", f"only a Node can be {action.name}ed, got {kind}")
         return None
     return manifest
 

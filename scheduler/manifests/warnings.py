@@ -7,7 +7,8 @@ from typing import Any
 from scheduler.analysis.ignored_fields import IgnoredFields
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.notices import MinorNotice, Notice
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest, read_field
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.objects.nodes import NodeCondition, NodeSpec
 from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
 from scheduler.engine.state.node_conditions import UNREADY_TAINTS
@@ -21,7 +22,7 @@ OLD_ZONE = "failure-domain.beta.kubernetes.io/zone"
 NO_NODES = Notice("The input has no nodes, so no pod is scheduled.")
 SHOWN = 3
 FINISHED = ("Succeeded", "Failed")
-CREATED_BY_ITSELF = frozenset({"default", "kube-system", "kube-public", "kube-node-lease"})
+CREATED_BY_ITSELF = frozenset(SYSTEM_NAMESPACES)
 
 
 class Names:
@@ -72,13 +73,14 @@ class Notices:
     def see(self, manifest: Manifest) -> None:
         self._has_seen = True
         self._ignored.add_manifest(manifest)
-        if manifest["kind"] == "Pod":
+        kind = identify_kind(manifest)
+        if kind == "Pod":
             self._pods.see(manifest)
             self._references.see_pod(manifest)
-        elif manifest["kind"] == "Node":
+        elif kind == "Node":
             self._nodes.see(manifest)
         else:
-            self._references.see(manifest)
+            self._references.see(kind, manifest)
 
     def list_notices(self) -> list[Notice]:
         """Return the collected warnings, or none if there were no objects, which is reported separately."""
@@ -109,7 +111,7 @@ class ImportNotices(Notices):
     def see(self, manifest: Manifest) -> None:
         super().see(manifest)
         name = key(manifest) if manifest["metadata"].get("namespace") else manifest["metadata"]["name"]
-        self.see_values(manifest, f"{manifest['kind']} {name}")
+        self.see_values(manifest, f"{identify_kind(manifest)} {name}")
 
     def see_values(self, manifest: Manifest, title: str) -> None:
         for names, applies in ((self._sensitive, has_sensitive_values), (self._masked, is_masked)):
@@ -267,9 +269,9 @@ class _References:
             "Namespace": set(CREATED_BY_ITSELF),
         }
 
-    def see(self, manifest: Manifest) -> None:
-        if (there := self.there.get(manifest["kind"])) is not None:
-            is_claim = manifest["kind"] == "PersistentVolumeClaim"
+    def see(self, kind: str, manifest: Manifest) -> None:
+        if (there := self.there.get(kind)) is not None:
+            is_claim = kind == "PersistentVolumeClaim"
             there.add(key(manifest) if is_claim else manifest["metadata"]["name"])
 
     def see_pod(self, pod: Manifest) -> None:

@@ -14,6 +14,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import LoadScenario
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
@@ -194,7 +195,7 @@ def sort_manifests(manifests: Collection[dict[str, Any]]) -> Iterator[tuple[int,
     """
     if not isinstance(manifests, list):
         return enumerate(manifests)
-    return iter(sorted(enumerate(manifests), key=lambda item: rank_of(str(item[1].get("kind")))))
+    return iter(sorted(enumerate(manifests), key=lambda item: rank_of(identify_kind(item[1]))))
 
 
 def _add_all(

@@ -24,7 +24,7 @@ from scheduler.engine.formatting import list_names
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import uid_of
+from scheduler.engine.objects.pods import is_node_bound, uid_of
 from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
@@ -101,6 +101,13 @@ class EditAssessment(Assessment):
         self.edited_owners: set[ObjectKey] = set()
         self.corrections: dict[ObjectKey, Correction] = {}
         self.staying: dict[ObjectKey, str] = {}
+
+    def comes_with_node(self, key: ObjectKey) -> bool:
+        """Return whether the object is an added node, or its CSINode, ResourceSlice or one of its first pods."""
+        if self.run.before.cluster.get(*key):
+            return False
+        pod = self.run.after.pod("/".join(key[1:])) if key[0] == "Pod" else None
+        return is_node_bound(pod) if pod else key[0] in ("Node", "CSINode", "ResourceSlice")
 
     def note_changes(self) -> None:
         """Require the edited workloads to run, and excuse the deleted ones. Call this before the run goes on."""

@@ -5,7 +5,8 @@ from msgspec.structs import replace
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Patch
 from scheduler.engine.framework.fixes.manifests import apply_puts
-from scheduler.engine.objects import ObjectKey, api_kind
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.what_if.question import Question, Release
 from scheduler.what_if.result import SuggestedFix
 
@@ -24,7 +25,7 @@ def find_manifest(release: Release | None, key: ObjectKey) -> int | None:
     """Return the index of an object among the release's `objects`."""
     for index, manifest in enumerate(release.objects if release else ()):
         metadata = manifest["metadata"]
-        if (manifest["kind"], metadata.get("namespace") or "", metadata["name"]) == (api_kind(key[0]), *key[1:]):
+        if (identify_kind(manifest), metadata.get("namespace") or "", metadata["name"]) == key:
             return index
     return None
 

@@ -2,6 +2,8 @@
 
 import pytest
 
+from scheduler.engine.objects import decode
+from scheduler.engine.objects.pods import is_static
 from scheduler.manifests.warnings import HOSTNAME, OLD_ZONE, ZONE, notices, overfull
 
 
@@ -136,3 +138,17 @@ def test_nodes_beyond_their_size_are_told():
         "Nodes whose pods request more than 100 %: 1. The pods keep running, but the resource is exhausted. (n1)"
     )
     assert overfull([]) is None
+
+
+@pytest.mark.parametrize("kind", ["Node", "Pod", "PriorityClass", "PersistentVolumeClaim", "Namespace"])
+def test_a_custom_resource_is_not_taken_for_the_built_in_kind_of_its_name(kind):
+    objects = [*WELL, a_pod("a", "x", nodeName="x"), a_pod("b", "x", priorityClassName="x", volumes=a_claim("x"))]
+    custom = an_object(kind, "x", "x") | {"apiVersion": "example.com/v1", "status": {"phase": "Failed"}}
+    assert notices([*objects, custom]) == notices(objects)
+
+
+@pytest.mark.parametrize("api_version", ["v1", "example.com/v1"])
+def test_a_custom_resource_named_node_does_not_make_its_pod_static(api_version):
+    pod = a_pod()
+    pod["metadata"]["ownerReferences"] = [{"apiVersion": api_version, "kind": "Node", "name": "n", "controller": True}]
+    assert is_static(decode("Pod", pod)) == (api_version == "v1")

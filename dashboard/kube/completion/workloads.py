@@ -17,6 +17,7 @@ from scheduler.engine.controllers.jobs import COMPLETIONS_REACHED, JOB_NAME_LABE
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, key_of
 from scheduler.engine.objects.base import Manifest, get_key, read_field
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.state.garbage import list_dependents
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
@@ -133,7 +134,7 @@ def complete_revision(revision: Manifest, moment: Moment) -> None:
 
 
 def _get_key(workload: Manifest) -> ObjectKey:
-    return key_of(workload["kind"], workload)
+    return key_of(identify_kind(workload), workload)
 
 
 def _summarize_unreported(workload: Manifest, moment: Moment) -> WorkloadSummary | None:

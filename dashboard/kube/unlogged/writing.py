@@ -31,10 +31,10 @@ from scheduler.engine.clock import format_second
 from scheduler.engine.controllers.names import MAX_PREFIX_LENGTH
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
 from scheduler.engine.values.suffixes import SUFFIX_COUNT, SUFFIX_LENGTH, encode_suffix
 from scheduler.manifests.admit import InvalidObject
-from scheduler.services.api_requests import SYSTEM_NAMESPACES, ObjectExists, ObjectMissing
+from scheduler.services.api_requests import ObjectExists, ObjectMissing
 from scheduler.services.projection.tables import select_row
 from scheduler.services.unlogged import append_write, check_room, lock_cluster, select_leases
 

@@ -20,10 +20,10 @@ from scheduler.engine.objects import (
     PriorityClass,
     RuntimeClass,
     StorageClass,
-    kind_of,
     select_kinds,
 )
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.objects.uids import derive_uid
 from scheduler.engine.uniteddeployment import defaulting as united_deployment
 from scheduler.engine.validation import validate
@@ -53,9 +53,9 @@ class Context(msgspec.Struct, frozen=True):
     def of(cls, manifests: Iterable[Manifest], behavior: Behavior = DEFAULT_BEHAVIOR) -> Context:
         """Build an admission context from manifests, ignoring the kinds that admission does not look up."""
         found = (
-            msgspec.convert(objects.copy_without_nulls(one), _CONTEXT_TYPES[one["kind"]])
+            msgspec.convert(objects.copy_without_nulls(one), _CONTEXT_TYPES[kind])
             for one in manifests
-            if one.get("kind") in _CONTEXT_TYPES
+            if (kind := identify_kind(one)) in _CONTEXT_TYPES
         )
         return cls.from_objects(found, behavior)
 
@@ -291,7 +291,7 @@ def assign_identity(kind: str, admitted: Manifest, timestamp: str) -> Manifest:
 def admit_all(manifests: list[Manifest], behavior: Behavior = DEFAULT_BEHAVIOR) -> list[tuple[str, Manifest]]:
     """Admit manifests in order, and return (kind, manifest) pairs. Any missing Namespace objects are added first."""
     context = Context.of(manifests, behavior)
-    kinds = [kind_of(one.get("apiVersion") or "", one["kind"]) for one in manifests]
+    kinds = list(map(identify_kind, manifests))
     admitted = [(kind, admit(kind, one, context)) for kind, one in zip(kinds, manifests, strict=True)]
     return build_missing_namespaces([objects.key_of(kind, one) for kind, one in admitted]) + admitted
 

@@ -20,7 +20,7 @@ from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claim, sync
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import PersistentVolume, Pod, PodDisruptionBudget, key_of
 from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
-from scheduler.engine.objects.kinds import owner_reference
+from scheduler.engine.objects.kinds import identify_kind, owner_reference
 from scheduler.engine.objects.storage import StorageClass, is_default
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.state.disruption import sync_budgets
@@ -39,7 +39,7 @@ def needs_initializing(manifest: dict[str, Any]) -> bool:
 
     Call this before admission, which fills in a UID and a status.
     """
-    return manifest.get("kind") in _KINDS and is_unapplied(manifest)
+    return identify_kind(manifest) in _KINDS and is_unapplied(manifest)
 
 
 def build_add_commands(kind: str, manifest: dict[str, Any]) -> list[Command]:

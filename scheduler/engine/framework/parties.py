@@ -66,7 +66,7 @@ def find_workload(snapshot: Snapshot, pod: Pod) -> ObjectKey:
     current: KubernetesObject | None = pod
     for _ in range(_MAX_OWNERS):
         owner = get_controller(current) if current else None
-        if owner is None or owner.kind == "Node":
+        if owner is None or owner.is_node:
             break
         key = (kind_of(owner.api_version, owner.kind), namespace_of(pod), owner.name)
         current = snapshot.kind(key[0]).get(f"{key[1]}/{key[2]}")

@@ -15,6 +15,7 @@ ObjectKey: TypeAlias = tuple[str, str, str]
 """An object's (kind, namespace, name). The namespace is "" for cluster-scoped kinds."""
 REDUCED_ANNOTATION = "podium.dev/reduced"
 """Marks a custom resource of which only the owners, conditions and scheduling fields were kept."""
+SYSTEM_NAMESPACES = ("default", "kube-node-lease", "kube-public", "kube-system")
 
 
 class Value(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaults=True):
@@ -30,6 +31,11 @@ class OwnerReference(Value, frozen=True):
     uid: str = ""
     controller: bool | None = None
     api_version: str = ""
+
+    @property
+    def is_node(self) -> bool:
+        """Whether the owner is one of the cluster's nodes, and not a custom resource whose kind is also Node."""
+        return self.kind == "Node" and "/" not in self.api_version
 
 
 class ObjectMeta(Value, frozen=True):

@@ -323,6 +323,11 @@ def build_key(kind: str, namespace: str, name: str) -> ObjectKey:
     return kind, "" if kind in CLUSTER_SCOPED else namespace, name
 
 
+def identify_kind(manifest: dict[str, Any]) -> str:
+    """Return the kind under which a manifest is stored. Its `kind` alone may also be that of a custom resource."""
+    return kind_of(str(manifest.get("apiVersion") or ""), str(manifest.get("kind") or ""))
+
+
 def identify_manifest(manifest: dict[str, Any]) -> ObjectKey:
     """Return the key under which a manifest with an `apiVersion` and a `kind` is stored."""
     return key_of(kind_of(manifest["apiVersion"], manifest["kind"]), manifest)

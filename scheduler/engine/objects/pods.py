@@ -256,9 +256,7 @@ def has_failed(pod: Pod) -> bool:
 
 def is_static(pod: Pod) -> bool:
     """Return whether this is a static pod, which a kubelet runs from a file and the API server only mirrors."""
-    return MIRROR in (pod.metadata.annotations or ()) or (
-        (owner := get_controller(pod)) is not None and owner.kind == "Node"
-    )
+    return MIRROR in (pod.metadata.annotations or ()) or ((owner := get_controller(pod)) is not None and owner.is_node)
 
 
 def is_daemon(pod: Pod) -> bool:
@@ -271,4 +269,6 @@ def is_node_bound(pod: Pod) -> bool:
     elsewhere.
     """
     owner = get_controller(pod)
-    return MIRROR in (pod.metadata.annotations or ()) or (owner is not None and owner.kind in ("Node", "DaemonSet"))
+    return MIRROR in (pod.metadata.annotations or ()) or (
+        owner is not None and (owner.is_node or owner.kind == "DaemonSet")
+    )

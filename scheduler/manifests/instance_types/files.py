@@ -20,6 +20,7 @@ from scheduler.engine.objects.karpenter import (
     Offering,
     StoredCatalog,
 )
+from scheduler.engine.objects.kinds import identify_kind
 from scheduler.engine.state.node_copies import copy_node_manifest
 from scheduler.engine.validation.karpenter import check_catalog_size, validate_described, validate_instance_types
 from scheduler.engine.validation.rules import wrong_type
@@ -150,7 +151,7 @@ class _Collector:
             raise Invalid(_EXPECTED)
         elif value.get("kind") == CATALOG_KIND:
             self._add_document(value.get("spec"))
-        elif value.get("kind") == "Node":
+        elif identify_kind(value) == "Node":
             self._add_nodes([value])
         elif "commonRequirements" in value:
             stored = _convert(value, StoredCatalog)

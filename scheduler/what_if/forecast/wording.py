@@ -159,12 +159,19 @@ class _Wording:
     def _complete_lead(self) -> str:
         """Return the lead with the new nodes that it needs: the user's, and those of autoscalers."""
         lead, launches = self._lead, self._result.launches
-        if lead and (nodes := self._pair.assessment.added_nodes):
+        if lead and (nodes := self._pair.assessment.added_nodes) and not self._has_other_cause():
             lead = f"with {count(len(nodes), 'more node') if nodes[1:] else quote_node(nodes[0])}, {lead}"
         if lead and launches and self._tense is Tense.CONDITIONAL:
             return f"{lead}, if {describe_launches(launches)}"
         lead = lead or self._describe_no_effect()
         return f"{lead}, and {describe_launches(launches, tense=self._tense)}" if launches else lead
+
+    def _has_other_cause(self) -> bool:
+        """Return whether the edits change more than new nodes and the one workload that the lead is about."""
+        assessment = self._pair.assessment
+        owners = {effect.owner for effect in self._told}
+        others = {key for key in assessment.edited if not assessment.comes_with_node(key)}
+        return bool(others) and (len(owners) > 1 or not others <= owners)
 
     def _describe_saving(self) -> str:
         saved = self._launches_without - self._launches

@@ -4,11 +4,12 @@ from collections.abc import Iterator
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.objects import Toleration
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest, read_field
 from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.inert_kinds import NAMESPACED
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.listing import is_listed
+from scheduler.engine.state.removal import list_namespace_contents
 from scheduler.engine.validation.api_versions import is_built_in, is_served
 from scheduler.engine.values.taints import COMPARISONS
 from scheduler.engine.versions import DEFAULT_VERSION
@@ -118,9 +119,11 @@ def judge_namespaces(assessment: Assessment, contents: Contents) -> Iterator[Cav
     keys = list(map(identify_manifest, (*contents.objects, *namespaced)))
     for name in sorted({key[1] for key in keys} - {""}):
         subject = "Namespace", "", name
-        if subject in keys or name == "default" or state.cluster.get(*subject):
+        if subject in keys or name in SYSTEM_NAMESPACES or state.cluster.get(*subject):
             continue
         if not is_listed(state, "Namespace"):
+            if list_namespace_contents(state, name):
+                continue
             text = f"Namespace {name} is not in the input, and is assumed to be created."
             yield Caveat.assumption("missing-namespace", text, subject=subject)
             yield Caveat.not_checked("namespaces", "namespaces")

@@ -4,6 +4,7 @@
 import re
 
 import pytest
+from django.utils.html import strip_tags
 
 from scheduler import services, store
 from scheduler.admin.action_page import CONFIRMED
@@ -268,3 +269,21 @@ def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
     assert "New pods of `shop/storefront` would be Pending for up to 30s." in forecast_last(cluster).outcome.details
     workloads_scale(cluster.pk, [("UnitedDeployment", "shop", "storefront")], 2)
     assert read_answer(cluster)[1].startswith("`shop/storefront` would shrink to **2 replicas**")
+
+
+def test_a_new_node_is_not_credited_with_what_another_edit_schedules(tmp_path, admin_client):
+    closed = a_node("a") | {"spec": {"unschedulable": True}}
+    cluster = import_objects(tmp_path, [closed, a_pod("first", cpu="3"), a_pod("second", cpu="3")])
+    services.object_create(cluster.pk, a_node("extra"))
+    assert "With extra, " in strip_tags(admin_client.get("/c/test/edits/compare/").text)
+    services.nodes_cordon(cluster.pk, ["a"], cordoned=False)
+    page = strip_tags(admin_client.get("/c/test/edits/compare/").text)
+    assert ("would be scheduled" in page, "With extra" in page) == (True, False)
+
+
+@pytest.mark.parametrize("namespace", ["kube-system", "shop"])
+def test_a_namespace_that_has_objects_is_not_assumed_to_be_created(tmp_path, admin_client, namespace):
+    cluster = import_objects(tmp_path, [a_node("a"), merge_patch(DEPLOYMENT, {"metadata": {"namespace": namespace}})])
+    workloads_scale(cluster.pk, [("Deployment", namespace, "web")], 1)
+    page = admin_client.get("/c/test/edits/compare/").text
+    assert ("would fit at" in page, "assumed to be created" in page) == (True, False)
