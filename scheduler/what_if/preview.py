@@ -141,13 +141,13 @@ def _play_deletion(assessment: Assessment, names: list[str]) -> TaskResult:
     deleted_pods = {info.key for name in names for info in assessment.run.before.cluster.pods_on(name)}
     mark_broken_budgets(assessment, result, deleted_pods)
     result.nodes_affected = result.nodes_removed = names
-    summarize = _summarize_deletion if result.verdict == "ok" else summarize_failure
-    result.summary = summarize(result, f"Deleting {nodes}")
+    is_ok = result.verdict == "ok"
+    result.summary = _summarize_deletion(result) if is_ok else summarize_failure(result, f"Deleting {nodes}")
     return outcome
 
 
-def _summarize_deletion(result: Result, deletion: str) -> str:
-    moves = f"{deletion} moves {count(len(result.moves), 'pod') if result.moves else 'no pod'}"
+def _summarize_deletion(result: Result) -> str:
+    moves = f"The deletion moves {count(len(result.moves), 'pod') if result.moves else 'no pod'}"
     launches = f", if {describe_launches(result.launches)}" if result.launches else ""
     downtime = describe_downtime(result)
     broken = [row for row in merge_by_owner(result.workloads) if row.breaks_budget]

@@ -33,7 +33,7 @@ def import_web(tmp_path, unavailable=1, **metadata):
 def test_the_confirmation_and_the_forecast_name_a_broken_budget(tmp_path, unavailable, confirmed, foreseen):
     cluster = import_web(tmp_path, unavailable)
     verdict = describe_deletion([Node.objects.get(name="a")])[0]
-    assert verdict == f"Verdict: ok. Deleting 1 node moves 2 pods.{confirmed}"
+    assert verdict == f"Verdict: ok. The deletion moves 2 pods.{confirmed}"
     services.node_delete(cluster.pk, "a")
     assert forecast_last(cluster).outcome.reason == foreseen
 
