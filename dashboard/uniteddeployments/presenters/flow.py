@@ -9,7 +9,6 @@ from typing import Any
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
 from dashboard.uniteddeployments.presenters.labels import assign_colours, shorten_names
 from scheduler.analysis.rollout import RolloutPreview
-from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
@@ -52,8 +51,11 @@ class PodPlacement:
     node_state: str = ""  # why the node may take no pods
 
 
-def _list_placements(infos: Mapping[str, NodeInfo], subsets: Sequence[Iterable[str]]) -> list[PodPlacement]:
+def _list_placements(
+    simulation: Simulation, subsets: Sequence[Iterable[str]], rollout: RolloutPreview | None = None
+) -> list[PodPlacement]:
     """Return the subset, zone and node of each pod. `subsets` lists each subset's pods by node name, "" if pending."""
+    infos = {**(rollout.nodes if rollout else {}), **simulation.cluster.infos}  # a dry run may add nodes
     found = []
     for index, nodes in enumerate(subsets):
         for node in nodes:
@@ -86,8 +88,7 @@ def place_pods(
 ) -> list[PodPlacement]:
     """Return the pods of the named subsets as they are, or as they would be after the dry run `rollout`."""
     subsets = [_list_pods(name, result, rollout, (departing or {}).get(name, ())) for name in names]
-    infos = {**(rollout.nodes if rollout else {}), **simulation.cluster.infos}  # a dry run may add nodes
-    placed = _list_placements(infos, [[node for node, _ in pods] for pods in subsets])
+    placed = _list_placements(simulation, [[node for node, _ in pods] for pods in subsets], rollout)
     states = (state for pods in subsets for _, state in pods)
     return [replace(pod, state=state) for pod, state in zip(placed, states, strict=True)]
 
