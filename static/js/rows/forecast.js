@@ -18,7 +18,7 @@ export function buildForecastCells(layout, { ends, difference, chance }) {
   const bars = ends.map((bar, side) => {
     if (!bar) return buildCell({ class: 'rows-end dim' }, 'no such node');
     const label = `${SIDES[side]}, ${plural(bar.pods.length, 'pod')}: ${bar.usage}`;
-    return buildCell({ class: 'rows-end', 'data-same': !difference, 'aria-label': label }, buildPodBar(bar, { width: difference ? getWidth(layout, 'bar') : 0 }));
+    return buildCell({ class: 'rows-end', 'data-same': !difference, 'aria-label': label }, buildPodBar(bar, { width: getWidth(layout, 'bar'), isUnlabelled: !difference }));
   });
   return [...bars, result];
 }
