@@ -318,9 +318,13 @@ class ProblemFinder:
             )
         if before and after.outcome is Outcome.UNSCHEDULABLE:
             return replace(
-                after, simulated=f"Other pending pods are scheduled first. {after.simulated}", depends_on_others=True
+                after, simulated=f"{self._describe_meanwhile(pod)} {after.simulated}", depends_on_others=True
             )
         return after
+
+    def _describe_meanwhile(self, pod: Pod) -> str:
+        has_rivals = self.run.bound or any(queued.key != pod.key for queued in self.simulation.queue)
+        return "Other pending pods are scheduled first." if has_rivals else "What is under way finishes first."
 
     @cached_property
     def _has_freed_room(self) -> bool:

@@ -161,7 +161,11 @@ class Answers:
             if old.pending and new and not old.is_node_bound:
                 trial = simulate_fix(self.before, old.pending[0].key, [Patch(self.key, puts)])
                 placed = {pod.key for pod in new.pods} - {pod.key for pod in old.pods if pod.node_name}
-                assert trial.fits == (bool(placed) and new.health is Health.WHOLE), ("fix", trial.message)
+                is_unwanted = new.desired < old.desired and old.pending[0].key not in self.after.pods
+                assert trial.fits == (bool(placed or is_unwanted) and new.health is Health.WHOLE), (
+                    "fix",
+                    trial.message,
+                )
 
 
 @pytest.mark.sweep

@@ -76,8 +76,9 @@ def test_the_file_shows_what_the_dashboard_shows(visit, open_file, name, path, b
     cluster = elsewhere(lambda: play(DEMOS[name]()))
     saved = open_file(cluster)
     served = rest(visit(reduced_motion="reduce").open(f"/c/{name}/{path}"))
-    served.evaluate("document.querySelector('.frame').style.setProperty('--nav-w', '0px')")  # labels need equal room
     press([served], "Shift+R")
+    served.reload()  # or its lanes would have opened already, at the end of the run
+    rest(served).evaluate("document.querySelector('.frame').style.setProperty('--nav-w', '0px')")  # for equal labels
     if path:
         with saved.expect_event("load"):
             saved.get_by_role("link", name="Queue", exact=True).click()

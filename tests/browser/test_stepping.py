@@ -68,8 +68,10 @@ def test_s_alone_writes_the_log_that_run_writes(visit, writer, runner, name):
         press_and_wait(page, "s")
     ending = page.inner_text("status-line")
     visitor.open(f"/c/{twin.name}/")
-    choose_speed(page, "50 steps/s")
-    page.get_by_role("button", name="Run", exact=True).click()
+    press_and_wait(page)
+    if not page.locator("#status[data-done]").count():  # the only pod of the lesson on gates never moves
+        choose_speed(page, "50 steps/s")
+        page.get_by_role("button", name="Run", exact=True).click()
     expect(page.locator("status-line")).to_have_text(ending, use_inner_text=True)
     assert elsewhere(read_log, twin) == elsewhere(read_log, stepped)
 

@@ -64,8 +64,9 @@ def _resource_lists(pod: Manifest) -> Iterator[ResourceList | None]:
 
 def default_requests(spec: Manifest) -> None:
     """Let each container's limits stand in for the requests that it lacks."""
-    for container in (*spec.get("containers", ()), *spec.get("initContainers", ())):
-        resources = container.get("resources", {})
+    containers = (*spec.get("containers", ()), *spec.get("initContainers", ()))
+    for container in filter(None, containers):  # validation refuses a null one later
+        resources = container.get("resources") or {}
         if limits := resources.get("limits"):
             resources["requests"] = {**limits, **resources.get("requests", {})}
 

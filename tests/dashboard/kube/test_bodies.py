@@ -92,6 +92,13 @@ def test_a_value_of_any_type_anywhere_gets_an_answer(kube):
         assert kube.print_table(path)
 
 
+@pytest.mark.parametrize("field", ["containers", "initContainers"])
+def test_a_null_container_is_invalid(kube, field):
+    pod = build_pod("web")
+    pod["spec"][field] = [None]
+    assert kube.send("POST", PODS, pod).status_code == 422
+
+
 def build_variable(name, value):
     return {"spec": {"template": {"spec": {"containers": [{"name": "app", "env": [{"name": name, "value": value}]}]}}}}
 

@@ -69,14 +69,21 @@ def list_replicas(state):
 
 def play_fix(state, owner, tried):
     """Make the change as its text says, with the controllers and with other tie-breaks than its trial had."""
-    state, (edit,) = fork(state), tried.result.plan.changes
+    state = fork(state)
     state.seed += 100
+    if tried.fix.kind == "rebalance":
+        return dry_run(state, [DeleteObject(*edit.key) for edit in tried.fix.edits]).after
+    node_edits = [edit for edit in tried.fix.edits if edit.key[0] == "Node"]
+    edit = tried.result.plan.changes[-1]
+    labelling = [UpdateObject("Node", apply_puts(state.get_manifest(patch.key), patch.puts)) for patch in node_edits]
+    if labelling:
+        state = dry_run(state, labelling).after
     if tried.commands:
         return dry_run(state, [UpdateObject(edit.key[0], apply_puts(state.get_manifest(edit.key), edit.puts))]).after
     commands = [DeleteObject(owner["kind"], "default", "x")]
     if edit.key[0] == CONFIGURATION:
         commands.append(ChangeProfile(patch_profile(state.configuration, edit), to_builtins(state.settings)))
-    else:
+    elif not node_edits:
         owner = owner | {"spec": owner["spec"] | {"template": apply_puts(owner["spec"]["template"], edit.puts)}}
     return add_object(dry_run(state, commands).after, owner)
 
@@ -91,6 +98,8 @@ def keeps_promise(state, tried, names):
         return all(taint.key != "team" for node in nodes for taint in node.taints)
     label = subject if "spread" in tried.fix.kind else HOSTNAME
     played, shown = (Counter(node.labels.get(label) for node in side) for side in (nodes, promised))
+    if tried.fix.kind == "restart":  # it shows the worst result of its trials
+        return max(played.values()) <= max(shown.values())
     return sorted(played.values()) == sorted(shown.values())
 
 

@@ -234,7 +234,9 @@ def test_mixed_edits_of_fields_and_yaml_lose_nothing(admin_client, seed):
         assert read_yaml_tab(editor.fields) == editor.expected
     admin_client.post(url, editor.fields)
     twin = services.cluster_create("twin", [editor.expected], start_us=cluster.start_us)
-    assert model.objects.get(cluster=cluster).manifest == model.objects.get(cluster=twin).manifest
+    edited, created = (model.objects.get(cluster=owner).manifest for owner in (cluster, twin))
+    edited["metadata"].pop("generation", None)  # only the edited object has had another spec
+    assert edited == created
 
 
 def test_the_form_limits_the_seed(admin_client):

@@ -25,6 +25,8 @@ def test_json_of_a_pod_is_what_the_real_scheduler_recorded(capsys, tmp_path, vec
     report = json.loads(ran.out)
     conflict = report.pop("conflict", None)
     assert (conflict is not None) == bool(report.get("fit_error", "").startswith("0/"))
+    if vector.name == "t-spread-remove-terminating":  # its victim's room does not help in the end
+        assert report.pop("diagnosis")["simulated"].startswith("What is under way finishes first. It is rejected")
     assert report == {key: value for key, value in vector.expected.items() if key not in informative}
     assert ran.status == 0
 
