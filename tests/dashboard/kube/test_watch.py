@@ -93,6 +93,7 @@ def test_a_pod_is_sent_in_each_of_its_states_although_all_are_over(kube):
     assert states[-1][0] == "DELETED"
 
 
+@pytest.mark.slow
 def test_a_watch_resumes_after_any_event_even_amid_an_undo(kube, monkeypatch):
     monkeypatch.setattr(following, "_PAGE_OBJECTS", 2)
     since, start = mark(kube), read_seq(kube)

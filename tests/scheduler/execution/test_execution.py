@@ -132,6 +132,7 @@ def test_the_observer_hears_of_every_cell(shared_worker):
 
 
 @services
+@pytest.mark.slow
 def test_of_many_tasks_every_cell_is_told_in_few_messages(shared_worker):
     heard = []
     cycle = FakeCycle(150)
