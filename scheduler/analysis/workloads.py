@@ -101,6 +101,11 @@ class WorkloadSummary:
             self.owner = self.key
 
     @property
+    def has_status(self) -> bool:
+        """Whether a controller has reported on any of its members. Manifests that were never applied have none."""
+        return any(getattr(member, "status", None) for member in self.members.values())
+
+    @property
     def needed(self) -> int:
         """The ready pods that make it whole. A suspended Job needs none, nor does a DaemonSet on a lost node."""
         return self.desired - self.on_lost_nodes - self.suspended

@@ -93,7 +93,7 @@ def _find_short_workloads(
     for key, summary in evidence.workloads.items():
         if not (summary.health.is_short and is_workload(key) and evidence.shows_replicas(key)):
             continue
-        if key in expanded and not any(getattr(member, "status", None) for member in summary.members.values()):
+        if key in expanded and not summary.has_status:
             continue
         if not (summary.health is Health.FAILED and key in noted):
             short[key] = summary.health

@@ -247,7 +247,7 @@ class ProblemFinder:
 
     def _list_rows(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> list[Problem]:
         rows = list(self._diagnose_workload(summary, expanded))
-        if expanded is None or any(getattr(member, "status", None) for member in summary.members.values()):
+        if expanded is None or summary.has_status:
             return rows
         is_known = all(row.diagnosis.outcome is not Outcome.UNKNOWN for row in rows)
         return [replace(row, is_unapplied=True, fitting=expanded.scheduled if is_known else None) for row in rows]

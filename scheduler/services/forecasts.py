@@ -34,8 +34,6 @@ from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
 from scheduler.what_if.forecast.wording import describe_forecast, list_affected_owners
 from scheduler.what_if.run import Progress
 
-_unsimulated: LRUCache[tuple[int, datetime], Unsimulated] = LRUCache(32)
-
 
 class Forecast(NamedTuple):
     """Run ends with event `end_seq` at `end_us`, which is None if that is unknown.
@@ -58,6 +56,7 @@ class Forecast(NamedTuple):
 _MAX_SAVED_OWNERS = 60  # more than the lanes draw
 _Key = tuple[int, datetime, int, int]
 _forecasts: LRUCache[_Key, Forecast] = LRUCache(256)
+_unsimulated: LRUCache[tuple[int, datetime], Unsimulated] = LRUCache(32)
 
 
 def _measure_pair(pair: RunPair) -> int:

@@ -150,7 +150,8 @@ def _list_unavailable(state: SimulationState, question: Question, names: list[st
 def judge_deleted_nodes(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:
     """Yield what a deletion of these nodes without a drain does to the control plane, and what might delay it."""
     yield from judge_control_plane(assessment, names)
-    nodes = (node for node in list_nodes(assessment.run.before) if node.name in names)
+    deleted = set(names)
+    nodes = (node for node in list_nodes(assessment.run.before) if node.name in deleted)
     finalizers = {name for node in nodes for name in read_field(node.metadata.finalizers, list[str], [])}
     if finalizers:
         named = list_some(sorted(finalizers))

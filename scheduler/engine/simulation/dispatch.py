@@ -31,9 +31,7 @@ from scheduler.engine.state.disruption import sync_all_budgets, sync_outdated_bu
 from scheduler.engine.state.foreground import awaits_dependents, continue_deletion
 from scheduler.engine.state.policy_rulings import has_policies
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.work import (
-    AUTOSCALER,
-)
+from scheduler.engine.state.work import AUTOSCALER
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
 """The retry backoff of controllers: 5 ms, doubled after each failure, up to 1,000 s."""
