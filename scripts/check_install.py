@@ -4,7 +4,7 @@
     .venv/bin/python scripts/check_install.py [--source wheel|git]
 
 Each installation gets a new virtual environment and resolves its dependencies from the package index, which takes
-minutes. It needs kubectl on PATH. tests/browser/test_installed.py runs the steps that need no kubectl, with the
+minutes. It needs kubectl and helm on PATH. tests/browser/test_installed.py runs the steps that need neither, with the
 dependencies that are already installed.
 """
 
@@ -111,14 +111,41 @@ def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None
         expect(page.locator("#status-sentence")).to_contain_text("shop/checkout goes to node-a1", timeout=TIMEOUT_MS)
 
 
+def _run_beside_podium(podium: Path, env: dict[str, str], script: str) -> str:
+    """Run a shell script in the user's home directory while `podium up` runs, and return its output."""
+    path = f"{podium.parent}{os.pathsep}{env['PATH']}"
+    with start_podium(podium, env):
+        return run("bash", "-ec", script, cwd=Path(env["HOME"]), env=env | {"PATH": path})
+
+
 def check_readme(podium: Path, env: dict[str, str]) -> None:
     """Run the README's lines for kubectl and for saving a run."""
     section = (ROOT / "README.md").read_text().partition("\n## Use kubectl")[2].partition("\n## ")[0]
-    script, home = "".join(re.findall(r"```sh\n(.*?)```", section, re.DOTALL)), Path(env["HOME"])
-    with start_podium(podium, env):
-        output = run("bash", "-ec", script, cwd=home, env=env | {"PATH": f"{podium.parent}{os.pathsep}{env['PATH']}"})
+    output = _run_beside_podium(podium, env, "".join(re.findall(r"```sh\n(.*?)```", section, re.DOTALL)))
     assert "node/node-2 drained" in output, output
-    assert (home / "lab.html").exists()
+    assert Path(env["HOME"], "lab.html").exists()
+
+
+def _check_chart(podium: Path, env: dict[str, str]) -> None:
+    """Install the chart that `helm create` writes, and wait until its pod is ready."""
+    script = """
+        podium kubeconfig lab > lab.json; export KUBECONFIG=$PWD/lab.json
+        helm create shop
+        helm install shop ./shop --wait --timeout 90s
+        kubectl get pods -l app.kubernetes.io/instance=shop
+    """
+    output = _run_beside_podium(podium, env, script)
+    assert re.search(r"shop-\S+ +1/1 +Running", output), output
+
+
+def _check_own_scheduler(podium: Path, env: dict[str, str]) -> None:
+    """Run the guide's lines for the example scheduler."""
+    guide = (ROOT / "docs/guides/own-scheduler.md").read_text().partition("In place of the script")[0]
+    shutil.copytree(ROOT / "docs/examples", Path(env["HOME"], "docs/examples"))
+    lines = ["trap 'kill $(jobs -p)' EXIT", *re.findall(r"^    (\S.*)", guide, re.MULTILINE)]
+    output = _run_beside_podium(podium, env, "\n".join(lines))
+    assert 'deployment "web" successfully rolled out' in output, output
+    assert Path(env["HOME"], "lab.html").exists()
 
 
 def check_assistant(podium: Path, env: dict[str, str], dump: Path = DUMP) -> None:
@@ -154,6 +181,9 @@ def check_source(source: str, browser: Browser) -> None:
         run(directory / "venv/bin/pip", "install", "--no-compile", requirement, cwd=directory)
         check_dashboard(directory / "venv/bin/podium", env := create_user(directory / "home"), browser)
         check_readme(directory / "venv/bin/podium", env)
+        _check_chart(directory / "venv/bin/podium", env)
+        run(directory / "venv/bin/pip", "install", "--no-compile", "kubernetes", cwd=directory)
+        _check_own_scheduler(directory / "venv/bin/podium", create_user(directory / "other"))
         run(directory / "venv/bin/pip", "install", "--no-compile", f"podium[mcp] @ {requirement}", cwd=directory)
         check_assistant(directory / "venv/bin/podium", env)
     print(f"ok: installed from {source}", flush=True)
