@@ -125,15 +125,3 @@ def make_history(cycles: int) -> list[_Manifest]:
     meta = {"name": "task", "namespace": "default", "annotations": {"podium.dev/duration": "1s"}}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": _make_template("task", 10)["template"]["spec"]}
     return [{"at": "1s", "repeat": {"count": cycles, "every": "100ms"}, "object": pod}]
-
-
-def make_preemptors(nodes: int) -> Iterator[_Manifest]:
-    """Yield full nodes, and for each a Pending pod that must preempt three of its four pods."""
-    size = {"cpu": "4", "memory": "16Gi", "pods": "110"}
-    victim, preemptor = (_make_template("app", cpu)["template"]["spec"] for cpu in (1_000, 3_000))
-    for number in range(nodes):
-        host = f"node-{number:04}"
-        yield _make_object("v1", "Node", host, labels={_HOST: host}, status={"allocatable": size})
-        for letter in "abcd":
-            yield _make_object("v1", "Pod", f"low-{number}{letter}", "default", spec=victim | {"nodeName": host})
-        yield _make_object("v1", "Pod", f"high-{number}", "default", spec=preemptor | {"priority": 100})

@@ -8,18 +8,28 @@ from scheduler.engine.cluster import columns
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.driver import Budget, Driver
-from scripts.measure_loop.clusters import make_preemptors
 from tests.sampling import IS_FULL
 
 
+def make_pod(name, cpu, memory, rng, **spec):
+    container = {"name": "app", "image": "app", "resources": {"requests": {"cpu": cpu, "memory": memory}}}
+    spec |= {"containers": [container], "terminationGracePeriodSeconds": rng.randrange(1, 30)}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "default"}, "spec": spec}
+
+
+def make_cluster(rng):
+    """Yield eight full nodes, and for each a Pending pod that must preempt two or three of its four pods."""
+    size = {"cpu": "4", "memory": "16Gi", "pods": "110"}
+    for number in range(8):
+        host = f"node-{number}"
+        yield {"apiVersion": "v1", "kind": "Node", "metadata": {"name": host}, "status": {"allocatable": size}}
+        for letter in "abcd":
+            yield make_pod(f"low-{number}{letter}", "1", "2000Mi", rng, nodeName=host)
+        yield make_pod(f"high-{number}", rng.choice("23"), "7Gi", rng, priority=rng.choice([100, 100, 200]))
+
+
 def play(seed):
-    rng, objects = random.Random(seed), list(make_preemptors(8))
-    for pod in (manifest["spec"] for manifest in objects if manifest["kind"] == "Pod"):
-        pod["terminationGracePeriodSeconds"] = rng.randrange(1, 30)
-        if "priority" in pod:
-            requests = {"cpu": rng.choice("23"), "memory": "7Gi"}
-            pod["containers"] = [{"name": "app", "image": "app", "resources": {"requests": requests}}]
-            pod["priority"] = rng.choice([100, 100, 200])
+    objects = list(make_cluster(random.Random(seed)))
     state = load_simulation(objects, {}, seed=seed, settings=Settings(grace_periods=True))
     steps = Driver(state, wait=lambda state: state.next_timer_us).iterate_steps(budget=Budget(steps=200))
     return [event for events in steps for event in events]
