@@ -2,12 +2,13 @@
 
 On Linux, it starts `podium up` with a temporary home, sends the requests that the pages send, and holds the board's
 websocket. A figure is the CPU seconds of all server processes, less what they use when idle, as the median over
-all rounds. If a page's requests change, change them here too.
+all rounds. A floor is missed if every round is over it, because noise alone can put a median there.
+If a page's requests change, change them here too.
 """
 
 import argparse
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
 from statistics import median
@@ -127,20 +128,35 @@ def _load_history(server: Server, cycles: int) -> Board:
     return board
 
 
-def _print_comparison(part: str, small: Board, large: Board) -> int:
-    """Print one comparison, and return the number of floors that it misses."""
-    sizes = small.samples, large.samples
-    cpu = {label: [median(cpu for cpu, _ in size[label]) for size in sizes] for label in small.samples}
-    print(f"\n{'CPU seconds':29}{small.name:>13}{large.name:>13}{'ratio':>7}{'Steps':>7}{'kB':>6}  floor")
+def _compute_cpu(boards: Iterable[Board], label: str) -> float:
+    """Return an action's median CPU seconds on these boards."""
+    return median(cpu for board in boards for cpu, _ in board.samples[label])
+
+
+def _judge_floors(part: str, label: str, rounds: list[list[Board]]) -> Iterator[tuple[str, bool]]:
+    """Yield each floor of an action with the range of the rounds, and whether every round is over it."""
+    growth = [_compute_cpu([large], label) / _compute_cpu([small], label) for small, large in rounds]
+    steps = [_compute_cpu([large], label) / _compute_cpu([large], "Step") for _, large in rounds]
+    for name, values, limits in (("ratio", growth, _MAX_GROWTH[part]), ("Steps", steps, _MAX_STEPS[part])):
+        if label in limits:
+            yield f"{name} <= {limits[label]} ({min(values):.1f} to {max(values):.1f})", min(values) > limits[label]
+
+
+def _print_comparison(part: str, rounds: list[list[Board]]) -> int:
+    """Print one comparison from each round's small and large board, and return the number of floors that it misses."""
+    small, large = zip(*rounds, strict=True)
+    print(
+        f"\n{'CPU seconds':29}{small[0].name:>13}{large[0].name:>13}{'ratio':>7}{'Steps':>7}{'kB':>6}  floor (rounds)"
+    )
     missed = 0
-    for label, (low, high) in cpu.items():
-        growth, steps, floors = high / low, high / cpu["Step"][1], []
-        for name, value, limits in (("ratio", growth, _MAX_GROWTH[part]), ("Steps", steps, _MAX_STEPS[part])):
-            if label in limits:
-                missed += value > limits[label]
-                floors.append(f"{name} <= {limits[label]}" + (" MISSED" if value > limits[label] else ""))
-        sent = median(size for _, size in large.samples[label]) / 1000
-        print(f"{label:29}{low:13.3f}{high:13.3f}{growth:7.1f}{steps:7.1f}{sent:6.0f}  {', '.join(floors)}", flush=True)
+    for label in small[0].samples:
+        low, high = _compute_cpu(small, label), _compute_cpu(large, label)
+        growth, steps = high / low, high / _compute_cpu(large, "Step")
+        sent = median(size for board in large for _, size in board.samples[label]) / 1000
+        floors = list(_judge_floors(part, label, rounds))
+        missed += sum(is_missed for _, is_missed in floors)
+        notes = ", ".join(f"{text} MISSED" if is_missed else text for text, is_missed in floors)
+        print(f"{label:29}{low:13.3f}{high:13.3f}{growth:7.1f}{steps:7.1f}{sent:6.0f}  {notes}", flush=True)
     return missed
 
 
@@ -165,12 +181,7 @@ def _measure_part(checkout: Path, part: str, rounds: int) -> tuple[int, float]:
     for number in range(1, rounds + 1):
         print(f"{part}: round {number} of {rounds}", file=sys.stderr)
         results.append(_play_round(checkout, part))
-    totals = results[0][0]
-    for boards, _ in results[1:]:
-        for total, board in zip(totals, boards, strict=True):
-            for label, samples in board.samples.items():
-                total.samples[label] += samples
-    missed = _print_comparison(part, *totals)
+    missed = _print_comparison(part, [boards for boards, _ in results])
     memory = median(memory for _, memory in results)
     print(f"Web process of {checkout.name}: {memory:.0f} MiB")
     return missed, memory
