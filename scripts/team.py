@@ -1,4 +1,4 @@
-"""A team's deployment on loopback, for check_team.py, measure_load.py and measure_class.py.
+"""A team's deployment on loopback, for check_team.py and measure_class.py.
 
 nginx with TLS serves two web processes under a sub-path. They, two workers and a runner each have their own data
 directory, and share PostgreSQL and Redis with TLS. The first web process and the first worker go through PgBouncer.
