@@ -220,7 +220,7 @@ _WORKLOADS = (
     CauseType("queued", "A Job is suspended for a queue of Kueue, and no Workload in the input says why."),
     CauseType("no-controller", "No controller has acted on a workload, or on the latest change to it."),
     CauseType("scaled-to-zero", "A workload that another object depends on, such as an add-on, is scaled to zero."),
-    CauseType("pods-missing", "A workload lacks pods and reports no reason, or its pods are not in the input."),
+    CauseType("pods-missing", "A workload lacks pods, or they are not in the input."),
     CauseType("subset-retry", "An adaptive UnitedDeployment withdrew pods, and a subset has room before its next try.",
               search=SearchRole.NEVER),
     CauseType("job-failed", "A Job has failed, and none of its failed pods is in the input."),

@@ -38,6 +38,7 @@ from scheduler.engine.objects.pods import has_failed
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.state.clone_claims import passes_on_claims
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.job_failures import measure_creation_delay
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet
 from scheduler.fixes.kubectl import format_kubectl
@@ -97,7 +98,26 @@ def trace_missing(
     ended = (pod for pod in evidence.inactive.get(summary.key, ())[::-1] if pod.is_terminating or has_failed(pod))
     latest = evidence.follow_problem(get_key("Pod", pod) for pod in islice(ended, 3))
     traced = latest or trace_holders(evidence, summary.key) or trace_inaction(evidence, summary)
-    return traced or (None if obstacle else _trace_slow_start(evidence, summary))
+    if traced or obstacle:
+        return traced
+    return _trace_slow_start(evidence, summary) or _trace_job_backoff(evidence, summary)
+
+
+def _trace_job_backoff(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
+    """Return the cause if a simulated Job waits before it replaces a pod that it has lost."""
+    for key, job in summary.members.items():
+        if key[0] != "Job" or not isinstance(job, Workload) or job.is_finished:
+            continue
+        if wait_us := measure_creation_delay(evidence.state, job):
+            return RootCause(
+                f"{format_key(key)} has lost a pod, and creates no other for {age(max(wait_us, SECOND_US))}.",
+                code="pods-missing",
+                subject=summary.key,
+                title=f"{format_key(summary.key)} is backing off",
+                source="simulated",
+                progress=Progress.WAITING,
+            )
+    return None
 
 
 def _trace_slow_start(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:

@@ -4,10 +4,13 @@ import json
 
 import pytest
 
+from scheduler.diagnosis.audit import audit_cluster
 from scheduler.diagnosis.pods import Diagnoser
+from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.commands import ActivatePods, DeleteObject, Schedule
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.simulation.driver import Budget, Driver
 from tests.diagnosis.objects import HOUR, assigned, deleted, event, merge, node, pod, workload
 from tests.diagnosis.waiting_cases import (
     CORDON,
@@ -182,3 +185,24 @@ def test_a_simulated_queue_shows_the_retries_ahead_of_a_pod():
     state.handle(Schedule())
     state.handle(ActivatePods(("default/big",)))
     assert describe_wait(state) == "It can get a node now, and waits behind the retries of 1 pod of higher priority."
+
+
+@pytest.mark.parametrize("has_grace_periods", [True, False])
+def test_a_simulated_job_that_lost_a_pod_names_its_backoff_only_while_it_heeds_one(has_grace_periods):
+    settings = Settings(grace_periods=has_grace_periods, controllers=True)
+    state = load_simulation([a_node("n1"), workload("Job", "report", status={})], {}, settings=settings)
+
+    def play():
+        return Driver(state, wait=lambda state: state.next_timer_us).iterate_steps(budget=Budget(steps=20))
+
+    def list_causes():
+        findings = audit_cluster(ProblemFinder(state, steps=100)).findings
+        return [(finding.status.value, finding.symptoms[0].cause.text) for finding in findings]
+
+    list(play())
+    state.handle(DeleteObject("Pod", "default", next(iter(state.pods.values())).name))
+    causes = list_causes()
+    backoff = "waiting", "Job `default/report` has lost a pod, and creates no other for 10s."
+    assert (backoff in causes) == has_grace_periods
+    list(play())
+    assert (len(state.pods), list_causes()) == (1, [])

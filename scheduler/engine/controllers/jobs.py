@@ -25,7 +25,7 @@ from scheduler.engine.state.job_failures import (
     awaits_stopped_pods,
     enforce_backoff_limit,
     find_failure,
-    measure_job_backoff,
+    measure_creation_delay,
 )
 from scheduler.engine.state.job_status import (
     COMPLETED_INDEXES,
@@ -67,13 +67,13 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
         return 0
     if enforce_backoff_limit(state, workload):
         return 0
-    wanted = _plan(state, key, workload, backs_off=state.has_grace_periods)
+    wanted = _plan(state, key, workload)
     if failed := read_status_count(status_of(workload), "failed"):
         wanted.status["failed"] = failed
     return apply_actions(state, key, wanted, build_pod_creator(state, key, workload, _list_labels(workload)))
 
 
-def _plan(state: SimulationState, key: ObjectKey, job: Workload, *, backs_off: bool) -> ReconcileActions:
+def _plan(state: SimulationState, key: ObjectKey, job: Workload) -> ReconcileActions:
     done = [*read_indexes(job, COMPLETED_INDEXES), *read_indexes(job, FAILED_INDEXES)] if is_indexed(job) else None
     return plan_job(
         spec_of(job),
@@ -81,7 +81,7 @@ def _plan(state: SimulationState, key: ObjectKey, job: Workload, *, backs_off: b
         read_status_count(status_of(job), "succeeded"),
         state.now_us,
         awaits_stops=_awaits_stops(state, key, job),
-        backoff_us=measure_job_backoff(job, state.now_us) if backs_off else 0,
+        backoff_us=measure_creation_delay(state, job),
         done_indexes=done,
     )
 
@@ -174,7 +174,7 @@ def _has_succeeded(job: Workload, pods: OwnedPods) -> bool:
 
 
 def _run_pods(state: SimulationState, key: ObjectKey, job: Workload) -> int:
-    wanted = _plan(state, key, job, backs_off=True)
+    wanted = _plan(state, key, job)
     try:
         return apply_actions(state, key, wanted, _build_creator(state, key, job), writes_status=False)
     finally:

@@ -236,6 +236,12 @@ def _build_failed_status(state: SimulationState, job: Workload, ruling: _Ruling,
     return {"conditions": [failed], "active": 0, "ready": 0}
 
 
+def measure_creation_delay(state: SimulationState, job: Workload) -> int:
+    """Return the µs of backoff that the Job still heeds. One whose pods have no exit code needs grace periods."""
+    backs_off = state.has_grace_periods or read_job_ending(job)
+    return measure_job_backoff(job, state.now_us) if backs_off else 0
+
+
 def measure_job_backoff(job: Workload, now_us: int) -> int:
     """Return for how many more µs the Job creates no pod: 10 s after a failure, doubled up to 10 minutes."""
     failures, last_us = _read_backoff(job)
