@@ -122,6 +122,7 @@ def check_readme(podium: Path, env: dict[str, str]) -> None:
     """Run the README's lines for kubectl and for saving a run."""
     section = (ROOT / "README.md").read_text().partition("\n## Use kubectl")[2].partition("\n## ")[0]
     output = _run_beside_podium(podium, env, "".join(re.findall(r"```sh\n(.*?)```", section, re.DOTALL)))
+    assert len(re.findall(r"web-\S+ +1/1 +Running", output)) == 6, output
     assert "node/node-2 drained" in output, output
     assert Path(env["HOME"], "lab.html").exists()
 
