@@ -103,20 +103,21 @@ def trace_missing(
     return _trace_slow_start(evidence, summary) or _trace_job_backoff(evidence, summary)
 
 
+def _build_wait(summary: WorkloadSummary, title: str, text: str) -> RootCause:
+    """Return the cause of pods that a simulated controller will create later."""
+    return RootCause(
+        text, code="pods-missing", subject=summary.key, title=title, source="simulated", progress=Progress.WAITING
+    )
+
+
 def _trace_job_backoff(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
     """Return the cause if a simulated Job waits before it replaces a pod that it has lost."""
     for key, job in summary.members.items():
         if key[0] != "Job" or not isinstance(job, Workload) or job.is_finished:
             continue
         if wait_us := measure_creation_delay(evidence.state, job):
-            return RootCause(
-                f"{format_key(key)} has lost a pod, and creates no other for {age(max(wait_us, SECOND_US))}.",
-                code="pods-missing",
-                subject=summary.key,
-                title=f"{format_key(summary.key)} is backing off",
-                source="simulated",
-                progress=Progress.WAITING,
-            )
+            text = f"{format_key(key)} has lost a pod, and creates no other for {age(max(wait_us, SECOND_US))}."
+            return _build_wait(summary, f"{format_key(summary.key)} is backing off", text)
     return None
 
 
@@ -128,14 +129,8 @@ def _trace_slow_start(evidence: Evidence, summary: WorkloadSummary) -> RootCause
             continue
         if summary.pods and workload.spec.min_ready_seconds and state.work.reconciles.get_due_us(key) is not None:
             wait = age(workload.spec.min_ready_seconds * SECOND_US)
-            return RootCause(
-                f"{format_key(key)} creates each pod once the one before has been ready for {wait} (minReadySeconds).",
-                code="pods-missing",
-                subject=summary.key,
-                title=f"{format_key(summary.key)} is starting its pods",
-                source="simulated",
-                progress=Progress.WAITING,
-            )
+            text = f"{format_key(key)} creates each pod once the one before has been ready for {wait}"
+            return _build_wait(summary, f"{format_key(summary.key)} is starting its pods", f"{text} (minReadySeconds).")
     return None
 
 
