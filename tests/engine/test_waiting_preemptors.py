@@ -9,23 +9,21 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.driver import Budget, Driver
 from tests.sampling import IS_FULL
-
-
-def make_pod(name, cpu, memory, rng, **spec):
-    container = {"name": "app", "image": "app", "resources": {"requests": {"cpu": cpu, "memory": memory}}}
-    spec |= {"containers": [container], "terminationGracePeriodSeconds": rng.randrange(1, 30)}
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "default"}, "spec": spec}
+from tests.scheduler.builders import a_node, a_pod
 
 
 def make_cluster(rng):
     """Yield eight full nodes, and for each a Pending pod that must preempt two or three of its four pods."""
-    size = {"cpu": "4", "memory": "16Gi", "pods": "110"}
+
+    def make_pod(name, cpu, memory, **spec):
+        return a_pod(name, cpu, memory, terminationGracePeriodSeconds=rng.randrange(1, 30), **spec)
+
     for number in range(8):
         host = f"node-{number}"
-        yield {"apiVersion": "v1", "kind": "Node", "metadata": {"name": host}, "status": {"allocatable": size}}
+        yield a_node(host)
         for letter in "abcd":
-            yield make_pod(f"low-{number}{letter}", "1", "2000Mi", rng, nodeName=host)
-        yield make_pod(f"high-{number}", rng.choice("23"), "7Gi", rng, priority=rng.choice([100, 100, 200]))
+            yield make_pod(f"low-{number}{letter}", "1", "2000Mi", nodeName=host)
+        yield make_pod(f"high-{number}", rng.choice("23"), "7Gi", priority=rng.choice([100, 100, 200]))
 
 
 def play(seed):
