@@ -117,7 +117,7 @@ def _trace_job_backoff(evidence: Evidence, summary: WorkloadSummary) -> RootCaus
             continue
         if wait_us := measure_creation_delay(evidence.state, job):
             text = f"{format_key(key)} has lost a pod, and creates no other for {age(max(wait_us, SECOND_US))}."
-            return _build_wait(summary, f"{format_key(summary.key)} is backing off", text)
+            return _build_wait(summary, f"{format_key(key)} is backing off", text)
     return None
 
 
