@@ -328,6 +328,7 @@ class _RowsAttempt(TypedDict):
     run_number: int
     phase: str
     pod: BarPod
+    has_controller: bool
     passed: int | None  # None without Filter's verdicts
     winner: str
     note: str  # why a node was chosen without scores, or ""

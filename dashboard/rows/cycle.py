@@ -32,6 +32,7 @@ from scheduler.engine.explain.pending.nodes import measure_distances
 from scheduler.engine.explain.placement import describe_score_errors
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, uses_described
 from scheduler.engine.formatting import count
+from scheduler.engine.objects.base import get_controller
 from scheduler.engine.runtime.filtering import list_nominated_infos
 from scheduler.selectors.attempts import Attempt
 
@@ -59,6 +60,7 @@ def build_cycle_rows(
         "run_number": attempt.record.run_number,
         "phase": PHASES[attempt.reached],
         "pod": present_pod(cycle.pod, resources),
+        "has_controller": get_controller(cycle.pod.pod) is not None,
         "passed": len(cycle.feasible) if has_verdicts(attempt) else None,
         "winner": _get_chosen_node(attempt),
         "note": _explain_missing_scores(attempt),

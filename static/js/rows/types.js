@@ -11,7 +11,8 @@
  *   is_named?: boolean, deleted?: BarPod[], free?: string[]}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
  * @typedef {{summary: string, nominated: string, tied: string[], ending: string, rules: {heading: string, title: string, result: string, left: number}[]}} Preemption
- * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, passed: number | null, winner: string, note: string, error: string}} Attempt
+ * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, has_controller: boolean,
+ *   passed: number | null, winner: string, note: string, error: string}} Attempt
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
  * @typedef {{title: string, about?: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
