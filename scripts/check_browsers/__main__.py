@@ -41,7 +41,6 @@ PAGES = {
     "pod-scheduled": "/c/tour/pods/shop/checkout/",
     "pod-deleted": "/c/tour/pods/shop/preview/",
     "nodes": "/c/autoscaled/nodes/",
-    "nodes-map": "/c/demo/nodes/?view=map&group=zone,pool",
     "node": "/c/tour/nodes/node-a2/",
     "drain": "/c/tour/nodes/node-a2/drain/",
     "what-if": "/c/autoscaled/what-if/",

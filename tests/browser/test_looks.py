@@ -37,7 +37,6 @@ MORE = (
     "/c/demo/?at=5",
     "/c/demo/scenario/",
     "/c/demo/pods/default/web-0/",
-    "/c/demo/nodes/?view=map",
     "/c/autoscaled/workloads/Deployment/batch/render/?yaml=1",
     "/c/autoscaled/pools/batch/",
 )

@@ -1,4 +1,4 @@
-"""The nodes in a browser: the map by keyboard, the node at the side, cordon and back, a drain with its preview."""
+"""The nodes in a browser: the node at the side, cordon and back, a drain with its preview."""
 
 from typing import Any
 
@@ -12,7 +12,7 @@ from tests.browser.looks import violations
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 VIEWS = (
-    "nodes/?view=map&group=zone,pool&node=node-1",
+    "nodes/?group=zone,pool&node=node-1",
     "nodes/?view=bars&fit=cpu%3D1&group=",
     "nodes/?view=table&node=node-0&at=9",
     "nodes/node-0/",
@@ -57,20 +57,16 @@ def test_every_view_is_quiet_accessible_and_fits_a_phone(visit, cluster):
     assert len(begins) == 1
 
 
-def test_the_map_is_walked_by_keys_and_a_node_is_cordoned_and_opened_again(visit, cluster):
-    page = visit().log_in().open("/c/demo/nodes/?view=map&group=pool")
+def test_a_node_is_cordoned_at_the_side_by_keys_and_opened_again(visit, cluster):
+    page = visit().log_in().open("/c/demo/nodes/?group=pool")
     expect(page.get_by_role("heading", level=1)).to_contain_text("11 nodes")
-    page.locator(".cluster-map").focus()
-    for key in ("ArrowRight", "PageDown", "Home"):
-        page.keyboard.press(key)
-    expect(page.get_by_role("link", name="spot-0, 1 pod, cpu 97%")).to_be_focused()
-    page.keyboard.press("Enter")
+    page.locator("#n-main").get_by_role("link", name="spot-0").press("Enter")
     side = page.get_by_role("complementary", name="Selected node")
     expect(side).to_be_focused()
     expect(side).to_contain_text("default/big")
     expect(side).to_contain_text("Last 3 cycles")
     expect(side.get_by_text("insufficient cpu (3)")).to_be_visible()
-    expect(page).to_have_url(f"{visit_url(page)}?view=map&group=pool&node=spot-0")
+    expect(page).to_have_url(f"{visit_url(page)}?group=pool&node=spot-0")
     side.get_by_role("button", name="Cordon").press("Enter")
     expect(page.locator("#status:not([aria-busy])")).to_contain_text("Cordon spot-0")
     expect(side.get_by_text("Ready,SchedulingDisabled")).to_be_visible()
@@ -80,26 +76,6 @@ def test_the_map_is_walked_by_keys_and_a_node_is_cordoned_and_opened_again(visit
     expect(side.get_by_role("button", name="Cordon")).to_be_visible()
     page.keyboard.press("Escape")
     expect(side).to_be_hidden()
-    page.get_by_role("link", name="Bars").press("Enter")
-    expect(page.get_by_role("link", name="Bars")).to_be_focused()
-    page.get_by_role("link", name="Map").press("Enter")
-    expect(page.get_by_role("link", name="Map")).to_be_focused()
-
-
-def test_a_large_map_has_squares_that_are_walked_follow_the_news_and_are_exported(visit, site):
-    cluster = elsewhere(lambda: a_cluster(nodes=102, pods=0, bound=0, name="demo"))
-    page = visit().open("/c/demo/nodes/?view=map&sort=name")
-    page.get_by_role("application").focus()
-    page.keyboard.press("PageDown")
-    expect(page.locator(".node-field-tip")).to_have_text("node-1 · cpu 0% · 0 pods · zone-1")
-    elsewhere(services.objects_apply, cluster.pk, [a_pod("more", cpu="2", nodeName="node-1")])
-    expect(page.locator(".node-field-tip")).to_have_text("node-1 · cpu 50% · 1 pod · zone-1")
-    page.keyboard.press("Enter")
-    expect(page.get_by_role("complementary", name="Selected node")).to_contain_text("default/more")
-    with page.expect_download() as download:
-        page.get_by_role("button", name="SVG").click()
-    picture = download.value.path().read_text()
-    assert (picture.count("h17v17"), picture.count("51 nodes")) == (102, 2)
 
 
 def visit_url(page: Any) -> str:

@@ -7,9 +7,8 @@ import numpy as np
 
 from dashboard.common.formatting import format_timestamp
 from dashboard.nodes.presenters.columns import Fleet, Rows, build_fleet
-from dashboard.nodes.presenters.groups import Group, group_nodes, sort_nodes
+from dashboard.nodes.presenters.groups import Group, flatten_rows, group_nodes, sort_nodes
 from dashboard.nodes.presenters.labels import label_keys
-from dashboard.nodes.presenters.map import flatten_rows
 from dashboard.nodes.presenters.query import NodeQuery, parse_query
 from dashboard.nodes.presenters.search import search_nodes
 from scheduler.engine.simulation.simulation import Simulation

@@ -81,3 +81,9 @@ def _build_sort_key(fleet: Fleet, sort: str, ages: dict[str, int]) -> Any:
     if sort == "age":
         return np.array([-ages.get(name, 0) for name in fleet.names], np.int64)
     return np.zeros(len(fleet), np.int64)
+
+
+def flatten_rows(groups: list[Group]) -> np.ndarray:
+    """Return the node rows of all groups and their subgroups, concatenated in display order."""
+    parts = [part.rows for one in groups for part in (one.inner or [one])]
+    return np.concatenate(parts) if parts else np.zeros(0, np.intp)

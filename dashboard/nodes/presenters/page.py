@@ -10,8 +10,7 @@ from dashboard.nodes.presenters import summary as headline
 from dashboard.nodes.presenters.bars import list_owner_shares, list_usage
 from dashboard.nodes.presenters.capacity import Capacity
 from dashboard.nodes.presenters.columns import Fleet, Rows, build_fleet
-from dashboard.nodes.presenters.groups import Group, group_nodes, sort_nodes
-from dashboard.nodes.presenters.map import flatten_rows, present_map
+from dashboard.nodes.presenters.groups import Group, flatten_rows, group_nodes, sort_nodes
 from dashboard.nodes.presenters.query import NodeQuery, list_menu_options, parse_query, shorten_resource
 from dashboard.nodes.presenters.search import search_nodes
 from dashboard.rows.bars import build_pod_bar, pair_resources
@@ -44,7 +43,6 @@ def build_context(
     room, error = _check_capacity(simulation, all_nodes, asked)
     shown = {
         "asked": asked,
-        "views": ("bars", "map"),
         "choices": list_menu_options(all_nodes, asked),
         "faults": [*found.faults, *keys.list_grouping_errors(all_nodes.rows, query.get("group"))],
         "total": len(all_nodes),
@@ -57,8 +55,6 @@ def build_context(
         "room_fault": error,
         "drawer": build_drawer(all_nodes, asked, room),
     }
-    if asked.view == "map":
-        return shown | present_map(simulation, all_nodes, groups, asked.shade)
     return shown | _build_list(all_nodes, groups, asked, number, room)
 
 

@@ -9,8 +9,8 @@ from dashboard.nodes.presenters.columns import Fleet
 from dashboard.nodes.presenters.labels import Key
 from scheduler.selectors.usage import CPU
 
-VIEWS = ("bars", "map", "table")
-BARS_UP_TO = 200  # nodes; more start as a map
+VIEWS = ("bars", "table")
+BARS_UP_TO = 200  # nodes; of more, the fullest come first
 _OLD = {"zone": "-l topology.kubernetes.io/zone={}", "state": "{}"}  # parameters of former addresses
 _STATES = {"ready": "ready", "cordoned": "cordoned", "not_ready": "notready"}
 
@@ -19,7 +19,7 @@ _STATES = {"ready": "ready", "cordoned": "cordoned", "not_ready": "notready"}
 class NodeQuery:
     """The parsed query parameters of the node list.
 
-    `keys` are the labels to group by, and `shade` is the resource to colour by. `fit` is the pod or requests to count
+    `keys` are the labels to group by, and `shade` is the resource to draw. `fit` is the pod or requests to count
     free capacity for, or "".
     """
 
@@ -39,12 +39,12 @@ class NodeQuery:
 def parse_query(fleet: Fleet, query: Mapping[str, str]) -> NodeQuery:
     """Parse the node list's query parameters, using defaults for missing or unknown values."""
     view = query.get("view", "")
-    if view not in VIEWS:
-        view = "bars" if len(fleet) <= BARS_UP_TO else "map"
+    is_large = len(fleet) > BARS_UP_TO
+    is_fullest_first = view == "map" or (is_large and view not in VIEWS)  # the former map keeps its order
     shade = next((one for one in fleet.resources if query.get("shade") in (one, shorten_resource(one))), CPU)
-    usual = shade if view == "map" else "name"
+    usual = shade if is_fullest_first else "name"
     return NodeQuery(
-        view,
+        view if view in VIEWS else "bars",
         keys.parse_grouping(fleet.rows, query.get("group")),
         shade,
         query.get("sort") or usual,

@@ -1,4 +1,4 @@
-"""The node list as bars, a map or a table, grouped by any label, and its CSV and JSON exports."""
+"""The node list as bars or a table, grouped by any label, and its CSV and JSON exports."""
 
 import io
 from typing import Any

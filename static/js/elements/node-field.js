@@ -1,14 +1,10 @@
 // Draws the nodes of the map inside it as squares, in each cell that has `data-squares`. Enter chooses one.
-// `picture`: see dashboard.nodes.presenters.map. It may instead bring `cells` (see node-shades.js) that each have a `text`,
-// with its own `label` and `height` in px.
+// `picture` has `names`, `cells` (see node-shades.js) that each have a `text`, a `label`, and a `height` in px.
 import { findTarget, isMove } from '../cluster-map.js';
 import { announce, h, s, setText } from '../dom.js';
-import { plural } from '../format.js';
-import { across, pitchFor, pitchWithin } from './node-layout.js';
+import { across, pitchWithin } from './node-layout.js';
 import { placeOf, shades } from './node-shades.js';
 
-const LOOKS = { 0: '', 1: 'off', 2: 'down' };
-const STATES = { 1: 'cordoned', 2: 'not ready' };
 const SAY_MS = 250;
 
 class NodeField extends HTMLElement {
@@ -17,7 +13,7 @@ class NodeField extends HTMLElement {
     this.picture = picture;
     this.chosen = chosen;
     this.cursor = Math.min(this.cursor ?? Math.max(0, picture.names.indexOf(chosen)), picture.names.length - 1);
-    this.setAttribute('aria-label', picture.label ?? this.label());
+    this.setAttribute('aria-label', picture.label);
     this.draw();
   }
 
@@ -36,17 +32,13 @@ class NodeField extends HTMLElement {
     return true;
   }
 
-  label({ names, shade } = this.picture) {
-    return `Map of ${plural(names.length, 'node')} by requested ${shade}. Use the arrow keys to move and Enter to open a node. The table has the same data.`;
-  }
-
   draw() {
-    const { names, height } = this.picture;
+    const { height } = this.picture;
     const parts = [...this.querySelectorAll('[data-squares]')];
     const counts = parts.map((part) => Number(part.dataset.squares));
     const widths = parts.map((part) => part.clientWidth);
     this.width = this.clientWidth;
-    this.pitch = height ? pitchWithin(counts, widths[0], height) : pitchFor(names.length);
+    this.pitch = pitchWithin(counts, widths[0], height);
     this.blocks = [];
     let first = 0;
     parts.forEach((part, at) => {
@@ -59,16 +51,11 @@ class NodeField extends HTMLElement {
   }
 
   block(first, count, columns) {
-    const cells = Array.from({ length: count }, (_, at) => this.cell(first + at));
+    const cells = this.picture.cells.slice(first, first + count);
     const size = { width: columns * this.pitch, height: Math.ceil(count / columns) * this.pitch };
     const svg = s('svg', { ...size, 'aria-hidden': 'true' }, shades(cells, columns, this.pitch));
     this.blocks.push({ svg, first, count, columns });
     return svg;
-  }
-
-  cell(at) {
-    const { share, state, cells } = this.picture;
-    return cells?.[at] ?? { share: share[at] < 0 ? null : share[at] / 1000, look: LOOKS[state[at]] };
   }
 
   at(event) {
@@ -82,12 +69,8 @@ class NodeField extends HTMLElement {
   }
 
   words(at) {
-    const { names, share, state, pods, shade, cells } = this.picture;
-    if (cells) return `${names[at]}: ${cells[at].text}`;
-    const cell = this.blockOf(at).svg.closest('td');
-    const group = [cell.parentElement.cells[0], cell.querySelector('.map-pool')].filter(Boolean).map((heading) => heading.textContent).join(', ');
-    const figure = share[at] < 0 ? `has no ${shade}` : `${shade} ${Math.floor(share[at] / 10)}%`;
-    return [names[at], figure, plural(pods[at], 'pod'), STATES[state[at]], group].filter(Boolean).join(' · ');
+    const { names, cells } = this.picture;
+    return `${names[at]}: ${cells[at].text}`;
   }
 
   blockOf(at) {
@@ -135,10 +118,6 @@ class NodeField extends HTMLElement {
     this.chosen = this.picture.names[at];
     this.mark('f-sel', at);
     this.dispatchEvent(new CustomEvent('choose', { detail: this.chosen, bubbles: true }));
-  }
-
-  unchoose() {
-    this.mark('f-sel', -1);
   }
 }
 

@@ -1,6 +1,4 @@
 // The size of a map's squares, with the gap between them, in px.
-export const pitchFor = (nodes) => (nodes <= 500 ? 18 : 11);
-
 export const across = (width, pitch) => Math.max(1, Math.floor(width / pitch));
 
 // The largest squares with which rows of `counts` nodes are together at most `height` px high, or else the smallest.

@@ -7,8 +7,3 @@ export const sign = (cells, text) =>
   h('span', {}, s('svg', { width: 11 * cells.length + 1, height: 12, viewBox: `-1 -1 ${11 * cells.length + 1} 12`, 'aria-hidden': 'true' }, shades(cells, cells.length, 11)), text);
 
 export const scale = (look, text) => sign([0, 0.25, 0.5, 0.75, 1].map((share) => ({ share, look })), text);
-
-const SIGNS = [[{ share: 1.1 }, 'over 100%'], [{ look: 'off' }, 'cordoned'], [{ look: 'down' }, 'not ready'], [{ share: null }, 'not available']];
-
-// Tiles say in words what squares need signs for.
-export const legend = (shade, hasSquares) => [scale('', `${shade} requested, 0 to 100%`), ...(hasSquares ? SIGNS.map(([cell, text]) => sign([cell], text)) : [])];

@@ -1,15 +1,10 @@
 // The page of the nodes: menus act at once, a click shows a node at the side, and the page follows the news.
 import { announce } from '../dom.js';
-import { tell } from '../keys.js';
 import { showLately } from '../lately.js';
-import { mapPicture, pngBlob, save, svgBlob } from '../node-export.js';
 import { fetchPage, followPage, showPage } from '../page-refresh.js';
 import { keepFocus } from '../refocus.js';
 import { fetched, fill, isStreaming } from '../swap.js';
 import { startTransport } from '../transport.js';
-import { getClusterName } from '../site.js';
-import '../elements/node-field.js';
-import { legend } from '../elements/node-legend.js';
 
 const form = document.querySelector('[data-nodes-form]');
 const main = document.getElementById('n-main');
@@ -18,16 +13,7 @@ const split = document.querySelector('[data-split]');
 const chosen = () => new URLSearchParams(location.search).get('node') ?? '';
 let opener = null;
 
-function draw() {
-  const held = document.getElementById('picture');
-  if (held) main.querySelector('node-field').update(JSON.parse(held.textContent), chosen());
-  const signs = main.querySelector('[data-shade]');
-  signs?.replaceChildren(...legend(signs.dataset.shade, Boolean(held)));
-  markRow();
-}
-
 function markRow() {
-  for (const tile of main.querySelectorAll('.map-tile')) tile.ariaCurrent = tile.dataset.node === chosen() ? 'true' : null;
   for (const row of main.querySelectorAll('tr[data-row]')) row.toggleAttribute('aria-selected', row.dataset.row === chosen());
   for (const row of main.querySelectorAll('tr[aria-selected]')) row.setAttribute('aria-selected', 'true');
 }
@@ -63,26 +49,18 @@ function close() {
   history.replaceState(null, '', address({ node: '' }));
   side.hidden = true;
   split.classList.remove('node-split-open');
-  main.querySelector('node-field')?.unchoose();
   markRow();
-  const back = opener?.isConnected && opener !== document.body ? opener : main.querySelector(`[data-node="${CSS.escape(name)}"], node-field`);
+  const back = opener?.isConnected && opener !== document.body ? opener : main.querySelector(`[data-node="${CSS.escape(name)}"]`);
   if (held) back?.focus({ preventScroll: true });
 }
 
 async function look() {
   const page = await fetchPage();
   if (!page) return;
-  const [held, fresh] = [document, page].map((one) => one.getElementById('picture'));
-  const isSame = held && held.textContent === fresh?.textContent;
-  if (held && fresh) {
-    held.textContent = fresh.textContent;
-    if (!isSame) main.querySelector('.cluster-map').replaceWith(page.querySelector('.cluster-map'));
-    page.getElementById('n-main').removeAttribute('data-swap');
-  }
   const freshSide = page.getElementById('n-side');
   freshSide.replaceWith(freshSide.cloneNode());
   showPage(page);
-  if (!isSame) draw();
+  markRow();
   refreshSide(freshSide);
 }
 
@@ -108,7 +86,6 @@ form.addEventListener('submit', (event) => {
   for (const [name, value] of new FormData(form)) if (value || name === 'group') url.searchParams.set(name, value);
   location.href = url.href;
 });
-document.addEventListener('choose', ({ detail }) => choose(detail));
 document.addEventListener('click', (event) => {
   if (event.ctrlKey || event.metaKey || event.shiftKey) return;
   const link = event.target.closest('[data-node]');
@@ -120,19 +97,8 @@ document.addEventListener('click', (event) => {
 document.addEventListener('keydown', (event) => {
   if (event.key === 'Escape' && !event.defaultPrevented && !document.querySelector('dialog[open]')) close();
 });
-tell('↑ ↓ ← →', 'on the map: move between nodes; Page Up and Page Down move between groups');
-tell('Enter', 'on the map: show the node');
 
-const file = getClusterName(document.documentElement.dataset.base);
-const picture = () => mapPicture(main.querySelector('.cluster-map'), document.getElementById('n-sentence').textContent);
-for (const [selector, ending, blob] of [['[data-map-png]', 'png', pngBlob], ['[data-map-svg]', 'svg', svgBlob]]) {
-  const button = document.querySelector(selector);
-  if (!button || !main.querySelector('.cluster-map')) continue;
-  button.hidden = false;
-  button.addEventListener('click', async () => save(await blob(picture()), `${file}-nodes.${ending}`));
-}
-
-draw();
+markRow();
 showLately(side);
 const { store } = startTransport();
 followPage(look);

@@ -20,9 +20,11 @@ export function nodeSections() {
 function fieldOf(chosen) {
   const names = Array.from({ length: 60 }, (_, at) => `node-${at}`);
   const rows = [['general', 44], ['arm', 16]].map(([name, count]) => h('tr', {}, h('th', {}, name), h('td', {}, h('div', { class: 'cluster-map-cell', 'data-squares': count }))));
-  const share = names.map((_, at) => (at % 19 === 4 ? -1 : (at % 23) * 48));
-  const state = names.map((_, at) => (at % 13 === 6 ? 1 : at % 17 === 9 ? 2 : 0)).join('');
+  const cells = names.map((_, at) => {
+    if (at % 13 === 6) return { look: 'rejected', text: 'rejected' };
+    return { look: 'total', share: (at % 23) / 22, text: `total ${400 + (at % 23)}` };
+  });
   const field = h('node-field', {}, h('table', { class: 'cluster-map' }, h('tbody', {}, rows)));
-  field.update({ shade: 'cpu', names, share, state, pods: names.map((_, at) => at % 9) }, chosen);
+  field.update({ names, cells, label: 'All nodes by their result in this cycle', height: 72 }, chosen);
   return field;
 }

@@ -11,10 +11,11 @@ import pytest
 from django.contrib.auth.models import User
 
 from dashboard.board.presenters.cluster import build_cluster_view
+from dashboard.compat.node_map import build_map, present_map
 from dashboard.nodes.presenters.columns import build_fleet
+from dashboard.nodes.presenters.export import select_nodes
 from dashboard.nodes.presenters.groups import Group, group_nodes, sort_nodes
 from dashboard.nodes.presenters.labels import parse_grouping
-from dashboard.nodes.presenters.map import build_map
 from dashboard.nodes.presenters.recent_cycles import NodeResult, RecentCycles
 from dashboard.nodes.presenters.search import search_nodes
 from dashboard.nodes.presenters.summary import describe_groups, find_largest_free
@@ -105,8 +106,10 @@ def test_a_two_level_picture_holds_every_node_once_in_the_order_of_its_groups(la
 
 
 @pytest.mark.parametrize("labels", [(), ("pool",), (ZONE, "pool"), ("pool", "kubernetes.io/hostname")])
-def test_a_small_map_has_a_tile_for_each_node_in_its_group(browser, lab, labels):
-    layout = browser.get("/c/lab/nodes/", {"view": "map", "group": ",".join(labels), "sort": "name"}).context["map"]
+def test_the_former_map_has_a_tile_for_each_node_in_its_group(lab, labels):
+    with store.reading(lab.pk) as simulation:
+        fleet, _, groups = select_nodes(simulation, lab.pk, {"group": ",".join(labels)}, {})
+        layout = present_map(simulation, fleet, groups, "cpu")["map"]
     cells = [cell for _, row in layout.zones for cell in row if cell.note]
     groups = naive(lab, *labels).values()
     assert {tuple(placed.tile.name for placed in cell.tiles): cell.note.partition(" · ")[2] for cell in cells} == {
@@ -114,11 +117,10 @@ def test_a_small_map_has_a_tile_for_each_node_in_its_group(browser, lab, labels)
     }
 
 
-def test_a_tile_says_its_share_of_a_resource_that_has_no_bar(browser, lab):
-    layout = browser.get("/c/lab/nodes/?view=map&group=&shade=example.com/gpu&sort=name").context["map"]
-    offers, lacks = layout.zones[0][1][0].tiles[:2]
-    assert (offers.tile.note, offers.shade) == ("gpu 0%", 0.12)
-    assert (lacks.tile.detail, lacks.shade) == ("It has no gpu.", 0)
+def test_an_address_of_the_former_map_shows_bars_in_the_same_order(browser, lab):
+    asked = browser.get("/c/lab/nodes/?view=map&shade=memory").context["asked"]
+    assert (asked.view, asked.sort) == ("bars", "memory")
+    assert browser.get("/c/lab/nodes.json?view=map").json() == browser.get("/c/lab/nodes.json?sort=cpu").json()
 
 
 def spot(node):

@@ -1,4 +1,4 @@
-"""The data for the map view of the node list."""
+"""The data of the former map view of the node list."""
 
 from typing import Any, TypedDict
 
@@ -6,7 +6,7 @@ import numpy as np
 
 from dashboard.common.formatting import count, format_percent
 from dashboard.nodes.presenters.columns import Fleet
-from dashboard.nodes.presenters.groups import Group
+from dashboard.nodes.presenters.groups import Group, flatten_rows
 from dashboard.nodes.presenters.query import shorten_resource
 from scheduler.analysis.node_tiles import NodeTile, list_tiles
 from scheduler.engine.state.state import SimulationState
@@ -14,7 +14,7 @@ from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.reports.node_map import MAX_POOLS, MAX_TILES, MapGroup, arrange_groups
 
 _NO_LABEL = "no label"
-_LIGHTEST_SHADE = 0.12  # as in static/js/elements/node-shades.js
+_LIGHTEST_SHADE = 0.12
 
 
 class Block(TypedDict):
@@ -111,12 +111,6 @@ def build_map(fleet: Fleet, groups: list[Group], shade: str) -> Picture:
         "pods": fleet.used.requested["pods"][rows].tolist(),
         "blocks": [_build_block(one) for one in groups],
     }
-
-
-def flatten_rows(groups: list[Group]) -> np.ndarray:
-    """Return the node rows of all groups and their subgroups, concatenated in display order."""
-    parts = [part.rows for one in groups for part in (one.inner or [one])]
-    return np.concatenate(parts) if parts else np.zeros(0, np.intp)
 
 
 def _build_block(group: Group) -> Block:
