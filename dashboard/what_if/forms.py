@@ -96,6 +96,11 @@ def fill_form(
     return {"given": {question.kind.replace("-", "_"): fields}, "carried": carried, "documents": documents}
 
 
+def read_linked_fields(query: QueryDict) -> dict[str, Any]:
+    """Return the fields of a new form whose address names the nodes. The others keep their defaults."""
+    return {"selector": query.get("selector", ""), "each": query.get("each", ""), "within_budget": True}
+
+
 def _is_plain(release: Release) -> bool:
     """Return whether the release's objects are all that matters of it, and anyone may read them."""
     rest = replace(release, objects=[], defaulted=[], digests={}, meets_no_values=False, compressed_bytes=0)

@@ -66,6 +66,8 @@ def _render_questions(request: HttpRequest, cluster: Cluster, edited: WhatIfJob 
         question = msgspec.convert(edited.question, Question) if edited else None
         if question:
             context |= forms.fill_form(question, simulation.configuration, simulation.settings.behavior)
+        elif "selector" in request.GET or "each" in request.GET:
+            context["given"] = {kind: forms.read_linked_fields(request.GET)}
         if kind == "profile":
             context["profile_form"] = profile_form.fill_profile_form(request, simulation, question)
     parent = get_visible_clusters(request.user).filter(pk=cluster.parent_id or 0).first()

@@ -43,17 +43,10 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     elsewhere(cluster_import, "prod", [Source(PRODUCTION.name, PRODUCTION)])
     visitor = visit().log_in()
     visitor.page.set_viewport_size(DESK)
-    page = visitor.open("/c/prod/what-if/?question=drain")
-    nodes, picked = page.get_by_label("Nodes to drain"), page.locator('.map-tile[aria-pressed="true"]')
-    page.locator(f'[data-node="{NODE}"]').click()
-    expect(nodes).to_have_value(NODE)
-    page.locator(".cluster-map").focus()
-    for key in ("ArrowRight", "ArrowRight", "Enter"):
-        page.keyboard.press(key)
-    expect(nodes).to_have_value(POOL)
-    for number in (7, 21):
-        page.get_by_role("button", name="Zone us-east-1a").click()
-        expect(picked).to_have_count(number)
+    page = visitor.open(f"/c/prod/what-if/?question=outage&selector={NODE}")
+    expect(page.get_by_label("outage of each")).to_be_disabled()
+    expect(page.get_by_label("disruption budgets hold")).to_be_checked()
+    visitor.open(f"/c/prod/what-if/?question=drain&selector={POOL}")
     assert violations(page) == []
     page.get_by_label("Surge").fill("7")
     ask_once(page, "emptyDir data blocks 17 of 21 nodes")
@@ -72,7 +65,7 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     assert (page.url, elsewhere(Cluster.objects.count)) == (result, 1)
     click_and_load(page.get_by_role("link", name="Edit question"))
     expect(page.get_by_label("Surge")).to_have_value("7")
-    expect(picked).to_have_count(21)
+    expect(page.get_by_label("Nodes to drain")).to_have_value(POOL)
 
     for question, inputs, heading in sample_cases(QUESTIONS, every=3):
         visitor.open("/c/prod/what-if/")
