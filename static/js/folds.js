@@ -10,7 +10,7 @@ export function openFold(name) {
 
 export function startFolds() {
   const recordOpenFold = () => {
-    const names = document.querySelector('.fold[open]')?.getAttribute('data-tab') ?? '';
+    const names = document.querySelector('.fold[data-tab][open]')?.getAttribute('data-tab') ?? '';
     setQuery({ tab: names.split(' ')[0] });
   };
   document.addEventListener('toggle', ({ target }) => target instanceof Element && target.matches('.fold[data-tab]') && recordOpenFold(), true);
