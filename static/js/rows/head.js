@@ -5,8 +5,7 @@ import { count, plural, splitKey } from '../format.js';
 import { PHASE_SENTENCES } from '../phase-sentences.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildHeading, buildHiddenText } from './cells.js';
-import { LAST, getAfterFilter, getScoreKey, hasColumn, place } from './columns.js';
-import { buildForecastHeadings } from './forecast.js';
+import { getAfterFilter, getScoreKey, hasColumn, place } from './columns.js';
 import { TOTALS, describeTasks, describeTotals, getListKey, getReduceKey } from './parts.js';
 import { buildPreemptionHeadings } from './preemption.js';
 import { hasTask } from './score-cells.js';
@@ -34,9 +33,8 @@ function buildPhase(style, name, about, isDone, detail = about) {
 /** @param {Scene} scene */
 export function buildPhases(scene) {
   const { view, layout, chosen } = scene;
-  const { attempt, scores, preemption, changes, changed_nodes: changed, differing_nodes: differing } = view;
+  const { attempt, scores, preemption, changes, changed_nodes: changed } = view;
   if (layout.mode === 'compact' || !view.nodes.length) return [];
-  if (layout.mode === 'forecast') return [buildPhase(place(layout, 'without', LAST), 'Forecast: when the run ends', differing ? plural(differing, 'node differs', 'nodes differ') : 'no node differs', false)];
   if (!attempt) return changes && hasColumn(layout, 'result') ? [buildPhase(place(layout, 'result'), 'This step', changed ? `changed ${plural(changed, 'node')}` : '', true)] : [];
   const { passed, number, note } = attempt;
   if (layout.mode === 'no-fit') return [buildPhase(place(layout, 'filter'), 'Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(scene, preemption) : [])];
@@ -76,7 +74,7 @@ export function buildHeadings(scene, buildWeight) {
 
 /** @param {import('./types.js').RowsView} view */
 function buildLegend({ attempt, nodes }) {
-  if (!attempt) return nodes[0]?.forecast ? 'requests now, by pod' : 'requests, by pod';
+  if (!attempt) return 'requests, by pod';
   const { owner } = attempt.pod;
   const hasSiblings = nodes.some(({ bar }) => bar.pods.some((pod) => pod.owner === owner));
   const siblings = hasSiblings && [h('i', { 'data-marked': true }), h('span', { class: 'clip', title: owner }, splitKey(owner)[1])];
@@ -88,8 +86,6 @@ function buildResultHeadings({ view, layout, decision }, buildWeight) {
   const { scores, preemption, nodes, is_pod_page: isPodPage } = view;
   const { mode, plugins } = layout;
   const buildPlain = (/** @type {string} */ name, about = '') => buildHeading({ class: 'rows-text' }, buildHiddenText(name), ' ', h('small', {}, about));
-  if (mode === 'forecast') return buildForecastHeadings();
-  if (nodes[0]?.forecast) return [buildPlain('Difference', 'forecast')];
   if (mode === 'compact' && view.question) return [buildHeading({ class: 'rows-guess' }, 'guess')];
   if (mode === 'compact') return [buildPlain('Result', scores && 'total')];
   if (mode === 'step') {

@@ -11,7 +11,6 @@ import { listColumns } from './parts.js';
 /** @typedef {import('./types.js').Layout} Layout */
 
 export const [CELL_INSET, RAW_SHARE] = [3, 0.38]; // of a column that has a task of its own
-const END_GAP = 16; // before each bar of a forecast, as in node-rows.css
 const COMPACT_BELOW = 600;
 const [MIN_ROW, MAX_ROW, GROUP_ROW, REDUCE_ROW, HEATMAP_ROW] = [36, 50, 24, 32, 168];
 const AROUND_ROWS = 272; // headings, reduce tasks, the tie-break or the difference, and the foot
@@ -41,9 +40,8 @@ export function computeLayout(view, { width, height }, { hasAllScores = false, h
 export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => (line.kind === 'difference' ? 0 : line.height))) - REDUCE_ROW + AROUND_ROWS <= height;
 
 /** @param {RowsView} view @param {number} width @returns {Mode} */
-function chooseMode({ attempt, scores, differing_nodes: differing }, width) {
+function chooseMode({ attempt, scores }, width) {
   if (width < COMPACT_BELOW) return 'compact';
-  if (differing !== undefined) return 'forecast';
   if (!attempt) return 'step';
   if (scores) return 'scores';
   return attempt.passed === 0 ? 'no-fit' : 'unscored';
@@ -58,7 +56,6 @@ function computeWidths(view, mode, plugins, width) {
   const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);
   const rest = width - name - bar;
   if (mode === 'step') return { name, bar, ...divideStep(view, rest) };
-  if (mode === 'forecast') return { name, ...divideForecast(bar, width - name) };
   if (mode === 'unscored') return { name, bar, filter: FILTER, map: rest - FILTER - TOTAL, total: TOTAL };
   if (mode === 'no-fit') return { name, bar, ...divideNoFit(view, rest) };
   const tasks = view.is_pod_page ? null : { map: MAP };
@@ -71,11 +68,6 @@ function computeWidths(view, mode, plugins, width) {
 /** What is free, and then the step's change or the guess. @param {RowsView} view @param {number} width */
 function divideStep({ question }, width) {
   return { 'free 0': FREE, 'free 1': FREE, [question ? 'guess' : 'result']: question ? GUESS : width - 2 * FREE };
-}
-
-/** Three bars to one scale, and their difference. @param {number} bar @param {number} width */
-function divideForecast(bar, width) {
-  return { bar, without: bar + END_GAP, with: bar + END_GAP, difference: width - 3 * bar - 2 * END_GAP };
 }
 
 /** Filter and the preemption's columns. @param {RowsView} view @param {number} width @returns {Record<string, number>} */

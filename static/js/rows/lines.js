@@ -7,7 +7,6 @@ import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText } from './cells.js';
 import { LAST, getAfterFilter, getWidth, hasColumn, span } from './columns.js';
 import { buildDifferenceCells } from './difference.js';
-import { buildForecastCells } from './forecast.js';
 import { toRem } from './layout.js';
 import { buildPodBar } from './pod-bar.js';
 import { buildPreemptionCells } from './preemption.js';
@@ -27,7 +26,7 @@ export function buildLine(scene, line) {
   const props = { role: 'row', class: 'rows-line', 'data-kind': line.kind, style: `height:${toRem(line.height)}` };
   if (line.kind === 'node') {
     const { node } = line;
-    const isOutlined = node.name === chosen || node.is_named || node.forecast?.is_edited || (layout.mode === 'step' && node.change);
+    const isOutlined = node.name === chosen || node.is_named || (layout.mode === 'step' && node.change);
     const outline = isOutlined ? 'win' : node.name === guess && 'guess';
     const state = scores?.leaders?.includes(node.name) ? 'preview' : outline;
     const marks = { 'data-node': node.name, 'data-state': state, 'data-verdict': node.verdict?.state, 'data-starts-zone': line.startsZone };
@@ -69,12 +68,12 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
 }
 
 /** A node's state stands beside a short name, and else before its labels. @param {Scene} scene @param {NodeRow} node */
-function buildName({ layout }, { name, short = name, facts, flags, taints, forecast }) {
+function buildName({ layout }, { name, short = name, facts, flags, taints }) {
   const state = flags.join(', ');
   const flag = state && h('small', { class: 'rows-flag' }, state);
   const isBeside = short.length * 7.4 + state.length * 5.8 + 10 < getWidth(layout, 'name');
   return buildCell(
-    { role: 'rowheader', class: 'rows-node', 'data-action': forecast?.exists !== false && 'node', title: [name, ...flags, ...facts, ...taints].join('\n') },
+    { role: 'rowheader', class: 'rows-node', 'data-action': 'node', title: [name, ...flags, ...facts, ...taints].join('\n') },
     h('span', { class: 'clip' }, h('span', { class: 'rows-name' }, short), ' ', isBeside && flag),
     ' ',
     h('small', { class: 'clip' }, !isBeside && flag && [flag, ' '], facts.join(' · ')),
@@ -93,8 +92,7 @@ function outranksAny({ question, nodes }) {
 }
 
 /** @param {Scene} scene @param {NodeRow} node */
-function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, forecast, deleted = [], change = '' }) {
-  if (forecast?.exists === false) return buildCell({ class: 'dim' }, 'no such node');
+function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, deleted = [], change = '' }) {
   if (!bar.allocatable.length) return buildCell({ class: 'dim' }, isSaved ? 'not saved' : '');
   const { attempt, preemption, question } = view;
   const isPlaced = name === chosen && !preemption && attempt?.phase === 'Bind';
@@ -133,7 +131,6 @@ function buildResults(scene, node) {
   const { view: { attempt, scores, preemption, is_pod_page: isPodPage }, layout, chosen } = scene;
   const { mode } = layout;
   const { verdict, name } = node;
-  if (node.forecast) return buildForecastCells(layout, node.forecast);
   if (scene.view.question) return [...(mode === 'compact' ? [] : buildStepCells(layout, node)), buildGuess(scene, name)];
   if (!attempt) return buildStepCells(layout, node);
   if (!verdict) return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];

@@ -13,6 +13,6 @@ export function buildOutcome({ view: { attempt, scores, preemption }, parts }) {
 
 /** @param {import('./types.js').RowsView} view */
 export function buildSummary({ attempt, changes, nodes }) {
-  if (attempt || !nodes.length || nodes[0].forecast) return [];
+  if (attempt || !nodes.length) return [];
   return (changes ?? []).flatMap(({ subject, text }) => [h('dt', {}, sentence(subject)), h('dd', {}, sentence(text))]);
 }

@@ -5,9 +5,8 @@
  * @typedef {{key: string, owner: string, colour: number, priority: number, amounts: number[], requests: string, state: string}} BarPod
  * @typedef {{allocatable: number[], usage: string, pods: BarPod[], scale?: number[], oversize?: string}} PodBar
  * @typedef {{state: string, text: string, filter: string, is_short: boolean}} Verdict
- * @typedef {{exists: boolean, is_edited: boolean, ends: (PodBar | null)[], difference: string, chance: string}} RowForecast
  * @typedef {{name: string, short?: string, zone: string, facts: string[], flags: string[], taints: string[], bar: PodBar, verdict?: Verdict,
- *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string, forecast?: RowForecast,
+ *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string,
  *   is_named?: boolean, deleted?: BarPod[], free?: string[]}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
  * @typedef {{summary: string, nominated: string, tied: string[], ending: string, rules: {heading: string, title: string, result: string, left: number}[]}} Preemption
@@ -16,7 +15,7 @@
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
  * @typedef {{title: string, about?: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
- *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, differing_nodes?: number, is_pod_page?: boolean,
+ *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, is_pod_page?: boolean,
  *   changes?: {subject: string, text: string}[]}} RowsView
  * @typedef {{tones: Record<string, string>, contenders: string[], differences: number[] | null}} Decision
  *   each column's tone ('decides', 'quiet', 'varies' or 'equal'), the nodes that were compared, and the lead of the first in each column
@@ -29,7 +28,7 @@
  * @typedef {{kind: 'node', node: NodeRow, startsZone?: boolean} | {kind: 'reduce'} | {kind: 'difference'} | {kind: 'no-node'}
  *   | {kind: 'group' | 'heatmap' | 'more', group: Group}} Content
  * @typedef {Content & {top: number, height: number}} Line
- * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step' | 'forecast'} Mode
+ * @typedef {'compact' | 'scores' | 'no-fit' | 'unscored' | 'step'} Mode
  * @typedef {{mode: Mode, columns: {key: string, width: number}[], plugins: Column[], lines: Line[]}} Layout
  */
 export {};
