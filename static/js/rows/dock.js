@@ -1,10 +1,12 @@
 // @ts-check
-// The panel under the rows in which the selected cell opens its arithmetic.
+// The panel under the rows in which the selected cell opens its arithmetic, or its node's details.
 import { h, icon } from '../dom.js';
 import { ExplainCard } from '../elements/explain-card.js';
 import { read } from '../source.js';
 import { totalOf } from '../total.js';
 import { buildWinButton } from './draws.js';
+import { buildNodeDetails } from './node-details.js';
+import { listNodes } from './overlays.js';
 import { getReduceKey } from './parts.js';
 
 /** @typedef {{node: string, action: string, plugin?: string}} Selection a cell, by its `data-` attributes and its row's */
@@ -14,13 +16,17 @@ export class ScoreDock {
   card = new ExplainCard();
   /** For what a page adds about a selection. It is emptied at the next. */ extra = h('div', { class: 'rows-extra' });
   closer = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Close', onclick: () => this.dialog.close() }, icon('cross'));
-  dialog = /** @type {HTMLDialogElement} */ (h('dialog', { class: 'rows-dock', 'aria-label': 'Calculation' }, this.closer, this.card, this.extra));
+  dialog = /** @type {HTMLDialogElement} */ (h('dialog', { class: 'rows-dock' }, this.closer, this.card, this.extra));
 
   /** @param {import('./picture.js').RowsPicture} picture @param {(selection: Selection) => void} select */
   constructor(picture, select) {
     this.picture = picture;
     picture.root.after(this.dialog);
     this.card.open = (plugin) => this.selection && select({ node: this.selection.node, action: 'score', plugin });
+    picture.body.addEventListener('click', (/** @type {Event} */ { target }) => {
+      const cell = target instanceof Element && target.closest('[data-details]');
+      if (cell instanceof HTMLElement) this.showDetails(cell);
+    });
     new ResizeObserver(() => this.revealCell()).observe(this.dialog);
     this.dialog.addEventListener('close', () => this.markCell());
     this.dialog.addEventListener('keydown', (event) => {
@@ -44,8 +50,26 @@ export class ScoreDock {
       const known = { title: column.title, normalizes: column.normalizes, hasTotal: Boolean(scores.rows.totals) };
       this.load(url, { node, algorithm: column.name }, isReduced ? known : { ...known, normalized: null });
     }
+    this.card.hidden = false;
+    this.open('Calculation', this.findCell());
+  }
+
+  /** @param {HTMLElement} cell */
+  showDetails(cell) {
+    const { scene } = this.picture;
+    const node = scene && listNodes(scene.view).find(({ name }) => name === cell.parentElement?.dataset.node);
+    if (!node) return;
+    this.selection = { node: node.name, action: 'details' };
+    this.card.hidden = true;
+    this.extra.replaceChildren(...buildNodeDetails(node));
+    this.open(node.name, cell);
+  }
+
+  /** @param {string} label @param {HTMLElement | undefined} cell */
+  open(label, cell) {
     this.dialog.close();
-    this.findCell()?.focus({ preventScroll: true }); // closing returns the focus there
+    this.dialog.ariaLabel = label;
+    cell?.focus({ preventScroll: true }); // closing returns the focus there
     this.dialog.show();
     this.markCell();
     this.revealCell();

@@ -4,7 +4,7 @@ import { isSaved } from '../address.js';
 import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
-import { buildCell, buildHiddenText } from './cells.js';
+import { buildCell, buildHiddenText, offerNode } from './cells.js';
 import { LAST, getAfterFilter, getWidth, hasColumn, span } from './columns.js';
 import { buildDifferenceCells } from './difference.js';
 import { toRem } from './layout.js';
@@ -68,12 +68,13 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
 }
 
 /** A node's state stands beside a short name, and else before its labels. @param {Scene} scene @param {NodeRow} node */
-function buildName({ layout }, { name, short = name, facts, flags, taints }) {
+function buildName(scene, { name, short = name, facts, flags, taints }) {
   const state = flags.join(', ');
   const flag = state && h('small', { class: 'rows-flag' }, state);
-  const isBeside = short.length * 7.4 + state.length * 5.8 + 10 < getWidth(layout, 'name');
+  const isBeside = short.length * 7.4 + state.length * 5.8 + 10 < getWidth(scene.layout, 'name');
+  const title = [name, ...flags, ...facts, ...taints].join('\n');
   return buildCell(
-    { role: 'rowheader', class: 'rows-node', 'data-action': 'node', title: [name, ...flags, ...facts, ...taints].join('\n') },
+    { role: 'rowheader', class: 'rows-node', title, ...offerNode(scene, name) },
     h('span', { class: 'clip' }, h('span', { class: 'rows-name' }, short), ' ', isBeside && flag),
     ' ',
     h('small', { class: 'clip' }, !isBeside && flag && [flag, ' '], facts.join(' · ')),
@@ -92,7 +93,8 @@ function outranksAny({ question, nodes }) {
 }
 
 /** @param {Scene} scene @param {NodeRow} node */
-function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, deleted = [], change = '' }) {
+function buildBar(scene, { name, bar, verdict, deleted = [], change = '' }) {
+  const { view, layout, chosen, guess } = scene;
   if (!bar.allocatable.length) return buildCell({ class: 'dim' }, isSaved ? 'not saved' : '');
   const { attempt, preemption, question } = view;
   const isPlaced = name === chosen && !preemption && attempt?.phase === 'Bind';
@@ -102,13 +104,14 @@ function buildBar({ view, layout, chosen, guess }, { name, bar, verdict, deleted
     incoming: question && name === guess ? question.pod : tried,
     isGuess: Boolean(question),
     isPlaced,
+    isSelectable: scene.isOnBoard,
     overflow: verdict?.is_short ? computeOverflow(layout) : 0,
     owner: attempt?.pod.owner,
     showsPriority: Boolean(preemption?.nominated) || outranksAny(view),
   };
   const running = bar.pods.filter(({ state }) => state !== 'nominated');
   const label = `${plural(running.length, 'pod')}: ${bar.usage}${isPlaced ? `, before ${attempt.pod.key}` : ''}`;
-  const props = { class: 'rows-bar', 'data-action': 'pods', 'aria-label': label };
+  const props = { class: 'rows-bar', 'aria-label': label, ...offerNode(scene, name) };
   if (!deleted.length) return buildCell(props, buildPodBar(bar, options));
   return buildCell({ ...props, 'aria-label': `${label}. ${change.replaceAll('`', '')}` }, buildPodBar({ ...bar, pods: [...bar.pods, ...deleted] }, options));
 }
@@ -140,7 +143,7 @@ function buildResults(scene, node) {
   if (mode === 'compact') return [isPassed && scores?.rows.totals ? buildTotal(scene, scores, node) : reason];
   if (mode === 'no-fit') {
     if (findSharedRejection(scene.view)) reason.replaceChildren(h('span', { 'aria-hidden': 'true' }, SIGNS.rejected), buildHiddenText(verdict.text));
-    return [reason, ...(preemption && !findSharedPreemption(scene.view) ? buildPreemptionCells(layout, preemption, node) : [])];
+    return [reason, ...(preemption && !findSharedPreemption(scene.view) ? buildPreemptionCells(scene, preemption, node) : [])];
   }
   const sign = buildCell({ class: 'rows-verdict', 'aria-label': `${name}, Filter: ${verdict.state}`, ...opens }, SIGNS[verdict.state]);
   if (!isPassed) return [sign, buildCell({ class: 'rows-band', ...opens, ...span(layout, getAfterFilter(layout), 'total') }, h('span', { class: 'clip' }, verdict.text), ' ', h('small', {}, verdict.filter))];

@@ -26,6 +26,7 @@ import { PlotLayer } from './plot-layer.js';
 const PADDING = 32; // px, as in node-rows.css
 
 export class RowsPicture {
+  /** @type {import('./types.js').Scene | undefined} */ scene;
   mayScroll = false;
   room = { width: 0, height: 0 };
   plots = [new PlotLayer('rows'), new PlotLayer('all')];
@@ -44,6 +45,7 @@ export class RowsPicture {
   /** @param {HTMLElement} host @param {() => void} redraw */
   constructor(host, redraw) {
     this.host = host;
+    this.isOnBoard = Boolean(host.closest('.board'));
     host.prepend(this.root);
     const observer = new ResizeObserver(() => this.measure() && requestAnimationFrame(redraw));
     for (const element of [host, this.root]) observer.observe(element);
@@ -70,7 +72,9 @@ export class RowsPicture {
     const layout = computeLayout(view, this.room, { hasAllScores, hasDifference: Boolean(decision.differences) });
     this.mayScroll = !fitsHeight(layout, this.room.height);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
-    const scene = { view, layout, parts, decision, guess, chosen: isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '' };
+    const chosen = isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '';
+    const scene = { view, layout, parts, decision, guess, chosen, isOnBoard: this.isOnBoard };
+    this.scene = scene;
     const focusedRow = this.body.querySelector(':scope > :focus-within');
     const focusedNode = focusedRow?.dataset.node;
     // Plotly goes first: it measures the page, which is cheap only before the rows change.

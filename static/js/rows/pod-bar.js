@@ -15,6 +15,7 @@ import './siblings.js';
  * @property {number} [overflow] the px that the hatching may take beyond the bar
  * @property {string} [owner] mark this owner's pods
  * @property {boolean} [showsPriority]
+ * @property {boolean} [isSelectable] whether a click selects a pod
  */
 
 const LETTER = 5.5;
@@ -53,7 +54,8 @@ function buildTrack(bar, resource, options) {
   const buildPiece = (pod, amount, state) => {
     const props = { 'data-pod': pod.key, 'data-owner': pod.owner, 'data-state': state || null, 'data-marked': owner === pod.owner, title: `${pod.key}: ${describePod(pod)}`, 'data-colour': pod.colour || null, style: amount ? `width:${(100 * amount) / whole}%` : null };
     const label = resource === 0 && (state !== 'incoming' || options.isGuess) && buildLabel(pod, (width * amount) / whole, options);
-    return h('i', props, label);
+    const selects = options.isSelectable && state !== 'deleted' && `pod:${pod.key}`;
+    return h('i', { ...props, 'data-select': selects }, label);
   };
   const pieces = pods.filter(({ amounts }) => amounts[resource]).map((pod) => buildPiece(pod, pod.amounts[resource], pod.state));
   if (incoming?.amounts[resource]) {

@@ -2,7 +2,7 @@
 // A preemption in place of the scores: each node's victims, what the rules compared, and why one node was nominated.
 import { h, sentence } from '../dom.js';
 import { plural, splitKey } from '../format.js';
-import { buildCell, buildHeading, buildHiddenText, buildOrdinal } from './cells.js';
+import { buildCell, buildHeading, buildHiddenText, buildOrdinal, offerNode } from './cells.js';
 import { LAST, span } from './columns.js';
 
 /** @typedef {import('./types.js').Preemption} Preemption */
@@ -14,15 +14,16 @@ export function buildPreemptionHeadings({ rules, nominated }) {
   return [buildHeading({ class: 'rows-text' }, 'Victims'), ...headings, buildHeading({}, buildHiddenText('Result'))];
 }
 
-/** @param {import('./types.js').Layout} layout @param {Preemption} preemption @param {import('./types.js').NodeRow} node */
-export function buildPreemptionCells(layout, { rules, nominated }, { name, preemption }) {
+/** @param {import('./types.js').Scene} scene @param {Preemption} preemption @param {import('./types.js').NodeRow} node */
+export function buildPreemptionCells(scene, { rules, nominated }, { name, preemption }) {
   if (!preemption) return [];
   const { victims, text, measures } = preemption;
-  if (!victims.length) return [buildCell({ class: 'rows-text dim', title: text, ...span(layout, 'victims', LAST) }, h('span', {}, text))];
+  if (!victims.length) return [buildCell({ class: 'rows-text dim', title: text, ...span(scene.layout, 'victims', LAST) }, h('span', {}, text))];
   const isNominated = name === nominated;
   const names = victims.length > 2 ? plural(victims.length, 'victim') : victims.map((key) => splitKey(key)[1]).join(', ');
+  const props = { class: 'rows-victims', title: `${victims.join(', ')}\n${text}`.trim(), ...offerNode(scene, name) };
   return [
-    buildCell({ class: 'rows-victims', 'data-action': 'victims', title: `${victims.join(', ')}\n${text}`.trim() }, h('span', { class: 'mono clip' }, names), ' ', h('small', { class: 'clip' }, text)),
+    buildCell(props, h('span', { class: 'mono clip' }, names), ' ', h('small', { class: 'clip' }, text)),
     ...rules.map(({ left }, at) => buildCell({ class: 'rows-measure', 'data-state': isNominated && left === 1 && 'win' }, measures[at])),
     buildCell({ class: 'rows-total' }, h('small', {}, isNominated ? 'nominated' : 'spared')),
   ];

@@ -19,7 +19,8 @@
  *   changes?: {subject: string, text: string}[]}} RowsView
  * @typedef {{tones: Record<string, string>, contenders: string[], differences: number[] | null}} Decision
  *   each column's tone ('decides', 'quiet', 'varies' or 'equal'), the nodes that were compared, and the lead of the first in each column
- * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, decision: Decision, chosen: string, guess?: string | null}} Scene
+ * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, decision: Decision, chosen: string,
+ *   guess?: string | null, isOnBoard?: boolean}} Scene
  *   what is drawn: `parts` are those of the scores that have appeared, `chosen` is the node to outline, and `guess` the user's
  */
 
