@@ -344,6 +344,16 @@ class _RowsQuestion(TypedDict):
     needs: list[PodNeed]
 
 
+class NextCycle(TypedDict):
+    """A run's first cycle before it begins. Its rows have no verdicts."""
+
+    pod: BarPod
+    needs: list[PodNeed]
+    resources: list[str]
+    nodes: list[NodeRow]
+    empty_scores: MapReduceView | None  # None if it will score no node
+
+
 class RowsView(TypedDict):
     """The board's rows. A cycle has `attempt`, another step has `changes`, and the start has neither."""
 
@@ -358,6 +368,8 @@ class RowsView(TypedDict):
     is_classic: NotRequired[bool]
     attempt: NotRequired[_RowsAttempt]
     question: NotRequired[_RowsQuestion]
+    next_cycle: NotRequired[NextCycle]
+    empty_scores: NotRequired[MapReduceView | None]  # of a run's first cycle, until it has `scores`
     scores: NotRequired[MapReduceView]  # of the listed nodes
     preemption: NotRequired[RowsPreemption]
     differing_nodes: NotRequired[int]  # only in a forecast

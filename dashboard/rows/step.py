@@ -9,6 +9,7 @@ from dashboard.nodes.presenters.rows import node_rows
 from dashboard.rows.bars import build_pod_bar, list_free, pair_requested, pair_resources, present_pod
 from dashboard.rows.changes import Objects, Subject, describe_changes, find_deleted_pods
 from dashboard.rows.ending import ends_with_cycle
+from dashboard.rows.first_cycle import build_next_cycle
 from dashboard.rows.nodes import (
     RowQuery,
     Selection,
@@ -71,7 +72,19 @@ def load_step_rows(
             view["changes"] = _list_other_changes(state, changes)
         if cycle and ends_with_cycle(cluster.pk, state, cycle["finished_seq"]):
             view["ends_with_cycle"] = True
+        if cycle is None:
+            _add_next_cycle(view, cluster, state)
     return view
+
+
+def _add_next_cycle(view: RowsView, cluster: Cluster, state: Simulation) -> None:
+    """The frame has no column for what a step did to a node, and a mirror's next cycle is not Podium's to tell."""
+    if view["is_grouped"] or view["changed_nodes"] or not view["nodes"]:
+        return
+    if hasattr(cluster, "mirror") or count_started_cycles(cluster.pk, state.seq):
+        return
+    if next_cycle := build_next_cycle(state, load_owner_styles(cluster.pk, state)):
+        view["next_cycle"] = next_cycle
 
 
 def load_question_rows(cluster: Cluster, seq: int, query: RowQuery | None = None) -> RowsView | None:

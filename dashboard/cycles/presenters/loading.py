@@ -15,6 +15,7 @@ from dashboard.cycles.schemas import CycleView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.tiles import Marks
 from dashboard.rows.cycle import build_cycle_rows
+from dashboard.rows.first_cycle import FRAME_PHASE, build_empty_scores
 from scheduler import execution, store
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
@@ -73,6 +74,9 @@ def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
     with open_styled_attempt(cluster, record) as (made, styles):
         view, marks = build_cycle_view(made), build_tile_marks(made)
         view["node_rows"] = build_cycle_rows(made, styles)
+    if record.run_number == 1 and not made.shows(FRAME_PHASE) and not view["node_rows"]["is_grouped"]:
+        with open_attempt(cluster, replace(record, phase=FRAME_PHASE)) as ahead:
+            view["node_rows"]["empty_scores"] = build_empty_scores(ahead)
     if evictions := list_evictions(cluster.pk, record):
         view["evictions"] = evictions
     return _cache.put(key, PresentedCycle(view, marks))

@@ -15,7 +15,8 @@ export function buildDifferenceCells({ view, layout, decision: { contenders, dif
   const [best, next] = contenders.map((name) => h('span', { class: 'mono', title: name }, shorten(name)));
   const label = buildCell({ role: 'rowheader', ...span(layout, 'name', hasColumn(layout, 'map') ? 'map' : 'filter') }, h('span', { class: 'push clip' }, best, ' − ', next, ', weighted'));
   const cells = layout.plugins.map((column, at) => {
-    const text = formatSigned(differences[at]);
+    const isSame = !differences[at] && column.weight > 0;
+    const text = isSame ? 'same' : formatSigned(differences[at]);
     const props = { class: 'rows-lead', 'data-zero': !differences[at], 'data-reduced': column.normalizes, 'aria-label': `${column.name}, difference: ${text}` };
     return buildCell({ ...props, ...span(layout, getScoreKey(column)) }, text);
   });

@@ -95,6 +95,7 @@ export class ScoreDock {
   /** Call after drawing. */
   markCell() {
     if (!this.selection) return;
+    this.picture.host.toggleAttribute('data-docked', this.dialog.open);
     this.picture.body.querySelector('[aria-selected]')?.removeAttribute('aria-selected');
     if (this.dialog.open) this.findCell()?.setAttribute('aria-selected', 'true');
     else this.selection = null;

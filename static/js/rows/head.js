@@ -12,6 +12,8 @@ import { hasTask } from './score-cells.js';
 
 /** @typedef {import('./types.js').Scene} Scene */
 
+const STAGES = ['Filter', 'Map', 'Reduce', 'Sum']; // numbered as in rows/_guide.html
+
 /** What a pod's page, which has a title of its own, needs of the rows'. @param {import('./types.js').RowsView} view */
 export const describeSelection = (view) => (view.is_grouped ? view.title : '');
 
@@ -23,11 +25,17 @@ export function buildTitle(view) {
   return [h('h2', { class: 'clip' }, title), h('small', { class: 'clip', title: about }, about)];
 }
 
+/** @param {string} word of a phase's name */
+function numberStage(word) {
+  const stage = STAGES.indexOf(word) + 1;
+  return stage ? h('span', { class: 'rows-stage', 'data-stage': stage }, word) : word;
+}
+
 /** @param {string} style its place @param {string} name @param {string} about @param {boolean} isDone @param {string} detail */
 function buildPhase(style, name, about, isDone, detail = about) {
   const meaning = name.split(/\W+/).filter((word) => word in PHASE_SENTENCES).map((word) => `${word} ${PHASE_SENTENCES[word]}`);
   const props = { class: 'rows-phase', 'data-done': isDone, style, title: [...meaning, detail].join('\n').trim() };
-  return h('p', props, h('b', {}, name), ' ', h('small', { class: 'clip' }, about));
+  return h('p', props, h('b', {}, name.split(/\b/).map(numberStage)), ' ', h('small', { class: 'clip' }, about));
 }
 
 /** @param {Scene} scene */
@@ -40,7 +48,8 @@ export function buildPhases(scene) {
   if (layout.mode === 'no-fit') return [buildPhase(place(layout, 'filter'), 'Filter', '0 pass, so nothing is scored', true), ...(preemption ? buildPreemptionPhases(scene, preemption) : [])];
   const filter = buildPhase(place(layout, 'filter'), 'Filter', passed === null ? '' : plural(passed, 'passes', 'pass'), passed !== null);
   if (scores) return [filter, ...buildScoringPhases(scene, scores)];
-  if (!number && !view.is_pod_page) return [filter, buildPhase(place(layout, 'map', 'total'), 'Forecast', `the filters for ${attempt.pod.key}, now`, false)];
+  const isPreview = !number && !view.is_pod_page && !view.next_cycle;
+  if (isPreview) return [filter, buildPhase(place(layout, 'map', 'total'), 'Forecast', `the filters for ${attempt.pod.key}, now`, false)];
   return [filter, buildPhase(place(layout, 'map'), 'Map, then Reduce', note && passed ? 'no scores' : '', false), buildPhase(place(layout, 'total'), 'Sum, Select', '', Boolean(chosen))];
 }
 
@@ -59,8 +68,9 @@ function buildScoringPhases({ view, layout, parts }, scores) {
   const isReduced = parts.size > 0 && layout.plugins.every((plugin) => !plugin.normalizes || parts.has(getReduceKey(plugin)));
   const isListed = whole.every((plugin) => parts.has(getListKey(plugin)));
   const about = `${scores.has_functions ? 'results[priority][node]' : 'Scores'} from 0 to ${scores.max_score}. ${parts.size && !view.is_pod_page ? describeTasks(scores) : ''}`;
+  const said = view.empty_scores ? '' : about;
   return [
-    buildPhase(place(layout, getAfterFilter(layout), mapped.at(-1)), 'Map, then Reduce', about, isReduced, scores.execution),
+    buildPhase(place(layout, getAfterFilter(layout), mapped.at(-1)), 'Map, then Reduce', said, isReduced, scores.execution),
     whole.length ? buildPhase(place(layout, getScoreKey(whole[0]), getScoreKey(whole[whole.length - 1])), scores.has_functions ? 'Function' : 'Whole list', 'all nodes', isListed) : '',
     buildPhase(place(layout, 'total'), scores.leaders ? 'Unsaved' : 'Sum, Select', parts.has(TOTALS) ? describeTotals(scores) : '', parts.has(TOTALS)),
   ];
@@ -73,12 +83,16 @@ export function buildHeadings(scene, buildWeight) {
 }
 
 /** @param {import('./types.js').RowsView} view */
-function buildLegend({ attempt, nodes }) {
+function buildLegend({ attempt, nodes, next_cycle: next, empty_scores: emptyScores }) {
   if (!attempt) return 'requests, by pod';
-  const { owner } = attempt.pod;
+  const { key, owner } = attempt.pod;
   const hasSiblings = nodes.some(({ bar }) => bar.pods.some((pod) => pod.owner === owner));
   const siblings = hasSiblings && [h('i', { 'data-marked': true }), h('span', { class: 'clip', title: owner }, splitKey(owner)[1])];
-  return [siblings, attempt.passed !== null && [h('i'), ' this pod']].flat();
+  if (next && !siblings) {
+    return [h('i'), h('span', { class: 'clip' }, `${splitKey(key)[1]},`), ' if it goes here'];
+  }
+  const isDrawn = Boolean(next || emptyScores) || attempt.passed !== null;
+  return [siblings, isDrawn && [h('i'), next ? ' next pod' : ' this pod']].flat();
 }
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */

@@ -8,6 +8,7 @@ import { buildCell, buildHiddenText, offerNode } from './cells.js';
 import { LAST, getAfterFilter, getWidth, hasColumn, span } from './columns.js';
 import { buildDifferenceCells } from './difference.js';
 import { toRem } from './layout.js';
+import { isFrame } from './overlays.js';
 import { buildPodBar } from './pod-bar.js';
 import { buildPreemptionCells } from './preemption.js';
 import { buildReduceCells, buildScoreCells, buildTotal } from './score-cells.js';
@@ -98,14 +99,16 @@ function buildBar(scene, { name, bar, verdict, deleted = [], change = '' }) {
   if (!bar.allocatable.length) return buildCell({ class: 'dim' }, isSaved ? 'not saved' : '');
   const { attempt, preemption, question } = view;
   const isPlaced = name === chosen && !preemption && attempt?.phase === 'Bind';
-  const tried = isPlaced || verdict?.state === 'passed' || verdict?.is_short ? attempt?.pod : undefined;
+  const isAwaited = isFrame(view) && !verdict;
+  const mayLack = isAwaited || verdict?.is_short;
+  const tried = isPlaced || verdict?.state === 'passed' || mayLack ? attempt?.pod : undefined;
   const options = {
     width: getWidth(layout, 'bar'),
     incoming: question && name === guess ? question.pod : tried,
     isGuess: Boolean(question),
     isPlaced,
     isSelectable: scene.isOnBoard,
-    overflow: verdict?.is_short ? computeOverflow(layout) : 0,
+    overflow: mayLack ? computeOverflow(layout) : 0,
     owner: attempt?.pod.owner,
     showsPriority: Boolean(preemption?.nominated) || outranksAny(view),
   };
@@ -129,6 +132,15 @@ function buildGuess({ guess }, node) {
   return buildCell({ class: 'rows-guess', 'data-action': 'guess', 'aria-label': label }, h('i', { 'data-checked': node === guess }));
 }
 
+/** The cells that a step will fill. @param {Scene} scene @param {NodeRow} node */
+function buildEmptyResults(scene, node) {
+  const { view: { scores }, layout } = scene;
+  const verdict = buildCell({ class: 'rows-verdict', 'data-awaited': true }, buildHiddenText('no verdict yet'));
+  if (!scores) return [verdict];
+  if (layout.mode === 'compact') return [buildTotal(scene, scores, node)];
+  return [verdict, ...buildScoreCells(scene, scores, node)];
+}
+
 /** @param {Scene} scene @param {NodeRow} node */
 function buildResults(scene, node) {
   const { view: { attempt, scores, preemption, is_pod_page: isPodPage }, layout, chosen } = scene;
@@ -136,6 +148,7 @@ function buildResults(scene, node) {
   const { verdict, name } = node;
   if (scene.view.question) return [...(mode === 'compact' ? [] : buildStepCells(layout, node)), buildGuess(scene, name)];
   if (!attempt) return buildStepCells(layout, node);
+  if (!verdict && isFrame(scene.view)) return buildEmptyResults(scene, node);
   if (!verdict) return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];
   const isPassed = verdict.state === 'passed';
   const opens = { 'data-action': (attempt.number > 0 || isPodPage) && 'filters', title: [verdict.filter, verdict.text].filter(Boolean).join(': ') };

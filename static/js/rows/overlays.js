@@ -1,5 +1,5 @@
 // @ts-check
-// A cycle's rows with scores that the server did not put there: those of running tasks, or of edited weights. Pure.
+// Rows with scores that the server did not put there: empty ones, those of running tasks, or of edited weights. Pure.
 import { applyPreview } from '../weights.js';
 import { getTaskKey } from './parts.js';
 
@@ -8,6 +8,22 @@ import { getTaskKey } from './parts.js';
 
 /** @param {RowsView} view */
 export const listNodes = ({ nodes, groups }) => [...nodes, ...groups.flatMap((group) => group.nodes)];
+
+/**
+ * Draw a run's first cycle with its columns before it has results. Their presence would tell that the pod fits.
+ * @param {RowsView} view @param {boolean} [hidesAnswers] @returns {RowsView}
+ */
+export function overlayFrame(view, hidesAnswers) {
+  if (!view.next_cycle && !view.empty_scores) return view;
+  if (hidesAnswers || !view.nodes.length) return { ...view, next_cycle: undefined, empty_scores: null };
+  if (!view.next_cycle) return { ...view, scores: view.empty_scores ?? undefined };
+  const { pod, resources, nodes, empty_scores: scores } = view.next_cycle;
+  const attempt = { number: 0, run_number: 1, phase: '', pod, passed: null, winner: '', note: '', error: '' };
+  return { ...view, resources, nodes, attempt, scores: scores ?? undefined, empty_scores: scores };
+}
+
+/** Whether the rows are that frame. @param {RowsView} view */
+export const isFrame = (view) => Boolean(view.next_cycle || view.empty_scores);
 
 /**
  * @param {RowsView} view

@@ -9,8 +9,10 @@ import { findDecision } from './decision.js';
 import { buildHeadings, buildPhases, buildTitle } from './head.js';
 import { buildAllScoresFigure, buildRowsFigure } from './heatmap.js';
 import { computeLayout, fitsHeight, toRem } from './layout.js';
+import { describeTones } from './legend.js';
 import { buildLine } from './lines.js';
 import { buildOutcome, buildSummary } from './outcome.js';
+import { isFrame, overlayFrame } from './overlays.js';
 import { TOTALS, WINNER } from './parts.js';
 import { PlotLayer } from './plot-layer.js';
 
@@ -35,10 +37,14 @@ export class RowsPicture {
   phases = h('div', { class: 'rows-phases' });
   headings = h('div', { class: 'rows-line rows-headings', role: 'row' });
   body = h('div', { class: 'rows-body', role: 'rowgroup' });
-  grid = h('div', { class: 'rows-grid', role: 'grid', 'aria-label': 'Nodes' }, this.headings, h('div', { class: 'rows-stack' }, this.plots.map(({ root }) => root), this.body));
+  tint = h('div', { class: 'rows-tint', hidden: true });
+  stack = h('div', { class: 'rows-stack' }, this.tint, this.plots.map(({ root }) => root), this.body);
+  grid = h('div', { class: 'rows-grid', role: 'grid', 'aria-label': 'Nodes' }, this.headings, this.stack);
+  tones = h('p', { class: 'rows-tones' });
   summary = h('dl', { class: 'rows-summary' });
   outcome = h('div', { class: 'rows-outcome' });
-  sheet = h('div', { class: 'rows-sheet' }, h('div', { class: 'rows-line rows-top' }, this.tools, this.phases), this.grid, this.summary, this.outcome);
+  top = h('div', { class: 'rows-line rows-top' }, this.tools, this.phases);
+  sheet = h('div', { class: 'rows-sheet' }, this.top, this.grid, this.tones, this.summary, this.outcome);
   root = h('div', { class: 'rows-scroll' }, this.sheet);
   cursor = new GridCursor(this.body);
 
@@ -59,13 +65,17 @@ export class RowsPicture {
     const scale = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
     const isBounded = getComputedStyle(this.host).contain.includes('size');
     const before = this.room;
-    const height = this.host.clientHeight - (/** @type {any} */ (document.querySelector('run-lanes'))?.spareHeight ?? 0); // lanes that grow move no row
+    // Neither lanes that grow nor captions that go move a row.
+    const lanes = /** @type {any} */ (document.querySelector('run-lanes'))?.spareHeight ?? 0;
+    const captions = document.querySelector('cycle-guide')?.clientHeight ?? 0;
+    const height = this.host.clientHeight + captions - lanes;
     this.room = { width: Math.floor(this.root.clientWidth / scale) - PADDING, height: isBounded ? height / scale : 0 };
     return this.room.width !== before.width || this.room.height !== before.height;
   }
 
-  /** @param {import('./types.js').RowsView} view @param {Set<string>} parts @param {Options} options */
-  draw(view, parts, { buildWeight, isPassing, getAllScores, hidesAnswers, guess = null }) {
+  /** @param {import('./types.js').RowsView} given @param {Set<string>} parts @param {Options} options */
+  draw(given, parts, { buildWeight, isPassing, getAllScores, hidesAnswers, guess = null }) {
+    const view = overlayFrame(given, hidesAnswers);
     const winner = view.scores?.leaders ? '' : view.attempt?.winner ?? '';
     const decision = view.scores ? findDecision(view.scores, parts.has(TOTALS) && !hidesAnswers, winner) : { tones: {}, contenders: [], differences: null };
     const hasAllScores = Boolean(getAllScores) && Object.values(decision.tones).some((tone) => tone !== 'equal');
@@ -83,19 +93,27 @@ export class RowsPicture {
     const widths = layout.columns.map(({ width }) => width);
     const style = `--width: ${toRem(sum(widths))}; --columns: ${widths.map(toRem).join(' ')}; --left: ${toRem(getLeft(layout, LAST))};`;
     setProps(this.tools, { style: place(layout, 'name', layout.mode === 'compact' ? 'result' : 'bar') });
-    setProps(this.sheet, { style, 'data-mode': layout.mode });
+    setProps(this.sheet, { style, 'data-mode': layout.mode, 'data-empty': isFrame(view) });
     setProps(this.grid, { hidden: !view.nodes.length && !view.is_grouped });
     setProps(this.summary, { 'data-beside': layout.mode !== 'compact' && hasColumn(layout, 'result') && !view.nodes.some(({ change }) => change) });
     morph(this.title, ...buildTitle(view));
     morph(this.phases, ...buildPhases(scene));
     morphInert(this.headings, ...buildHeadings(scene, buildWeight));
     morphInert(this.body, ...layout.lines.map((line) => buildLine(scene, line)));
-    morph(this.summary, ...buildSummary(view));
+    this.placeTint(scene);
+    morph(this.tones, ...describeTones(scene).map(({ tone, text }) => h('span', { 'data-swatch': tone }, text)));
+    morph(this.summary, ...buildSummary(given));
     morph(this.outcome, ...buildOutcome(scene));
     if (focusedNode) this.cursor.followNode(focusedNode);
     const cell = this.cursor.placeTabStop();
     if (focusedRow) cell?.focus({ preventScroll: true });
     return scene;
+  }
+
+  /** The chosen row's own background would hide the heatmap. @param {import('./types.js').Scene} scene */
+  placeTint({ layout, chosen }) {
+    const line = layout.lines.find((candidate) => candidate.kind === 'node' && candidate.node.name === chosen);
+    setProps(this.tint, { hidden: !line, style: line && `top: ${toRem(line.top)}; height: ${toRem(line.height)};` });
   }
 
   /** Scroll the chosen or first changed row into view, without moving the page. */

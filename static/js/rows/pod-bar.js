@@ -4,6 +4,7 @@ import { h } from '../dom.js';
 import { count, splitKey } from '../format.js';
 import { sum } from './columns.js';
 import './siblings.js';
+import { measureText } from './text-width.js';
 
 /** @typedef {import('./types.js').BarPod} BarPod */
 /**
@@ -18,8 +19,8 @@ import './siblings.js';
  * @property {boolean} [isSelectable] whether a click selects a pod
  */
 
-const LETTER = 5.5;
-const BOLD = 1.2; // how much wider it is
+const LABEL_MARGINS = 5; // px, on both sides of a name together
+const BOLD = 1.3; // how much wider a name is beside the bar
 const LEAST_TRACK = 24; // px
 /** @type {Record<string, string>} */
 const STATES = { terminating: 'Terminating', nominated: 'nominated', candidate: 'could be preempted', victim: 'preempted', deleted: 'deleted' };
@@ -64,7 +65,7 @@ function buildTrack(bar, resource, options) {
     const lacking = allocatable[resource] ? (asked - free) / whole : (asked * options.width) / (scale[resource] || asked) / width;
     if (asked > free && overflow) pieces.push(h('i', { 'data-state': 'lacking', style: `width:${100 * Math.min(lacking, (beside + overflow) / width)}%` }));
     const isUnnamed = isPlaced && !resource && !pieces.at(-1)?.hasChildNodes();
-    if (isUnnamed) pieces.push(h('b', {}, buildLabel(incoming, (beside - LETTER) / BOLD, options)));
+    if (isUnnamed) pieces.push(h('b', {}, buildLabel(incoming, (beside - LABEL_MARGINS) / BOLD, options)));
   }
   // A pod that requests neither resource has no size, and is a dot in the free space.
   const dots = resource ? [] : pods.filter(isSizeless).map((pod) => buildPiece(pod, 0, pod.state));
@@ -73,11 +74,13 @@ function buildTrack(bar, resource, options) {
   return h('div', props, pieces, dots.length > 0 && h('span', { class: 'pod-dots' }, dots));
 }
 
-/** The longest of the pod's name, its owner's and its first word that fits. @param {BarPod} pod @param {number} width @param {Options} options */
+/**
+ * The pod's name, or else its owner's, if that fits whole.
+ * @param {BarPod} pod @param {number} width @param {Options} options
+ */
 function buildLabel({ key, owner, priority, state }, width, { showsPriority }) {
-  const fits = (/** @type {string} */ text) => text.length * LETTER + 2 <= width;
-  const name = splitKey(key)[1];
-  const label = [name, splitKey(owner)[1], name.split('-')[0]].find(fits);
+  const fits = (/** @type {string} */ text) => measureText(text) + LABEL_MARGINS <= width;
+  const label = [splitKey(key)[1], splitKey(owner)[1]].find(fits);
   if (!label) return null;
   const marks = showsPriority ? [` priority ${count(priority)}`, ` prio ${count(priority)}`] : [];
   if (state === 'deleted') marks.push(' deleted');

@@ -38,7 +38,7 @@ export function buildScoreCells(scene, scores, node) {
   const { view, parts, layout: { plugins } } = scene;
   const cells = [...plugins.map((column) => buildScore(scene, scores, node, column)), buildTotal(scene, scores, node)];
   if (view.is_pod_page) return cells;
-  const index = findRange(scores, node);
+  const index = view.empty_scores ? 0 : findRange(scores, node); // before Filter, any waiting task will do
   const hasMap = index >= 0 && plugins.some((column) => !column.whole_list);
   const task = hasMap && buildTask(scores, parts, getRangeKey(scores.ranges[index]), 'map');
   return [buildCell({ class: 'rows-map' }, task), ...cells];
@@ -63,7 +63,9 @@ function buildScore({ parts, decision }, scores, node, column) {
 export function buildTotal({ parts, chosen }, { rows, leaders, tie_break: tieBreak }, { name }) {
   const row = rows.names.indexOf(name);
   const total = parts.has(TOTALS) ? rows.totals?.[row] : undefined;
-  if (total === undefined) return buildCell({ class: 'rows-total' }, buildHiddenText('no total yet'));
+  if (total === undefined) {
+    return buildCell({ class: 'rows-total' }, buildHiddenText('no total yet'), h('i', { class: 'rows-total-bar' }));
+  }
   const best = Math.max(...(rows.totals ?? []));
   const behind = best - total;
   const ordinal = parts.has(WINNER) && tieBreak?.ordinals[row];
@@ -71,7 +73,14 @@ export function buildTotal({ parts, chosen }, { rows, leaders, tie_break: tieBre
   const remark = best < WIDE_TOTAL && (name === chosen ? 'chosen' : lead || (behind > 0 && `−${count(behind)}`));
   const label = `${name}, total: ${count(total)}${name === chosen ? ', chosen' : ''}${ordinal ? ', tied' : ''}`;
   const props = { class: 'rows-total', 'data-action': 'score', 'data-best': !behind, 'aria-label': label };
-  return buildCell(props, h('b', { style: `min-width:${count(best).length}ch` }, count(total)), ' ', ordinal ? buildOrdinal(ordinal, name === chosen) : h('small', {}, remark));
+  const share = total > 0 ? total / best : 0;
+  return buildCell(
+    props,
+    h('b', { style: `min-width:${count(best).length}ch` }, count(total)),
+    ' ',
+    ordinal ? buildOrdinal(ordinal, name === chosen) : h('small', {}, remark),
+    h('i', { class: 'rows-total-bar', style: `width:${100 * share}%` }),
+  );
 }
 
 /** @param {Scores} scores @param {Set<string>} parts @param {string} key @param {string} text */

@@ -10,13 +10,14 @@
  *   is_named?: boolean, deleted?: BarPod[], free?: string[]}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
  * @typedef {{summary: string, nominated: string, tied: string[], ending: string, rules: {heading: string, title: string, result: string, left: number}[]}} Preemption
- * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, has_controller: boolean,
+ * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, has_controller?: boolean,
  *   passed: number | null, winner: string, note: string, error: string}} Attempt
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
  * @typedef {{title: string, about?: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
  *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, is_pod_page?: boolean,
- *   changes?: {subject: string, text: string}[]}} RowsView
+ *   changes?: {subject: string, text: string}[], next_cycle?: NextCycle, empty_scores?: Scores | null}} RowsView
+ * @typedef {{pod: BarPod, resources: string[], nodes: NodeRow[], empty_scores: Scores | null}} NextCycle
  * @typedef {{tones: Record<string, string>, contenders: string[], differences: number[] | null}} Decision
  *   each column's tone ('decides', 'quiet', 'varies' or 'equal'), the nodes that were compared, and the lead of the first in each column
  * @typedef {{view: RowsView, layout: Layout, parts: Set<string>, decision: Decision, chosen: string,

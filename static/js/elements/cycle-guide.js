@@ -1,0 +1,27 @@
+// @ts-check
+// Shows the captions of rows/_guide.html before and during a run's first cycle, if that scores nodes.
+import { setProps } from '../dom.js';
+import { hasForecast } from '../forecast.js';
+import { getShownCycle } from '../shown-cycle.js';
+
+/** Return the scores to which the captions refer, if they are shown. @param {any} state */
+function findFirstScores(state) {
+  const { ui, step_rows: stepRows, hidesAnswers } = state;
+  if (ui.selected || ui.picked || hidesAnswers || hasForecast(state)) return null;
+  const cycle = getShownCycle(state);
+  if (!cycle) return stepRows?.next_cycle?.empty_scores;
+  const rows = cycle.node_rows;
+  if (cycle.run_number !== 1 || cycle.is_own || rows.is_grouped) return null;
+  return rows.scores ?? rows.empty_scores;
+}
+
+class CycleGuide extends HTMLElement {
+  /** @param {any} state */
+  update(state) {
+    const scores = findFirstScores(state);
+    setProps(this, { hidden: !scores });
+    if (scores) this.querySelector('[data-scale]')?.replaceChildren(`, 0 to ${scores.max_score}`);
+  }
+}
+
+customElements.define('cycle-guide', CycleGuide);
