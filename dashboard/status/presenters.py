@@ -12,6 +12,7 @@ from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.edits.menu import read_latest_result
 from dashboard.rows.nodes import MAX_UNGROUPED
 from dashboard.status.markers import CUT_SHORT, PAST, list_markers
+from dashboard.status.resting import introduce_demo, load_fullness
 from dashboard.status.schemas import State, StatusLine, StatusPage
 from dashboard.status.ties import add_tie_choice
 from scheduler import store
@@ -165,6 +166,13 @@ def _add_steps(line: StatusLine, cluster: Cluster, past: Position | None, steps:
     line.details["Now"] = steps.progress
     if not steps.outlook.end:
         line.note, line.details["Next"] = _describe_next(steps.outlook), steps.outlook.text
+        if cluster.is_demo and is_start and not line.log.last and _is_on_board(line, cluster):
+            introduce_demo(line, cluster, position.seq)
+
+
+def _is_on_board(line: StatusLine, cluster: Cluster) -> bool:
+    """A saved run's line has no address."""
+    return line.page.kind == "lanes" and urlsplit(line.page.address).path in ("", cluster.get_absolute_url())
 
 
 def _describe_last_step(cluster: Cluster, position: Position, steps: Steps) -> str:
@@ -289,7 +297,7 @@ def _write_ending(
         line.sentence = f"{count(len(end.awaiting), 'pod waits', 'pods wait')} for {end.awaited}."
         line.note = "" if end.has_answered else f"It connects with `{PROGRAM} kubeconfig {cluster.name} --scheduler`."
         return
-    lead = "The run has ended." if line.log.is_stepped else "There is nothing to step."
+    lead = _choose_lead(line, cluster)
     purpose = _report_purpose(line, cluster, bar.edits[-1]) if bar else PurposeReport()
     shortfall = _describe_shortfall(cluster, bar, end) if len(end.short) > 1 else ""
     has_harm = bool(purpose.short)
@@ -318,12 +326,23 @@ def _write_ending(
         line.is_note_a_problem = True
         return
     line.sentence = join_sentences(lead, problem, purpose.text)
-    if not troubles:
+    if not line.sentence:
+        fullness = load_fullness(cluster)
+        line.sentence, line.note = fullness.requests, end.remarks or fullness.zone_shortage
+    elif not troubles:
         line.note = standing
     elif end.cause and line.why_url == get_object_url(cluster, end.pending[0]):
         line.note = end.cause
     elif end.timer_name:
         line.note = f"In {line.skip}: {end.timer_name}."
+    elif not lead:
+        line.note = load_fullness(cluster).requests
+
+
+def _choose_lead(line: StatusLine, cluster: Cluster) -> str:
+    if line.log.is_stepped:
+        return "The run has ended."
+    return "" if _is_on_board(line, cluster) else "There is nothing to step."
 
 
 def _describe_shortfall(cluster: Cluster, bar: ForecastBar | None, end: RunEnd) -> str:

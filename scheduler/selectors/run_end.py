@@ -59,6 +59,7 @@ class RunEnd(NamedTuple):
     awaited: str = ""
     has_answered: bool = False
     is_short_otherwise: bool = False  # whether a workload without a Pending pod is short
+    remarks: str = ""  # `standing` without its count of pods
 
     @property
     def only_awaits(self) -> bool:
@@ -111,9 +112,8 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         is_short_otherwise=any(list_short_workloads(summary for summary in summaries.values() if not summary.pending)),
     )
     if end.is_out_of_time:
-        return end
-    standing = join_sentences(
-        _count_placed_pods(state, pods),
+        return end._replace(remarks=end.standing)
+    remarks = join_sentences(
         outcome,
         _list_objects("Still Pending", end.pending),
         _list_objects("Short of pods", end.short),
@@ -122,7 +122,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         _describe_empty_nodes(state, pods),
         end.standing,
     )
-    return end._replace(standing=standing)
+    return end._replace(standing=join_sentences(_count_placed_pods(state, pods), remarks), remarks=remarks)
 
 
 def _name_flush(state: Simulation) -> str:

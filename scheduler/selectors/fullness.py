@@ -1,0 +1,105 @@
+"""Says how full the Ready nodes are, and what they would lack without a zone.
+
+This is arithmetic on requests. It knows no volume, taint or affinity, so it never says that nodes suffice.
+"""
+
+from collections import defaultdict
+from typing import NamedTuple
+
+from scheduler.analysis.lost_nodes import list_lost_nodes
+from scheduler.engine.formatting import compute_percent, count, format_compared, format_memory, join_words
+from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.volumes.zones import get_zone
+from scheduler.selectors.usage import CPU, MEMORY, Usage, usage
+
+_RESOURCES = (CPU, MEMORY)
+_UNITS = {CPU: 1000, MEMORY: 2**30}  # a core and a Gi
+_MIN_ROUNDED_UNITS = 10  # from here on, a fraction is under a tenth of the amount
+
+
+class Fullness(NamedTuple):
+    """Sentences with markup. `zone_shortage` is "" unless the sums alone show one."""
+
+    requests: str
+    zone_shortage: str = ""
+
+
+def describe_fullness(state: Simulation) -> Fullness:
+    used, lost = usage(state), list_lost_nodes(state)
+    if not used.infos:
+        return Fullness("The cluster has no nodes.")
+    ready = [row for row, info in enumerate(used.infos) if info.name not in lost]
+    if not ready:
+        return Fullness("No node is Ready.")
+    return Fullness(_describe_requests(used, ready), _describe_zone_shortage(used, ready))
+
+
+def _sum_usage(used: Usage, resource: str, rows: list[int]) -> tuple[int, int]:
+    """Return what is requested and what is allocatable, in integers that cannot overflow."""
+    return sum(used.requested[resource][rows].tolist()), sum(used.allocatable[resource][rows].tolist())
+
+
+def _describe_requests(used: Usage, ready: list[int]) -> str:
+    pods = sum(len(used.infos[row].pods) for row in ready)
+    has_lost = len(ready) < len(used.infos)
+    if not pods:
+        return "No pod runs on a Ready node." if has_lost else "No pod runs on a node."
+    where = f"On the {count(len(ready), 'Ready node')}, " if has_lost else ""
+    verb = "requests" if pods == 1 else "request"
+    shares = {resource: _describe_share(used, resource, ready) for resource in _RESOURCES}
+    fullest = max(_RESOURCES, key=lambda resource: used.total(resource, ready))
+    if used.total(fullest, ready):
+        shares[fullest] = f"**{shares[fullest]}**"
+    return f"{where}**{count(pods, 'pod')}** {verb} {shares[CPU]} and {shares[MEMORY]}."
+
+
+def _describe_share(used: Usage, resource: str, rows: list[int]) -> str:
+    requested, allocatable = _sum_usage(used, resource, rows)
+    if not requested:
+        return f"no {resource}"
+    if not allocatable:
+        return _describe_amount(resource, requested)
+    return f"{compute_percent(requested, allocatable) or 'under 1'}% of {resource}"
+
+
+def _describe_zone_shortage(used: Usage, ready: list[int]) -> str:
+    """Name the zone without which the largest share of a resource is lacking."""
+    zones = defaultdict[str, list[int]](list)
+    for row in ready:
+        node = used.infos[row].node
+        if node and (zone := get_zone(node)):
+            zones[zone].append(row)
+    if len(zones) < 2:
+        return ""
+    totals = {resource: _sum_usage(used, resource, ready) for resource in _RESOURCES}
+    free = {resource: allocatable - requested for resource, (requested, allocatable) in totals.items()}
+    shortages = {zone: _measure_shortage(used, rows, free) for zone, rows in sorted(zones.items())}
+
+    def measure_share(zone: str) -> float:
+        return max((amount / totals[resource][0] for resource, amount in shortages[zone].items()), default=0)
+
+    worst = max(shortages, key=measure_share)
+    amounts = [_describe_amount(resource, amount) for resource, amount in shortages[worst].items()]
+    return f"Without `{worst}`, these nodes lack {join_words(amounts)}." if amounts else ""
+
+
+def _measure_shortage(used: Usage, rows: list[int], free: dict[str, int]) -> dict[str, int]:
+    """Return what is lacking without the nodes at `rows`. Their DaemonSet and static pods need no other node."""
+    lacking = {resource: _sum_usage(used, resource, rows)[1] - free[resource] for resource in _RESOURCES}
+    if max(lacking.values()) <= 0:
+        return {}
+    node_bound = (pod for row in rows for pod in used.infos[row].pods if is_node_bound(pod.pod))
+    for pod in node_bound:
+        for resource, amount in pod.requested:
+            if resource in lacking:
+                lacking[resource] -= amount
+    return {resource: amount for resource, amount in lacking.items() if amount > 0}
+
+
+def _describe_amount(resource: str, amount: int) -> str:
+    unit = _UNITS[resource]
+    if amount >= _MIN_ROUNDED_UNITS * unit:
+        amount -= amount % unit
+    text = format_memory(amount) if resource == MEMORY else format_compared(resource, amount)[0]
+    return f"{text} {resource}"

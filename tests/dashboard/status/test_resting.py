@@ -1,0 +1,88 @@
+"""The board's status line before any step, and when a run ends on the picture of the cluster."""
+
+import pytest
+
+from scheduler import services
+from scheduler.services.imports import DEMOS
+from tests.dashboard.status.status_line import read_sentence, read_text
+from tests.scheduler.builders import a_pod
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
+OPENING = "This is the Kubernetes scheduler, simulated one pod at a time."
+
+
+def read_line(client, page="", **query):
+    line = client.get("/c/test/status/wait/", {"next": f"/c/test/{page}", **query}).text
+    return read_sentence(line), read_text(line, r'id="status-note"[^>]*>(.*?)</p>')
+
+
+def build_node(name, zone="", cpu="4", ready="True"):
+    labels = {"topology.kubernetes.io/zone": zone} if zone else {}
+    allocatable = {"cpu": cpu, "memory": "8Gi", "pods": "110"}
+    status = {"allocatable": allocatable, "conditions": [{"type": "Ready", "status": ready}]}
+    return {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": labels}, "status": status}
+
+
+def build_pod(node, is_static=False, **requests):
+    pod = a_pod(f"on-{node}", nodeName=node)
+    pod["spec"]["containers"][0]["resources"] = {"requests": requests}
+    pod["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+    if is_static:
+        pod["metadata"]["annotations"] = {"kubernetes.io/config.mirror": "1"}
+    return pod
+
+
+ZONED = [build_node("a", "east"), build_node("b", "west", cpu="6")]
+BUSY = [build_pod("a", cpu="3"), build_pod("b", cpu="4")]
+CASES = {
+    "no nodes": ([], "The cluster has no nodes.", ""),
+    "no pods": (ZONED, "No pod runs on a node.", ""),
+    "no requests": ([*ZONED, build_pod("a")], "1 pod requests no cpu and no memory.", ""),
+    "exactly enough": (
+        [*ZONED, build_pod("b", cpu="4", memory="1Mi")],
+        "1 pod requests 40% of cpu and under 1% of memory.",
+        "",
+    ),
+    "the worst zone": (
+        [*ZONED, *BUSY],
+        "2 pods request 70% of cpu and no memory.",
+        "Without west, these nodes lack 3 cpu.",
+    ),
+    "a pod that goes with its node": (
+        [*ZONED, BUSY[0], build_pod("b", is_static=True, cpu="4")],
+        "2 pods request 70% of cpu and no memory.",
+        "Without east, these nodes lack 1 cpu.",
+    ),
+    "memory": (
+        [*ZONED, build_pod("a", memory="5Gi"), build_pod("b", memory="5Gi")],
+        "2 pods request no cpu and 62% of memory.",
+        "Without east, these nodes lack 2Gi memory.",
+    ),
+    "one zone": ([ZONED[0], build_node("b"), *BUSY], "2 pods request 87% of cpu and no memory.", ""),
+    "a lost node": (
+        [*ZONED, build_node("c", "east", ready="False"), *BUSY],
+        "On the 2 Ready nodes, 2 pods request 70% of cpu and no memory.",
+        "Without west, these nodes lack 3 cpu.",
+    ),
+}
+
+
+@pytest.mark.parametrize(("manifests", "sentence", "note"), CASES.values(), ids=CASES)
+def test_a_cluster_at_rest_says_how_full_it_is(admin_client, manifests, sentence, note):
+    services.cluster_create("test", manifests)
+    assert read_line(admin_client) == (sentence, note)
+
+
+def test_a_problem_outranks_the_figures(admin_client):
+    services.cluster_create("test", [*ZONED, *BUSY, a_pod("held", schedulingGates=[{"name": "quota"}])])
+    assert read_line(admin_client) == ("default/held is Pending.", "2 pods request 70% of cpu and no memory.")
+
+
+def test_a_demo_introduces_itself_at_the_start_of_its_board(admin_client):
+    tour = DEMOS["tour"]("test")
+    opening = (OPENING, "Press Step to find a node for shop/checkout.")
+    assert read_line(admin_client) == opening
+    assert read_line(admin_client, "queue/")[0] == "3 pods are in the queue."
+    services.take_step(tour.pk)
+    assert read_line(admin_client)[0].startswith("shop/checkout goes to")
+    assert read_line(admin_client, at=tour.seq) == opening
