@@ -311,7 +311,8 @@ def _write_ending(
     is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
     standing = "" if is_in_heading else end.standing
     if line.page.kind == "lanes" and ends_with_cycle and not (troubles or problem):
-        if bar and end.node_count > MAX_UNGROUPED:  # the board ends on its nodes, not on that cycle
+        if not _rests_on_cycle(cluster, end):
+            line.has_cycle_in_note = True
             line.sentence, line.note = join_sentences(lead, purpose.text or standing), line.details["Last step"]
             return
         line.sentence = join_sentences(lead, line.details["Last step"])
@@ -337,6 +338,15 @@ def _write_ending(
         line.note = f"In {line.skip}: {end.timer_name}."
     elif not lead:
         line.note = load_fullness(cluster).requests
+
+
+def _rests_on_cycle(cluster: Cluster, end: RunEnd) -> bool:
+    """Return whether the board ends on its last cycle and not on its nodes, as static/js/shown-cycle.js decides."""
+    if end.node_count > MAX_UNGROUPED:
+        return False
+    with reveal_values():  # no cycle reads a sensitive value
+        cycle = load_latest_cycle(cluster, cluster.seq)
+    return cycle is not None and not cycle.view["node_rows"]["attempt"]["has_controller"]
 
 
 def _choose_lead(line: StatusLine, cluster: Cluster) -> str:

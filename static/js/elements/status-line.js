@@ -121,12 +121,18 @@ class StatusLine extends StatusView {
   chooseWords(state) {
     if (isRunning(state)) return describeRun(state);
     const headline = this.chooseHeadline(state, this.position !== identifyPosition(state));
-    if (!state.hidesAnswers) return [headline, null];
+    const lastCycle = !headline && this.querySelector('#status-note[data-last-cycle]') && getHeadline(state);
+    if (!state.hidesAnswers) return lastCycle ? [lastCycle, this.readServerSentence()] : [headline, null];
     const { dataset } = this.line;
     const [verdict, hasEnded] = [judgeGuess(state, getShownCycle(state)), dataset.state === 'end'];
     if (verdict && hasEnded) return [getHeadline(state), `${verdict} The run has ended.`];
     const keepsNote = !this.querySelector('#status-note[data-answer]');
     return describeQuestion(state) ?? [headline ?? dataset.editTitle ?? null, verdict || (keepsNote ? null : '')];
+  }
+
+  readServerSentence() {
+    const clauses = this.replaced.get(this.sentence)?.original ?? [...this.sentence.childNodes];
+    return clauses.map((clause) => clause.textContent).join('');
   }
 
   /** The markers stay, because the edits menu is not updated during a run. */

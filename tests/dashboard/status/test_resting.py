@@ -4,6 +4,7 @@ import pytest
 
 from scheduler import services
 from scheduler.services.imports import DEMOS
+from tests.dashboard.edits.forecasting import finish_run
 from tests.dashboard.status.status_line import read_sentence, read_text
 from tests.scheduler.builders import a_pod
 
@@ -86,3 +87,15 @@ def test_a_demo_introduces_itself_at_the_start_of_its_board(admin_client):
     services.take_step(tour.pk)
     assert read_line(admin_client)[0].startswith("shop/checkout goes to")
     assert read_line(admin_client, at=tour.seq) == opening
+
+
+@pytest.mark.parametrize("has_controller", [False, True])
+def test_only_the_cycle_of_a_bare_pod_ends_a_run_in_the_sentence(admin_client, has_controller):
+    pod = a_pod("web")
+    if has_controller:
+        owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "1", "controller": True}
+        pod["metadata"]["ownerReferences"] = [owner]
+    finish_run(services.cluster_create("test", [*ZONED, pod]))
+    sentence, note = read_line(admin_client)
+    assert sentence.startswith("The run has ended.")
+    assert "default/web goes to" in (note if has_controller else sentence)
