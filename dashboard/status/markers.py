@@ -14,7 +14,7 @@ class Marker(NamedTuple):
 
 PAST = Marker("Past", "plain")
 CUT_SHORT = Marker("Cut short", "warn")
-_VERDICTS = {"fails": Marker("Fails", "no"), "unknown": Marker("Unknown", "warn")}
+_UNKNOWN = Marker("Unknown", "warn")
 
 
 def list_markers(outcome: EditOutcome | None, log: EditLog | None = None, skipped: int = 0) -> list[Marker]:
@@ -22,10 +22,21 @@ def list_markers(outcome: EditOutcome | None, log: EditLog | None = None, skippe
     markers = []
     if outcome and outcome.is_cut_short:
         markers.append(CUT_SHORT)
-    elif outcome and outcome.verdict in _VERDICTS:
-        markers.append(_VERDICTS[outcome.verdict])
+    elif outcome and outcome.verdict == "fails":
+        markers.append(Marker(_name_failure(outcome), "no"))
+    elif outcome and outcome.verdict == "unknown":
+        markers.append(_UNKNOWN)
     if log:
         skipped = max(skipped, sum(bool(entry.refusal) for entry in log.carried))
     if skipped:
         markers.append(Marker(f"{count(skipped, 'edit')} skipped", "warn"))
     return markers
+
+
+def _name_failure(outcome: EditOutcome) -> str:
+    """The edit itself was saved, so say what comes of it."""
+    if outcome.pending:
+        return f"{outcome.pending:,} Pending"
+    if outcome.failing:
+        return f"{len(outcome.failing):,} harmed"
+    return "Problem"

@@ -28,7 +28,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     A forecast says "would". Its `played_heading` and `played_details` say the same of a run that has ended, and are
     empty in what an earlier release stored. `reason` is one short clause without markup, or "". `is_cut_short` says
     that a run was too long to forecast. `harmed` are the workloads that end short of pods because of the edit.
-    `nodes_added` counts the autoscalers' nodes that it needs.
+    `nodes_added` counts the autoscalers' nodes that it needs, and `pending` the failing workloads' pods without a node.
     """
 
     verdict: Verdict
@@ -48,6 +48,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     is_cut_short: bool = False
     harmed: tuple[ObjectKey, ...] = ()
     nodes_added: int = 0
+    pending: int = 0
 
     @property
     def text(self) -> str:
@@ -96,6 +97,7 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         interrupted=tuple(row.key for row in rows if row.down_seconds is not None),
         harmed=tuple(list_harmed(rows)),
         nodes_added=len(result.launches),
+        pending=sum(row.pending for row in failing),
         is_latent=is_hidden and not (doubted or result.blockers) and codes.issubset(LATENT_CODES),
     )
 

@@ -138,9 +138,9 @@ def test_one_command_is_one_edit_with_one_undo(kube):
 def test_a_forecast_follows_the_edit_as_it_grows(kube):
     page = log_in(create_user("olga", "operator"))
     kube.create(PODS, build_pod("fits"), **SESSION)
-    assert b"Fails" not in page.get("/c/lab/status/wait/").content
+    assert b"1 Pending" not in page.get("/c/lab/status/wait/").content
     kube.create(PODS, build_pod("huge", cpu="999"), **SESSION)
-    assert b"Fails" in page.get("/c/lab/status/wait/").content
+    assert b"1 Pending" in page.get("/c/lab/status/wait/").content
 
 
 def test_evictions_with_a_run_between_them_are_one_drain(kube):
