@@ -89,7 +89,9 @@ class RunLanes extends HTMLElement {
     followPointer(this.lanes, (seq, isEnd) => this.forecast || this.stepper.goTo(isEnd ? this.run?.end_seq ?? null : seq));
     this.lanes.addEventListener('keydown', (event) => this.handleKey(event));
     this.addEventListener('click', ({ target }) => this.toggle(/** @type {Element} */ (target).closest('button')));
-    new ResizeObserver(() => document.documentElement.style.setProperty('--lanes-h', `${this.offsetHeight - STRIP_PX}px`)).observe(this);
+    new ResizeObserver(() => {
+      document.documentElement.style.setProperty('--lanes-h', `${Math.max(0, this.offsetHeight - STRIP_PX)}px`);
+    }).observe(this);
     smallScreen.addEventListener('change', () => this.update());
     askWithStatus(() => [this.locateRun()]);
     askWithStatus(() => (!this.isStrip && mayDrawForecast(store.state) ? [this.locateForecast(store.state.cluster.seq)] : []));
@@ -108,10 +110,20 @@ class RunLanes extends HTMLElement {
     const isStale = this.loaded !== this.identifyRequest();
     setProps(this, { 'aria-busy': String(isStale), 'data-strip': this.isStrip, 'data-forecast': Boolean(this.forecast) });
     setProps(this.querySelector('.run-toggle'), { 'aria-expanded': String(!this.isStrip) });
+    this.markStart();
     if (isStale && !this.isLoading) this.load();
     if (this.wantsForecast && this.paired?.seq !== this.store.state.cluster.seq) this.loadForecast();
     this.draw();
     queueMicrotask(() => this.shareProgress());
+  }
+
+  /** Before the first step or edit, a strip would look like a finished run. With nothing to come, it is left out. */
+  markStart() {
+    const { status, cluster, past, lanes } = this.store.state;
+    const isLatest = status?.seq === cluster.seq && !past && !isSaved && !isMirror();
+    const isUnstarted = isLatest && status.isAtStart;
+    const hasEmptyQueues = Boolean(lanes?.every((/** @type {{count: number}} */ queue) => !queue.count));
+    setProps(this, { 'data-unstarted': isUnstarted, hidden: isUnstarted && status.isDone && hasEmptyQueues });
   }
 
   /** During a run, the status line loads nothing itself. Otherwise this would only repaint the page. */
