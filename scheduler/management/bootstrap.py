@@ -19,11 +19,14 @@ from django.db.migrations.executor import MigrationExecutor
 from django.db.migrations.recorder import MigrationRecorder
 
 from config.private_files import lock_file
+from scheduler.engine.errors import PodiumError
 from scheduler.management.database import refuse_foreign_database
 from scheduler.manifests.demo import DEMO_NAME
+from scheduler.manifests.demo.production import PRODUCTION_NAME
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS, demo_create
 from scheduler.services.login_links import create_token
+from scheduler.services.production_demo import create_production
 
 ADMIN = "admin"
 PASSWORD_BYTES = 9  # 12 characters
@@ -76,6 +79,12 @@ def _fingerprint() -> str:
     return digest.hexdigest()
 
 
+def is_new_installation() -> bool:
+    """Return whether `first_start` has yet to create the demos."""
+    has_admin = get_user_model().objects.filter(is_superuser=True).exists()
+    return not has_admin and not DEMOS.keys() <= set(Cluster.objects.values_list("name", flat=True))
+
+
 def first_start(say: Callable[[str], None]) -> str | None:
     """Create the demo clusters and the administrator unless a superuser exists. Return the
     password if one was generated.
@@ -106,3 +115,13 @@ def create_demo(say: Callable[[str], None]) -> None:
     for name, create in DEMOS.items():
         if not Cluster.objects.filter(name=name).exists():
             create()
+
+
+def add_production_demo(say: Callable[[str], None]) -> None:
+    """Create the largest demo, unless its name is taken. Podium can start without it."""
+    if Cluster.objects.filter(name=PRODUCTION_NAME).exists():
+        return
+    try:
+        create_production()
+    except PodiumError as error:
+        say(f"warning: The demo {PRODUCTION_NAME} was not created. {error}")

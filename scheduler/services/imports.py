@@ -49,6 +49,7 @@ from scheduler.manifests.demo import (
     rollout_manifests,
 )
 from scheduler.manifests.demo.lab import LAB_NAME, build_lab_manifests
+from scheduler.manifests.demo.texts import DEMO_TEXTS
 from scheduler.manifests.demo.tour import TOUR_NAME, TOUR_SETTINGS, build_tour_manifests, build_tour_scenario
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
 from scheduler.manifests.limits import DEFAULT, Limits
@@ -354,18 +355,18 @@ def demo_create(name: str = DEMO_NAME, **options: Unpack[DemoOptions]) -> Cluste
 
 def rollout_create(name: str = ROLLOUT_NAME, **options: Unpack[DemoOptions]) -> Cluster:
     """Create the demo cluster that shows a UnitedDeployment rollout. Raises as `demo_create` does."""
-    description = "Run this cluster to see a UnitedDeployment create pods in three zones."
+    description = DEMO_TEXTS[ROLLOUT_NAME].description
     return _create_demo(name, rollout_manifests(), options, description=description, controllers=True)
 
 
 def autoscaled_create(name: str = AUTOSCALED_NAME, **options: Unpack[DemoOptions]) -> Cluster:
     """Create the demo cluster whose nodes Karpenter manages. Raises as `demo_create` does."""
-    description = "Run this cluster to see Karpenter add nodes. Its instance types and prices are made up."
+    description = DEMO_TEXTS[AUTOSCALED_NAME].description
     return _create_demo(name, autoscaled_manifests(), options, ONE_CYCLE_A_SECOND, description, controllers=True)
 
 
 def _create_classic(name: str = CLASSIC_NAME, **options: Unpack[DemoOptions]) -> Cluster:
-    description = "Step this cluster on the board to see the scheduler of Kubernetes 1.16 break a tie."
+    description = DEMO_TEXTS[CLASSIC_NAME].description
     manifests = build_classic_manifests()
     seed = 5  # its first tie has the same draws as the lesson on 1.16
     return _create_demo(name, manifests, options, ONE_CYCLE_A_SECOND, description, version=CLASSIC_VERSION, seed=seed)
@@ -379,7 +380,7 @@ def _create_tour(name: str = TOUR_NAME, **options: Unpack[DemoOptions]) -> Clust
         start_us=newest_us(manifests),
         settings=TOUR_SETTINGS,
         scenario=build_tour_scenario(),
-        description="Step through scoring, a tie, a growing backoff, a preemption and a UnitedDeployment.",
+        description=DEMO_TEXTS[TOUR_NAME].description,
         is_demo=True,
         **options,
     )
@@ -387,7 +388,7 @@ def _create_tour(name: str = TOUR_NAME, **options: Unpack[DemoOptions]) -> Clust
 
 def _create_lab(name: str = LAB_NAME, **options: Unpack[DemoOptions]) -> Cluster:
     manifests = build_lab_manifests(int(time.time()) * SECOND_US)
-    return _create_demo(name, manifests, options, description="Four empty nodes to try kubectl on.", controllers=True)
+    return _create_demo(name, manifests, options, description=DEMO_TEXTS[LAB_NAME].description, controllers=True)
 
 
 def _create_demo(

@@ -1,13 +1,12 @@
 """Opens, fills and saves the edit drawer in a browser."""
 
-from pathlib import Path
-
 from django.contrib.auth.models import Group, User
 from playwright.sync_api import Locator, Page, expect
 
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.services.roles import create_roles
 
-PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
+PRODUCTION = PRODUCTION_DUMP
 
 
 def create_users() -> None:

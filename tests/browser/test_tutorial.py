@@ -11,6 +11,7 @@ from playwright.sync_api import expect
 
 from scheduler import services
 from scheduler.engine.cycle.phases import MAIN_PHASES
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.services.steps import take_step
@@ -185,7 +186,7 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the picture of the README")
 def test_the_outage_of_a_zone_is_drawn_at_real_size(visit, writer):
-    dump = DOCS.parent / "tests/data/production-cluster.json.gz"
+    dump = PRODUCTION_DUMP
     elsewhere(cluster_import, "production", [Source(dump.name, dump)])
     page = visit().log_in().open("/c/production/what-if/")
     page.set_viewport_size(DESK)

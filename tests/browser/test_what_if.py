@@ -1,10 +1,10 @@
 """From the question picker to a short result, its fix and its replay, on a production cluster."""
 
 import json
-from pathlib import Path
 
 from playwright.sync_api import expect
 
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.services.imports import cluster_import
@@ -13,7 +13,7 @@ from tests.browser.looks import DESK, keep, too_wide, violations, violations_in_
 from tests.sampling import sample_cases
 from tests.what_if.manifests import ZONE, deployment
 
-PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
+PRODUCTION = PRODUCTION_DUMP
 POOL, NODE, MAX_HEIGHT = "karpenter.sh/nodepool=general", "ip-10-0-45-151.ec2.internal", 1_300
 RELEASE = json.dumps(deployment("large", 2, cpu="6"))
 QUESTIONS = [

@@ -10,6 +10,7 @@ from scheduler import services
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.workloads import is_workload
 from scheduler.engine.formatting import strip_markup
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.sampling import keep_quick, sample_cases
@@ -17,7 +18,7 @@ from tests.scheduler.commands import run
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 DATA = Path(__file__).parents[1] / "data"
-DUMPS = {"real": DATA / "real-1.36" / "all.json.gz", "production": DATA / "production-cluster.json.gz"}
+DUMPS = {"real": DATA / "real-1.36" / "all.json.gz", "production": PRODUCTION_DUMP}
 
 
 def flatten(text):

@@ -2,7 +2,6 @@
 
 import gzip
 import json
-from pathlib import Path
 
 import pytest
 
@@ -10,10 +9,9 @@ from scheduler.engine.objects import copy_without_nulls, kind_of, merge_patch
 from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.manifests.anonymize import anonymise_input
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from tests.runs.kruise import DUMPS, RUNS, WORKLOADS, Imported, find_united, list_facts, read_dump
 from tests.what_if.asking import ask, redact
-
-PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
 
 
 def awaits_timer(name, index):
@@ -118,7 +116,7 @@ def test_running_applying_and_scaling_a_dump_replace_no_pod(name, index, rewrite
 @pytest.mark.slow
 @pytest.mark.parametrize("rewrite", [list, anonymise, add_defaults])
 def test_running_applying_and_scaling_a_production_cluster_replace_no_pod(rewrite):
-    objects = json.loads(gzip.decompress(PRODUCTION.read_bytes()))["items"]
+    objects = json.loads(gzip.decompress(PRODUCTION_DUMP.read_bytes()))["items"]
     check_nothing_is_replaced(rewrite(copy_without_nulls(objects)))
 
 

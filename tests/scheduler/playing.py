@@ -2,7 +2,6 @@
 
 from contextlib import suppress
 from functools import partial
-from pathlib import Path
 
 from scheduler import services, store
 from scheduler.analysis.settling import Failures
@@ -12,6 +11,7 @@ from scheduler.engine.events import CycleFinished
 from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.simulation import until
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
@@ -26,7 +26,7 @@ from scheduler.services.steps import load_snapshot_facts
 from scheduler.services.workloads import workloads_scale
 from tests.scheduler.builders import a_node, a_pod
 
-PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
+PRODUCTION = PRODUCTION_DUMP
 FULL = [*((name, seed) for name in DEMOS for seed in range(6)), ("production", 0), ("production", 1)]
 UNREAD = "unread"
 

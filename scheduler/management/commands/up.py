@@ -90,6 +90,7 @@ class Command(PodiumCommand):
             opened = aside.submit(open_tls_port, self.print_line)
             gathered = aside.submit(bootstrap.collect_static, self.print_line)
             bootstrap.migrate()
+            is_new = bootstrap.is_new_installation()
             password = bootstrap.first_start(self.print_line)
             self.start_child("runner")
             mirrors = [self.start_watcher(context) for context in contexts]
@@ -97,6 +98,8 @@ class Command(PodiumCommand):
         self.tls_listener = opened.result()
         fds = {"--fd": listener.fileno()} | ({"--tls-fd": self.tls_listener.fileno()} if self.tls_listener else {})
         self.start_child("web", *(f"{option}={fd}" for option, fd in fds.items()), fds=list(fds.values()))
+        if is_new:
+            bootstrap.add_production_demo(self.print_line)  # while the web server loads
         if self.wait_for_web():
             token = self.create_login_token()
             self.print_line("\n".join(welcome(address, password, time.monotonic() - self.began, token)))

@@ -2,12 +2,12 @@
 
 import html
 from collections import Counter
-from pathlib import Path
 
 from django.utils.html import strip_tags
 
 from scheduler import store
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, find_pod_controller
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.models.edit import Edit
 from scheduler.runner.run import Run
@@ -57,7 +57,7 @@ def _count_places(state):
 
 
 def import_production():
-    path = Path(__file__).parents[2] / "data" / "production-cluster.json.gz"
+    path = PRODUCTION_DUMP
     return cluster_import("production", [Source(path.name, path)]).cluster
 
 

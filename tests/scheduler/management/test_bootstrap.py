@@ -36,8 +36,10 @@ def test_the_first_start_makes_the_demo_and_an_administrator_with_a_random_passw
 
 
 def test_later_starts_change_nothing(monkeypatch):
+    assert bootstrap.is_new_installation()
     password = bootstrap.first_start(print)
     Cluster.objects.all().delete()
+    assert not bootstrap.is_new_installation()
     monkeypatch.setenv("PODIUM_ADMIN_PASSWORD", "another password")
     assert bootstrap.first_start(print) is None
     assert admin().check_password(password)

@@ -12,6 +12,7 @@ from scheduler.engine.events import to_plain_data
 from scheduler.engine.simulation.driver import Budget, Driver
 from scheduler.engine.simulation.fork import fork
 from scheduler.manifests.admit import Admission
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.imports import DEMOS, cluster_import
@@ -59,7 +60,8 @@ def load_state(name):
         cluster = DEMOS[name]()
     else:
         file, _, version = name.partition("@")
-        cluster = cluster_import("a", [Source(file, DATA / file)], kube_version=version, controllers=True).cluster
+        path = PRODUCTION_DUMP if file == PRODUCTION_DUMP.name else DATA / file
+        cluster = cluster_import("a", [Source(file, path)], kube_version=version, controllers=True).cluster
     use_keyed_draws(cluster.pk)
     cluster.refresh_from_db()
     _, state = store.borrow(cluster.pk, cluster.seq)

@@ -4,7 +4,6 @@ import json
 import random
 from contextlib import contextmanager, suppress
 from functools import partial
-from pathlib import Path
 
 import pytest
 from msgspec import to_builtins
@@ -27,6 +26,7 @@ from scheduler.engine.objects.kinds import identify
 from scheduler.engine.simulation import dispatch
 from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.state.owners import MANAGED
+from scheduler.manifests.demo.production import PRODUCTION_DUMP
 from scheduler.manifests.sources import Source
 from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
@@ -36,7 +36,6 @@ from tests.runs.kruise import DUMPS, read_dump
 from tests.sampling import IS_FULL, keep_quick, sample_cases
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
-PRODUCTION = Path(__file__).parents[2] / "data" / "production-cluster.json.gz"
 MAX_STEPS = 1_000
 ROUNDS = 8 if IS_FULL else 3
 SCALED = ("Deployment", "StatefulSet", "AdvancedStatefulSet", "CloneSet", "UnitedDeployment", "ReplicaSet")
@@ -47,7 +46,7 @@ def load_state(name):
     if name in DEMOS:
         cluster = DEMOS[name]()
     elif name == "production":
-        cluster = cluster_import("a", [Source(PRODUCTION.name, PRODUCTION)]).cluster
+        cluster = cluster_import("a", [Source(PRODUCTION_DUMP.name, PRODUCTION_DUMP)]).cluster
     else:
         objects = list(make_cluster(20)) if name == "generated" else read_dump(*name)
         cluster = cluster_import("a", [Source("dump.json", content=json.dumps(objects).encode())]).cluster
