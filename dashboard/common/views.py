@@ -26,6 +26,7 @@ from dashboard.common.navigation import STEPPING_PAGES
 from scheduler import store
 from scheduler.admin.navigation import remember_cluster
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.demo.texts import summarize_demo
 from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.edits import EditLog, load_edits, read_edits
@@ -117,7 +118,8 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
     context = {
         "page": page,
         "cluster": cluster,
-        "clusters": SimpleLazyObject(lambda: _list_cluster_names(request) if cluster else []),
+        "clusters": SimpleLazyObject(lambda: [name for name, _ in _summarize_clusters(request)] if cluster else []),
+        "cluster_summaries": SimpleLazyObject(lambda: _summarize_clusters(request)),
         "can_write": can_edit and at is None,
         "can_edit": can_edit,
         "head_seq": cluster and getattr(cluster, "head_seq", cluster.seq),
@@ -136,8 +138,10 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
     return response
 
 
-def _list_cluster_names(request: HttpRequest) -> list[str]:
-    return list(get_visible_clusters(request.user).values_list("name", flat=True))
+def _summarize_clusters(request: HttpRequest) -> list[tuple[str, str]]:
+    """Return the name of each visible cluster, with a few words if it is a demo."""
+    rows = get_visible_clusters(request.user).values_list("name", "description", "is_demo")
+    return [(name, summarize_demo(name, description) if is_demo else "") for name, description, is_demo in rows]
 
 
 def scheduler_names(cluster: Cluster) -> list[str]:
