@@ -19,7 +19,7 @@ import { measureText } from './text-width.js';
  * @property {boolean} [isSelectable] whether a click selects a pod
  */
 
-const LABEL_MARGINS = 5; // px, on both sides of a name together
+const LABEL_MARGINS = 4.5; // px, on both sides of a name together
 const BOLD = 1.3; // how much wider a name is beside the bar
 const LEAST_TRACK = 24; // px
 /** @type {Record<string, string>} */
