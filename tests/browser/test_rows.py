@@ -33,7 +33,7 @@ READ_ROWS = """(host) => {
   };
 }"""
 READ_DIFFERENCE = """(host) => [...host.querySelectorAll('.rows-lead, .rows-margin')]
-  .map((cell) => Number(cell.textContent.replace('−', '-').replace(/[=,]/g, '')))"""
+  .map((cell) => Number(cell.textContent.replace('same', '0').replace('−', '-').replace(/[=,]/g, '')))"""
 FIND_SCROLLING = """() => [...document.querySelectorAll('html, .rows-scroll, .rows-plugin, #queues, #queues *')]
   .filter((part) => part.matches('html, .rows-plugin') || getComputedStyle(part).overflowY === 'auto')
   .filter((part) => part.scrollHeight > part.clientHeight + 1 || part.scrollWidth > part.clientWidth + 1)
@@ -100,12 +100,29 @@ def test_every_number_equals_its_explanation_and_every_step_fits(visit, writer, 
     expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
 
 
+def test_the_first_step_fills_its_frame_without_moving_a_cell(visit, writer):
+    elsewhere(DEMOS["tour"])
+    page = open_board(visit, "tour")
+    cells, bars = page.locator(".rows-line[data-node=node-c2] > *"), page.locator(".rows-total-bar")
+    boxes = [cell.bounding_box() for cell in cells.all()]
+    expect(page.locator(".rows-score:empty")).to_have_count(8 * 6)
+    expect(page.locator("run-lanes")).to_have_attribute("data-unstarted", "")
+    assert violations(page) == []
+    page.get_by_role("switch", name="Hide answers").check()
+    expect(page.locator(".rows-cell, .pod-bar [data-state]")).to_have_count(0)
+    page.get_by_role("switch", name="Hide answers").uncheck()
+    press_and_wait(page, "s")
+    expect(page.locator(".rows-tones > *")).to_have_text(["decided between the best two", "the same for both"])
+    assert [cell.bounding_box() for cell in cells.all()] == boxes
+    assert bars.last.bounding_box()["width"] / bars.first.bounding_box()["width"] == pytest.approx(459 / 811, abs=0.01)
+
+
 def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, shared_worker):
     elsewhere(DEMOS["classic"])
     page = open_board(visit, "classic")
     page.get_by_role("switch", name="By phase").check()
     rows, last_bar = page.locator("node-rows"), page.locator("[data-node=node-c2] .pod-bar")
-    parts = (".rows-verdict", ".rows-score:not(:empty)", ".rows-total > b", CHOSEN, "[data-state=placed]")
+    parts = (".rows-verdict:not([data-awaited])", ".rows-score:not(:empty)", ".rows-total > b", CHOSEN, "[data-state=placed]")
     parts += ("[data-compared]",)
     place, texts = None, {}
     for phase, counts in {

@@ -42,6 +42,35 @@ def create_nodes(size):
     return [a_node(f"n{index}", cpu=str(index + 1)) for index in range(size)]
 
 
+def list_columns(scores):
+    return [(column["name"], column["weight"], column["normalizes"]) for column in scores["algorithms"]]
+
+
+@pytest.mark.parametrize("name", ["tour", "classic"])
+def test_the_first_cycle_has_its_rows_and_columns_before_its_step(name):
+    cluster = DEMOS[name]()
+    frame = load_rows(cluster)["next_cycle"]
+    assert not any(frame["empty_scores"]["rows"]["raw"])
+    services.take_step(cluster.pk)
+    filled = load_rows(cluster)
+    assert frame["pod"] == filled["attempt"]["pod"]
+    assert list_columns(frame["empty_scores"]) == list_columns(filled["scores"])
+    assert frame["nodes"] == [{key: row[key] for key in row.keys() - {"verdict", "place"}} for row in filled["nodes"]]
+    assert get_json(cluster, at=cluster.seq)["next_cycle"] == frame
+    assert "next_cycle" not in get_json(cluster)
+
+
+@pytest.mark.parametrize("cpu", ["2", "900"])
+def test_a_pod_with_one_node_or_none_is_promised_no_scores(cpu):
+    cluster = a_cluster(0, 0, 0, more=[*create_nodes(2), a_pod("large", cpu=cpu)])
+    assert load_rows(cluster)["next_cycle"]["empty_scores"] is None
+
+
+@pytest.mark.parametrize(("nodes", "pods"), [(0, 1), (2, 0), (25, 1)])
+def test_a_frame_needs_a_queued_pod_and_a_row_for_each_node(nodes, pods):
+    assert "next_cycle" not in load_rows(a_cluster(nodes, pods, 0))
+
+
 def test_a_large_cluster_is_ranked_only_at_sum_and_its_groups_hold_the_other_nodes():
     cluster = step_once(*create_nodes(30), a_pod("web", cpu="2500m"))
     popped = get_json(cluster, "cycles/1.json")["popped_seq"]
