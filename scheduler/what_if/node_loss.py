@@ -42,6 +42,22 @@ _UNREACHABLE_TAINT = Taint(UNREACHABLE, effect=NO_EXECUTE)
 _OUT_OF_SERVICE_TAINT = Taint(OUT_OF_SERVICE, value="nodeshutdown", effect=NO_EXECUTE)
 
 
+def prepare_loss(run: Run, refused: dict[str, str]) -> None:
+    """Let the node controllers notice a loss, and mark the pods that admission keeps from eviction."""
+    state = run.after
+    if not state.settings.has_node_lifecycle:
+        run.configure(state.settings.default_grace_periods(False))
+    for key, reason in refused.items():
+        run.change("patch", get_key("Pod", state.pods[key]), {"metadata": {"annotations": {DELETION_REFUSED: reason}}})
+
+
+def make_unreachable(run: Run, name: str) -> None:
+    node, key = get_node(run.after, name), ("Node", "", name)
+    if is_down(node) or find_unready_taint(node.taints):  # the controllers react only to a change
+        run.change("patch", key, _READY)
+    run.change("patch", key, _UNKNOWN)
+
+
 class NodeLoss:
     """The loss of the nodes in `pods`. `refused` has the reason for each pod that admission keeps from eviction.
 
@@ -59,13 +75,8 @@ class NodeLoss:
 
     def play(self, *, out_of_service: bool) -> None:
         run, state = self._run, self._run.after
-        if not state.settings.has_node_lifecycle:
-            run.configure(state.settings.default_grace_periods(False))
         run.disrupted.update(self._pods)
-        for key, reason in self._refused.items():
-            run.change(
-                "patch", get_key("Pod", self._pods[key]), {"metadata": {"annotations": {DELETION_REFUSED: reason}}}
-            )
+        prepare_loss(run, self._refused)
         self._take_shortcuts()
         state.observe = self._record_evictions
         for name in self._names:
@@ -102,10 +113,7 @@ class NodeLoss:
 
     def _lose_node(self, name: str) -> None:
         run, key = self._run, ("Node", "", name)
-        node = get_node(run.after, name)
-        if is_down(node) or find_unready_taint(node.taints):  # the controllers react only to a change
-            run.change("patch", key, _READY)
-        run.change("patch", key, _UNKNOWN)
+        make_unreachable(run, name)
         if name in self._skipped_seconds:  # not a step, so a replay keeps the pace
             patch = _build_taint_patch(get_node(run.after, name), _UNREACHABLE_TAINT)
             run.apply([UpdateObject("Node", merge_patch(run.after.get_manifest(key), patch))])

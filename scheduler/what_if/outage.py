@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
+from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
 from scheduler.analysis.caveats import Caveat, Mention
 from scheduler.engine.autoscalers.karpenter.labels import ALIASES, is_machine_label
@@ -20,12 +21,14 @@ from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
 from scheduler.engine.objects.pods import is_active
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import ZONE, get_zone
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, review_outage
 from scheduler.what_if.assessment import Assessment, TaskResult
+from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.budgets import check_budgets, mark_broken_budgets
 from scheduler.what_if.headings import (
@@ -36,7 +39,7 @@ from scheduler.what_if.headings import (
     name_workloads,
     summarize_failure,
 )
-from scheduler.what_if.node_loss import OUT_OF_SERVICE_SECONDS, NodeLoss
+from scheduler.what_if.node_loss import OUT_OF_SERVICE_SECONDS, NodeLoss, make_unreachable, prepare_loss
 from scheduler.what_if.nodes import get_node, select_nodes
 from scheduler.what_if.question import Question
 from scheduler.what_if.recovery import trace_recovery
@@ -51,6 +54,7 @@ from scheduler.what_if.result import (
     list_caveats,
     merge_by_owner,
 )
+from scheduler.what_if.run import Run, Step
 from scheduler.what_if.solver import Part, Solver, Task
 
 _BUDGETS_HOLD = (
@@ -76,11 +80,9 @@ def list_domains(state: SimulationState, question: Question) -> dict[str, list[s
 def simulate_outage(baseline: Baseline, question: Question, names: list[str], seed: int) -> TaskResult:
     run = baseline.start_run(f"Losing {count(len(names), 'node')}", seed)
     run.awaits_replicas = not baseline.is_large or any(baseline.state.objects("UnitedDeployment"))
-    may_grow = baseline.is_autoscaled or ProviderNodes(run.after)
-    if may_grow and (unavailable := _list_unavailable(run.after, question, names)):
-        run.configure(run.after.settings.change_autoscaling(unavailable=unavailable))
+    _stop_supply(run, question, names, is_autoscaled=baseline.is_autoscaled)
     start_us = run.after.now_us
-    pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
+    pods = _list_active_pods(run.after, names)
     refused, has_doubts = review_outage(run, pods)
     loss = NodeLoss(baseline, run, pods, refused)
     loss.play(out_of_service=question.out_of_service)
@@ -124,6 +126,29 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     outcome.result.set_summary(_summarize(outcome.result, f"Losing {nodes}"), *(_BUDGETS_HOLD if would_pass else ()))
     outcome.assessment = assessment if outcome.result.verdict == "fails" else None
     return outcome
+
+
+def record_outage(state: Simulation, question: Question) -> list[Step]:
+    """Return the steps with which `simulate_outage` begins, without running the cluster. Raises Invalid."""
+    names = select_nodes(state, question)
+    run = Run(state, max_steps=0, assumptions=AS_RUN)
+    _stop_supply(run, question, names, is_autoscaled=bool(detect_autoscalers(state)))
+    refused, _ = review_outage(run, _list_active_pods(state, names))
+    prepare_loss(run, refused)
+    for name in names:
+        make_unreachable(run, name)
+    return run.steps
+
+
+def _list_active_pods(state: SimulationState, names: list[str]) -> dict[str, list[Pod]]:
+    return {name: [info.pod for info in state.cluster.pods_on(name) if is_active(info.pod)] for name in names}
+
+
+def _stop_supply(run: Run, question: Question, names: list[str], *, is_autoscaled: bool) -> None:
+    """Keep the autoscalers from adding the machines that the outage takes away."""
+    may_grow = is_autoscaled or ProviderNodes(run.after)
+    if may_grow and (unavailable := _list_unavailable(run.after, question, names)):
+        run.configure(run.after.settings.change_autoscaling(unavailable=unavailable))
 
 
 def _list_unavailable(state: SimulationState, question: Question, names: list[str]) -> tuple[tuple[str, str], ...]:
