@@ -81,6 +81,7 @@ class EditAssessment(Assessment):
     `edited` has the objects that the user wrote, and `edited_owners` the top-level owners that must run.
     `corrections` has the workloads that the edit leaves with more or fewer replicas than their autoscalers allow.
     `staying` has the pods that a drain leaves on their node, each with the reason or "".
+    `blocked_nodes` are those of the edit's own drain on which a disruption budget keeps a pod.
     """
 
     def __init__(
@@ -101,6 +102,7 @@ class EditAssessment(Assessment):
         self.edited_owners: set[ObjectKey] = set()
         self.corrections: dict[ObjectKey, Correction] = {}
         self.staying: dict[ObjectKey, str] = {}
+        self.blocked_nodes: set[str] = set()
 
     def comes_with_node(self, key: ObjectKey) -> bool:
         """Return whether the object is an added node, or its CSINode, ResourceSlice or one of its first pods."""
@@ -241,6 +243,9 @@ class EditAssessment(Assessment):
         for eviction in evictions:
             key, why = get_key("Pod", eviction.pod), _explain_remaining(state, eviction)
             self.staying[key] = why
+            may_be_deleted = not explain_staying(state, eviction.pod, is_eviction=False)
+            if eviction.fate == "blocked" and may_be_deleted and name in self._drained:
+                self.blocked_nodes.add(name)
             yield Caveat.blocker("eviction", key, f"It is still on {name}{why and ': '}{why}.", node=name)
 
     def _doubt_evictions(self, node: str) -> Iterator[Caveat]:

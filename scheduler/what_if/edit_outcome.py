@@ -29,6 +29,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     empty in what an earlier release stored. `reason` is one short clause without markup, or "". `is_cut_short` says
     that a run was too long to forecast. `harmed` are the workloads that end short of pods because of the edit.
     `nodes_added` counts the autoscalers' nodes that it needs, and `pending` the failing workloads' pods without a node.
+    Disruption budgets block its drain of `blocked_nodes`.
     """
 
     verdict: Verdict
@@ -49,6 +50,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     harmed: tuple[ObjectKey, ...] = ()
     nodes_added: int = 0
     pending: int = 0
+    blocked_nodes: tuple[str, ...] = ()
 
     @property
     def text(self) -> str:
@@ -98,6 +100,7 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         harmed=tuple(list_harmed(rows)),
         nodes_added=len(result.launches),
         pending=sum(row.pending for row in failing),
+        blocked_nodes=tuple(sorted(assessment.blocked_nodes)),
         is_latent=is_hidden and not (doubted or result.blockers) and codes.issubset(LATENT_CODES),
     )
 
