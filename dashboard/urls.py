@@ -7,6 +7,7 @@ from dashboard.board import urls as board
 from dashboard.clusters import urls as clusters
 from dashboard.compat import urls as compat
 from dashboard.cycles import urls as cycles
+from dashboard.dock import urls as dock
 from dashboard.edits import urls as edits
 from dashboard.imports import urls as imports
 from dashboard.kube import urls as kube
@@ -32,6 +33,7 @@ cluster_patterns = [
     *clusters.cluster_patterns,
     *compat.cluster_patterns,
     *cycles.cluster_patterns,
+    *dock.cluster_patterns,
     *edits.cluster_patterns,
     *kube.cluster_patterns,
     *lanes.cluster_patterns,

@@ -8,6 +8,9 @@ early-pop-on and early-pop-off, weights (`profile`, and `weights` by score plugi
 With `head`, the latest event that the client knows of, a cordon, Early Pop or weights are changed `at` a past event.
 try-weights is the board's Try for the scores of `pod`. Its `address` is that of the cluster, or of a new branch.
 let-win repeats `cycle` with `node` as the winner of its tie. It needs `head`, and answers with an `address` and `at`.
+drain, lose, scale (`replicas`), restart-pods and schedule-one-more change what is `selected` on the board, also `at`
+a past event, and answer with an `address`. The last steps to the new pod's `cycle`, or with `stops_before` to just
+before it. If that cycle does not come, its `note` says why.
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
@@ -25,11 +28,17 @@ from config.installation import PROGRAM
 from dashboard.common.branches import announce_branch
 from dashboard.common.tries import try_and_announce
 from dashboard.common.views import refuse
+from dashboard.dock.node_edits import build_drain, build_loss
+from dashboard.dock.selections import parse_selection
+from dashboard.dock.workload_edits import build_one_more, build_restart, build_scaling
 from dashboard.profiles.weights import build_weights_change, rerun_with_weights, save_weights
-from scheduler import execution, services
+from dashboard.workloads.views.edit import MAX_REPLICAS
+from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write
+from scheduler.services.new_pods import step_to_new_pod
 from scheduler.services.profiles import set_early_pop
 from scheduler.services.reruns import NotNow, edit_at
 from scheduler.services.runs import set_run_pace
@@ -44,6 +53,7 @@ PAST = "Event {} is in the past and read-only. Go to the latest event, or create
 OF_THE_PAST = ("branch", "reset")
 _TRY_WEIGHTS = "try-weights"
 _EDITS = ("cordon", "uncordon", "early-pop-on", "early-pop-off", "weights")
+_PERMISSIONS = {"drain": "scheduler.delete_pod", "lose": "scheduler.change_node"}
 
 
 class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
@@ -61,6 +71,9 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     head: int | None = None
     pod: str = ""
     cycle: Annotated[int, msgspec.Meta(ge=0, lt=2**31)] = 0
+    selected: str = ""
+    replicas: Annotated[int, msgspec.Meta(ge=0, le=MAX_REPLICAS)] | None = None
+    stops_before: bool = False
 
 
 @require_POST
@@ -82,10 +95,12 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
         return refuse(f"Unknown command {order.command!r}. Valid commands: {', '.join(COMMANDS)}.", 400)
     if order.at is not None and order.head is not None and order.command in _EDITS:
         carry_out = partial(_edit_past, order.at, order.head)
-    elif order.at is not None and order.command not in (*OF_THE_PAST, _TRY_WEIGHTS):
+    elif order.at is not None and order.command not in (*OF_THE_PAST, _TRY_WEIGHTS, *_DOCK_EDITS):
         return refuse(PAST.format(order.at), 409)
     if order.command == "branch" and not may_create(request.user):
         return refuse("Creating a branch requires permission to add clusters.", 403)
+    if (permission := _PERMISSIONS.get(order.command)) and not request.user.has_perm(permission):
+        return refuse(f"This requires the permission {permission}.", 403)
     try:
         row = getattr(request, "viewed_cluster", None) or Cluster.objects.get(name=cluster)
         done = carry_out(row.pk, order, request.user.get_username())
@@ -216,6 +231,48 @@ def _let_node_win(request: HttpRequest, cluster_id: int, order: CommandRequest, 
     return {"seq": edited.seq, "address": edited.get_absolute_url(), "at": at}
 
 
+def _read_moment(cluster: Cluster, order: CommandRequest) -> Moment | None:
+    if order.at is None:
+        return None
+    if order.head is None:
+        raise Invalid("is required", "head")
+    if not max(store.pruned_seq(cluster.pk), 1) <= order.at <= cluster.seq:
+        raise Invalid("is not an event of this cluster", "at")
+    return Moment(order.at, order.head)
+
+
+def _edit_selection(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    cluster = Cluster.objects.get(pk=cluster_id)
+    moment, selection = _read_moment(cluster, order), parse_selection(order.selected)
+    with store.reading(cluster_id, order.at or cluster.seq) as state:
+        if order.command == "drain":
+            change = build_drain(state, selection)
+        elif order.command == "lose":
+            change = build_loss(state, selection)
+        elif order.command == "scale":
+            change = build_scaling(selection.key, order.replicas)
+        else:
+            change = build_restart(selection.key)
+    edited = try_and_announce(request, cluster, change, moment)
+    return {"seq": edited.seq, "address": edited.get_absolute_url()}
+
+
+def _schedule_one_more(request: HttpRequest, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    cluster = Cluster.objects.get(pk=cluster_id)
+    moment, key = _read_moment(cluster, order), parse_selection(order.selected).key
+    with store.reading(cluster_id, order.at or cluster.seq) as state:
+        change, copy = build_one_more(state, key, may_add_pods=request.user.has_perm("scheduler.add_pod"))
+    edited = try_and_announce(request, cluster, change, moment)
+    answer: dict[str, Any] = {"address": edited.get_absolute_url()}
+    try:
+        step_to_new_pod(edited.pk, copy or key, actor)
+    except Refused as refusal:
+        return answer | _read_head_seq(edited.pk) | {"note": strip_markup(str(refusal))}
+    if not order.stops_before and (stepped := services.cycle_step(edited.pk, actor)):
+        answer |= {"cycle": stepped.number, "pod": stepped.pod}
+    return answer | _read_head_seq(edited.pk)
+
+
 def _edit_past(at: int, head: int, cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
     if order.command == "weights":
         committed = rerun_with_weights(cluster_id, at, head, order.profile, order.weights, actor)
@@ -230,7 +287,14 @@ def _read_head_seq(cluster_id: int) -> dict[str, Any]:
     return {"seq": Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id)}
 
 
-_TRIES = {_TRY_WEIGHTS: _try_weights, "let-win": _let_node_win}  # which may create a branch
+_DOCK_EDITS = {
+    "drain": _edit_selection,
+    "lose": _edit_selection,
+    "scale": _edit_selection,
+    "restart-pods": _edit_selection,
+    "schedule-one-more": _schedule_one_more,
+}
+_TRIES = {_TRY_WEIGHTS: _try_weights, "let-win": _let_node_win, **_DOCK_EDITS}  # which may create a branch
 COMMANDS: dict[str, Callable[[int, CommandRequest, str], dict[str, Any]]] = {
     "next": _take_step,
     "step": _make_step_handler(services.cycle_step),

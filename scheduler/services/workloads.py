@@ -1,6 +1,7 @@
 """Scales workloads, and enables, disables and steps the simulated workload controllers."""
 
 from collections.abc import Iterable, Sequence
+from functools import partial
 from typing import Any
 
 from scheduler.engine.commands import AdvanceClock
@@ -58,8 +59,8 @@ def explain_replica_override(autoscaler: HorizontalPodAutoscaler | None, replica
 
 def workloads_scale(cluster_id: int, keys: Iterable[ObjectKey], replicas: int, actor: str = "") -> Committed:
     """Set `spec.replicas` of several workloads atomically. Raises `Invalid`, `Refused`."""
+    return objects_change(cluster_id, keys, partial(set_replicas, replicas), actor)
 
-    def edit(manifest: dict[str, Any]) -> dict[str, Any]:
-        return {**manifest, "spec": {**(manifest.get("spec") or {}), "replicas": replicas}}
 
-    return objects_change(cluster_id, keys, edit, actor)
+def set_replicas(replicas: int, manifest: dict[str, Any]) -> dict[str, Any]:
+    return {**manifest, "spec": {**(manifest.get("spec") or {}), "replicas": replicas}}

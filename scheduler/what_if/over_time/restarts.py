@@ -77,12 +77,12 @@ def _can_restart(state: Simulation, summary: WorkloadSummary) -> bool:
     if summary.key[0] not in _RESTARTED_KINDS or not summary.pods:
         return False
     workload = get_workload(state, summary.key)
-    if workload and _updates_in_place(workload):
+    if workload and updates_in_place(workload):
         return False
     return has_matching_profile(state, summary.pods[0])
 
 
-def _updates_in_place(workload: AnyWorkload) -> bool:
+def updates_in_place(workload: AnyWorkload) -> bool:
     """Return whether OpenKruise would change the annotations of the pods without replacing them."""
     spec = msgspec.json.encode(workload.spec)
     return b'"InPlaceIfPossible"' in spec or b'"InPlaceOnly"' in spec
@@ -106,13 +106,13 @@ def _restart_workload(run: Run, summary: WorkloadSummary) -> None:
     run.wait_until(state.now_us + SECOND_US)  # the annotation has whole seconds, and must change
     workload = get_workload(state, key)
     if workload and key[0] in SERVING_KINDS and key not in state.ignored_workloads:
-        run.change("patch", key, _build_restart_patch(workload, state.now_us))
+        run.change("patch", key, build_restart_patch(workload, state.now_us))
         run.settle()
     else:
         _evict_singly(run, summary)
 
 
-def _build_restart_patch(workload: AnyWorkload, now_us: int) -> Manifest:
+def build_restart_patch(workload: AnyWorkload, now_us: int) -> Manifest:
     patch: Manifest = {"spec": {"template": {"metadata": {"annotations": {_RESTARTED_AT: to_rfc3339(now_us)}}}}}
     if isinstance(workload, UnitedDeployment):
         templates = (workload.spec or {}).get("template") or {}

@@ -1,0 +1,1 @@
+"""The dock: what is selected on the board, and what can be done with it."""

@@ -1,0 +1,59 @@
+"""What the dock shows."""
+
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from dashboard.dock.offers import Offers
+from scheduler.engine.objects import ObjectKey
+
+
+class DockRow(NamedTuple):
+    """A pod or a workload. `select` is what a click selects, and `status` is "" while all is well."""
+
+    select: str
+    name: str
+    cells: tuple[str, ...]
+    namespace: str = ""
+    status: str = ""
+    is_faint: bool = False
+
+
+class DockList(NamedTuple):
+    """`rows` are the first of `total`."""
+
+    title: str
+    rows: list[DockRow]
+    total: int
+
+    @property
+    def more(self) -> int:
+        return self.total - len(self.rows)
+
+
+class NodeChoices(NamedTuple):
+    """`selector` fills What-if's field of nodes."""
+
+    selector: str
+    is_cordoned: bool
+    is_lost: bool
+
+
+@dataclass
+class Dock:
+    """The heading is `name`, a link to the page of `key`, and then `predicate`, which has markup.
+
+    `pod` is the selected one, and `pods_by_node` counts those of `workload`.
+    """
+
+    name: str
+    predicate: str
+    key: ObjectKey | None = None
+    facts: list[str] = field(default_factory=list)
+    lists: list[DockList] = field(default_factory=list)
+    nodes: NodeChoices | None = None
+    workload: ObjectKey | None = None
+    offers: Offers | None = None
+    pods_by_node: dict[str, int] = field(default_factory=dict)
+    counts_room: bool = False
+    pod: ObjectKey | None = None
+    can_reschedule: bool = False

@@ -1,0 +1,178 @@
+"""The edits behind the dock's buttons."""
+
+import pytest
+from django.contrib.auth.models import Permission
+
+from scheduler import services, store
+from scheduler.analysis.lost_nodes import list_lost_nodes
+from scheduler.models import Cluster, Pod
+from scheduler.selectors.edits import load_edits
+from tests.dashboard.dock.builders import (
+    WEB,
+    an_hpa,
+    an_object,
+    an_owned_pod,
+    create_settled,
+    list_edits,
+    send_edit,
+    settle,
+)
+from tests.dashboard.roles import create_user, log_in
+from tests.engine.workload_world import a_template, a_united_deployment, a_workload
+from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
+from tests.scheduler.mirror.feed import Feed
+
+
+def read_places(cluster):
+    return {f"{pod.namespace}/{pod.name}": pod.node_name for pod in Pod.objects.filter(cluster=cluster)}
+
+
+def a_deployment_with(**spec):
+    template = a_template()
+    template["spec"] |= spec
+    return a_deployment(2, template=template)
+
+
+@pytest.mark.parametrize(
+    "workload",
+    [
+        a_deployment(2),
+        {"apiVersion": "apps/v1", **a_workload("StatefulSet", 2)},
+        {"apiVersion": "apps.kruise.io/v1alpha1", **a_workload("CloneSet", 2)},
+        a_united_deployment(2, name="web"),
+    ],
+    ids=lambda workload: workload["kind"],
+)
+def test_one_more_ends_on_the_new_pods_cycle_after_those_queued_first(admin_client, workload):
+    cluster = create_settled(workload)
+    services.object_create(cluster.pk, a_pod("first"))
+    before = read_places(cluster)
+    answer = send_edit(admin_client, "schedule-one-more", f"workload:{workload['kind']}/default/web")
+    after = read_places(cluster)
+    assert after.keys() - before.keys() == {answer["pod"]}
+    assert all(after.values())
+    assert list_edits(cluster)[-1] == "Scale from 2 to 3"
+
+
+def test_one_more_is_the_last_of_the_pods_that_were_not_created_yet(admin_client):
+    a_cluster(2, 0, 0, "demo", more=[{"apiVersion": "apps/v1", **a_workload("StatefulSet", 2)}])
+    assert send_edit(admin_client, "schedule-one-more", "workload:StatefulSet/default/web")["pod"] == "default/web-2"
+
+
+def test_one_more_can_leave_its_cycle_to_step(admin_client):
+    cluster = create_settled()
+    before = read_places(cluster)
+    assert "cycle" not in send_edit(admin_client, "schedule-one-more", WEB, stops_before=True)
+    assert services.cycle_step(cluster.pk).pod not in before
+
+
+@pytest.mark.parametrize(
+    ("objects", "reason"),
+    [
+        ([a_deployment(2), an_object("v1", "ResourceQuota", hard={"pods": "2"})], "exceeded quota"),
+        ([a_deployment(2, paused=True)], "is paused"),
+        ([a_deployment_with(nodeName="node-0")], "names its node"),
+        ([a_deployment_with(schedulerName="other")], "another scheduler"),
+        ([a_deployment_with(schedulingGates=[{"name": "wait"}])], "scheduling gate"),
+    ],
+)
+def test_without_a_cycle_the_edit_stays_unstepped_and_says_why(admin_client, objects, reason):
+    cluster = create_settled(*objects)
+    answer = send_edit(admin_client, "schedule-one-more", WEB)
+    assert reason in answer["note"]
+    assert list_edits(cluster) == ["Scale from 2 to 3"]
+    assert not load_edits(cluster.pk, cluster.seq).is_stepped
+
+
+def test_one_more_of_a_workload_that_is_not_in_the_input_is_a_copy(admin_client):
+    cluster = create_settled(an_owned_pod("api-x", "ReplicaSet"))
+    for number in (1, 2):
+        answer = send_edit(admin_client, "schedule-one-more", "workload:ReplicaSet/default/owner")
+        assert answer["pod"] == f"default/api-x-copy-{number}"
+    settle(cluster)
+    assert len(list(filter(None, read_places(cluster).values()))) == 3
+
+
+def test_a_refused_edit_says_why_and_changes_nothing(admin_client):
+    cluster = create_settled(a_deployment(2), an_hpa(2), an_owned_pod("db-0", "StatefulSet"))
+    for command, selected, fields, error in [
+        ("schedule-one-more", WEB, {}, "HPA allows only 1 to 2"),
+        ("schedule-one-more", "workload:StatefulSet/default/owner", {}, "not in the input"),
+        ("scale", WEB, {"replicas": 3}, "would at once set it to 2"),
+        ("scale", WEB, {"replicas": 2}, "nothing to change"),
+        ("scale", WEB, {"replicas": -1}, "Invalid command"),
+        ("scale", WEB, {}, "is required"),
+        ("scale", WEB, {"replicas": 1, "at": 10**6, "head": 1}, "not an event"),
+        ("restart-pods", "node:node-0", {}, "must be a workload"),
+        ("restart-pods", "workload:Deployment/default/none", {}, "not found"),
+        ("drain", WEB, {}, "must be a node"),
+        ("lose", "zone:none", {}, "not found"),
+        ("lose", "zone:", {}, "must be node:NAME"),
+    ]:
+        assert error in send_edit(admin_client, command, selected, **fields)["error"]
+    assert list_edits(cluster) == []
+
+
+@pytest.mark.parametrize("workload", [a_deployment(2), a_united_deployment(2, kind="deployment", name="web")])
+def test_a_restart_replaces_every_pod(admin_client, workload):
+    cluster = create_settled(workload)
+    before = read_places(cluster)
+    for _ in range(2):
+        assert send_edit(admin_client, "restart-pods", f"workload:{workload['kind']}/default/web")["ok"]
+    settle(cluster)
+    assert len(read_places(cluster).keys() - before.keys()) == 2
+
+
+@pytest.mark.parametrize(("command", "lost"), [("lose", {"node-0", "node-2"}), ("drain", set())])
+def test_a_lost_or_drained_zone_is_one_edit_that_moves_its_replicas(admin_client, command, lost):
+    cluster = create_settled()
+    send_edit(admin_client, command, "zone:zone-0")
+    assert list_edits(cluster) == [f"{command.title()} zone-0"]
+    settle(cluster)
+    assert sum(node in ("node-1", "node-3") for node in read_places(cluster).values()) == 2
+    with store.reading(cluster.pk) as state:
+        assert list_lost_nodes(state) == lost
+
+
+@pytest.mark.parametrize("allowed", [0, 1])
+def test_only_a_drain_that_stays_blocked_offers_to_evict_anyway(admin_client, allowed):
+    selector = {"matchLabels": {"app": "web"}}
+    budget = an_object("policy/v1", "PodDisruptionBudget", selector=selector, maxUnavailable=allowed)
+    cluster = create_settled(a_deployment(4), budget)
+    send_edit(admin_client, "drain", "zone:zone-0")
+    assert ("Evict anyway" in admin_client.get("/c/demo/status/wait/").text) == (not allowed)
+    cluster.refresh_from_db()
+    admin_client.post("/c/demo/evict-anyway/", {"edit": load_edits(cluster.pk, cluster.seq).last.first_seq})
+    assert list_edits(cluster)[1:] == ([] if allowed else ["Drain 2 nodes, ignoring budgets"])
+    assert "blocked" not in admin_client.get("/c/demo/status/wait/").text
+    settle(cluster)
+    assert set(read_places(cluster).values()) == {"node-1", "node-3"}
+
+
+def test_an_edit_in_the_past_replaces_the_run(admin_client):
+    cluster = a_cluster(2, 2, 0, "demo", more=[a_deployment(1)])
+    start = cluster.seq
+    settle(cluster)
+    assert send_edit(admin_client, "schedule-one-more", WEB, at=start, head=start)["head"] == cluster.seq
+    answer = send_edit(admin_client, "schedule-one-more", WEB, at=start, head=cluster.seq)
+    assert read_places(cluster)[answer["pod"]]
+    assert load_edits(cluster.pk, answer["seq"]).last.replaced_seq == cluster.seq
+
+
+def test_a_mirror_is_edited_in_a_branch(admin_client):
+    mirror = Feed(nodes=[a_node("left"), a_node("right")]).cluster
+    answer = send_edit(admin_client, "lose", "node:left", "prod")
+    branch = Cluster.objects.get(parent=mirror)
+    assert answer["address"] == branch.get_absolute_url()
+    assert list_edits(branch) == ["Lose left"]
+
+
+def test_an_edit_needs_the_permission_of_its_model(db):
+    create_settled(a_pod("bare", nodeName="node-0"))
+    user = create_user("stepper", "viewer")
+    user.user_permissions.add(Permission.objects.get(codename="change_cluster"))
+    client = log_in(user)
+    assert "delete_pod" in send_edit(client, "drain", "node:node-0")["error"]
+    assert "change_node" in send_edit(client, "lose", "node:node-0")["error"]
+    assert "add_pod" in send_edit(client, "schedule-one-more", "pod:default/bare")["error"]
+    assert client.post("/c/demo/evict-anyway/").status_code == 403

@@ -1,0 +1,89 @@
+"""What the dock says and offers."""
+
+from scheduler import services
+from tests.dashboard.dock.builders import WEB, ShownDock, an_hpa, an_owned_pod, create_settled
+from tests.dashboard.roles import create_user, log_in
+from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
+
+
+def test_a_workload_lists_its_replicas_by_zone_and_marks_the_selected_one(admin_client):
+    create_settled(a_deployment(2), an_hpa(5))
+    dock = ShownDock(admin_client, WEB)
+    assert "default/web has 2 of 2 replicas ready. Deployment · 100m cpu each · HPA 1 to 5" in dock.text
+    assert "zone-0 · 1" in dock.text
+    assert dock.edits == ["restart-pods", "schedule-one-more"]
+    of_pod = ShownDock(admin_client, dock.rows[1])
+    assert of_pod.rows == dock.rows
+    assert of_pod.html.count('aria-selected="true"') == 1
+    assert "Open Edit Delete… Where would it go now?" in of_pod.text
+
+
+def test_a_long_list_is_cut_but_keeps_the_selected_pod(admin_client):
+    a_cluster(1, 0, 0, "demo", more=[an_owned_pod(f"api-{number:03}", "ReplicaSet") for number in range(100)])
+    dock = ShownDock(admin_client, "pod:default/api-099")
+    assert (len(dock.rows), dock.rows[-1]) == (91, "pod:default/api-099")
+    assert dock.text.endswith("and 9 more")
+    node = ShownDock(admin_client, "node:node-0")
+    assert len(node.rows) == 100
+    assert "46 cpu overcommitted" in node.text
+
+
+def test_a_node_lists_every_pod_at_the_shown_step(admin_client):
+    cluster = create_settled(an_owned_pod("agent", "DaemonSet"), a_pod("small", "100m", nodeName="node-0"))
+    services.nodes_cordon(cluster.pk, ["node-0"])
+    past, latest = ShownDock(admin_client, "node:node-0", at=cluster.seq), ShownDock(admin_client, "node:node-0")
+    assert "node-0 has 2 pods, and 3.4 cpu free." in past.text
+    assert past.rows == ["pod:default/small", "pod:default/agent"]
+    assert past.edits == ["cordon", "drain", "lose"]
+    assert "and is cordoned." in latest.text
+    assert latest.edits[0] == "uncordon"
+
+
+def test_a_zone_and_a_pool_open_what_if_with_their_label(admin_client):
+    create_settled(a_pod("one", "2", nodeName="node-0"), a_node("spot", **{"karpenter.sh/nodepool": "cheap"}))
+    zone = ShownDock(admin_client, "zone:zone-0")
+    assert "zone-0 has 2 nodes, with 25% of cpu" in zone.text
+    assert "selector=topology.kubernetes.io/zone%3Dzone-0" in zone.html
+    assert "selector=karpenter.sh/nodepool%3Dcheap" in ShownDock(admin_client, "pool:cheap").html
+
+
+def test_a_refusal_replaces_the_buttons(admin_client):
+    static = a_pod("etcd", nodeName="node-0")
+    static["metadata"]["annotations"] = {"kubernetes.io/config.mirror": "hash"}
+    done = a_pod("done", nodeName="node-0") | {"status": {"phase": "Succeeded"}}
+    create_settled(static, done, an_owned_pod("shop", "Rollout", "argoproj.io/v1alpha1"), a_pod("huge", "99"))
+    for name, text, edits in [
+        ("shop", "The Rollout controller is not simulated.", []),
+        ("etcd", "Its kubelet runs it from a file.", []),
+        ("done", "is Completed on node-0.", []),
+        ("huge", "is Pending.", ["schedule-one-more"]),
+        ("gone", "is not in the cluster at this step.", []),
+    ]:
+        dock = ShownDock(admin_client, f"pod:default/{name}")
+        assert text in dock.text
+        assert dock.edits == edits
+        assert "Scale" not in dock.text
+
+
+def test_a_pod_of_the_forecast_gets_the_dock_of_its_workload(admin_client):
+    create_settled()
+    dock = ShownDock(admin_client, "pod:default/web-new", workload="Deployment/default/web")
+    assert "2 of 2 replicas ready. web-new is not in the cluster at this step" in dock.text
+    assert "Delete" not in dock.text
+
+
+def test_a_viewer_gets_questions_instead_of_edits(db):
+    create_settled()
+    viewer = log_in(create_user("reader", "viewer"))
+    pod, node = ShownDock(viewer, ShownDock(viewer, WEB).rows[0]), ShownDock(viewer, "node:node-0")
+    assert "What-if Where would it go now?" in pod.text
+    assert "question=drain&amp;selector=node-0" in node.html
+    assert "<button" not in pod.html + node.html
+
+
+def test_a_selection_is_checked_and_stays_text(admin_client):
+    a_cluster(1, 0, 0, "demo")
+    for text in ("", "node:", "pod:web", "workload:a/b", "planet:x", "node:a\0"):
+        assert admin_client.get("/c/demo/dock/", {"select": text}).status_code == 404
+    for text in ("node:<i>", "zone:<i>", "pod:<i>/a/b", "workload:<i>//x", "workload:Node//node-0"):
+        assert "<i>" not in ShownDock(admin_client, text).html
