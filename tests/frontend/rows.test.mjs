@@ -5,6 +5,7 @@ import { LAST, getWidth, span } from '../../static/js/rows/columns.js';
 import { findDecision } from '../../static/js/rows/decision.js';
 import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
 import { computeLayout } from '../../static/js/rows/layout.js';
+import { describeTones } from '../../static/js/rows/legend.js';
 import { describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
 import { measureTrack } from '../../static/js/rows/pod-bar.js';
 import { Replay } from '../../static/js/rows/replay.js';
@@ -54,7 +55,7 @@ test('a span is asked for by key, and an unknown key is an error', () => {
 test('names and bars keep their place in every mode', () => {
   const between = { ...ROWS, attempt: undefined, scores: undefined };
   const crowded = { ...ROWS, scores: { ...VIEW, algorithms: [...'ABCDEFGHIJ'].map((name) => ({ name, weight: 1, normalizes: true })) } };
-  const views = [ROWS, crowded, between, { ...between, question: {} }, { ...between, differing_nodes: 1 }, { ...between, attempt: { passed: 0 } }];
+  const views = [ROWS, crowded, between, { ...between, question: {} }, { ...between, attempt: { passed: 0 } }];
   const places = views.map((view) => computeLayout(view, ROOM)).map((layout) => [getWidth(layout, 'name'), getWidth(layout, 'bar'), layout.lines[2].top]);
   assert.deepEqual(places, views.map(() => [140, 220, 72]));
 });
@@ -98,6 +99,24 @@ test('no column has decided before the totals, among identical nodes, or against
   assert.deepEqual(decide([[5, 9], [7, 2], [3, 3]], { isShown: false }), undecided);
   assert.deepEqual(decide([[5, 9], [7, 2], [3, 3]], { winner: 'a' }), undecided);
   assert.deepEqual(decide([[5, 5, 0], [7, 7, 0], [3, 3, 3]]), undecided);
+});
+
+test('the legend says that a column decided only once it has', () => {
+  const readLegend = (change, hidesAnswers = false) => {
+    const scores = { ...VIEW, ...change };
+    const view = { ...ROWS, scores };
+    const parts = new Set(listParts(scores));
+    const decision = findDecision(scores, parts.has('totals') && !hidesAnswers, '');
+    return describeTones({ view, layout: computeLayout(view, ROOM), parts, decision }).map(({ text }) => text);
+  };
+  assert.deepEqual(readLegend({}), ['decided between the best two']);
+  assert.deepEqual(readLegend({ leaders: ['a'] }), ['would decide between the best two']);
+  assert.deepEqual(readLegend({ rows: { ...VIEW.rows, totals: [9, 9] } }), ['differs between the tied nodes']);
+  assert.deepEqual(readLegend({ phase: 'Reduce' }), ['stronger for a higher score']);
+  assert.deepEqual(readLegend({}, true), ['stronger for a higher score']);
+  assert.deepEqual(readLegend({ phase: 'PreScore' }), []);
+  const algorithms = VIEW.algorithms.with(1, { name: 'B', weight: 0 });
+  assert.equal(readLegend({ algorithms })[1], 'the same for both, or weight 0');
 });
 
 test('a replay adds one part at a time, and takes parts away at once', () => {
