@@ -37,6 +37,14 @@ def shorten_names(names: Iterable[str], letters: int = _LETTERS) -> Mapping[str,
     return _shorten_all(tuple(names), letters)
 
 
+def shorten_hosts(names: Sequence[str], letters: int) -> Mapping[str, str]:
+    """Return each node's name without its domain if all then fit, and else its short form."""
+    hosts = _drop_domains(set(names), letters)
+    if all(len(host) <= letters for host in hosts.values()):
+        return hosts
+    return shorten_names(names, letters)
+
+
 @lru_cache(maxsize=32)
 def _shorten_all(names: tuple[str, ...], letters: int) -> dict[str, str]:
     cuts = {name: _cut_name(host, letters) for name, host in _drop_domains(set(names), letters).items()}

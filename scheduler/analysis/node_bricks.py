@@ -1,0 +1,242 @@
+"""What the picture of a cluster knows of its nodes and their pods. scheduler/reports/picture/ draws it."""
+
+import re
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from typing import Literal, NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.formatting import compute_percent, count
+from scheduler.engine.objects import KINDS, Node, ObjectKey, Pod, api_kind
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pods import is_node_bound, is_static
+from scheduler.engine.objects.pool_labels import get_pool_name
+from scheduler.engine.objects.uniteddeployment import get_subset_name
+from scheduler.engine.state.families import get_families
+from scheduler.engine.state.node_copies import LAUNCHED_BY, STARTING
+from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.requests import CPU, MEMORY, PODS, is_extended_resource, node_allocatable
+from scheduler.engine.volumes.zones import get_zone
+
+MAX_CARDS = 48
+"""Three columns of 16 cards fill a screen. A larger cluster has a gauge for each node, and needs no bricks."""
+MAX_GROWTH = 2
+"""A picture keeps its layout until added nodes bring it to so many times that layout's limit."""
+
+_GENERATED_SUFFIX = re.compile(r"-[bcdfghjklmnpqrstvwxz2-9]{8,10}$")  # of a Deployment that the dump lacks
+_STATE_TAINTS = {
+    "node.kubernetes.io/unschedulable": "cordoned",
+    "node.kubernetes.io/not-ready": "NotReady",
+    "node.kubernetes.io/unreachable": "NotReady",
+}
+
+Mark = Literal["", "selected", "stuck", "arrives", "leaves"]
+NodeState = Literal["", "not-ready", "lost", "added", "removed", "problem"]
+_Kind = Literal["daemon", "volume", "replica"]
+
+
+class Brick(Struct, frozen=True, omit_defaults=True):
+    """A pod on a node. `workload` is its top-level owner as `KIND/NAMESPACE/NAME`, and `label` names that.
+
+    `colour` is that of its UnitedDeployment's `subset`, from 1 to 8.
+    """
+
+    key: str
+    workload: str
+    label: str
+    milli_cpu: int = 0
+    memory: int = 0
+    kind: _Kind = "replica"
+    mark: Mark = ""
+    is_terminating: bool = False
+    uid: str = ""
+    subset: str = ""
+    colour: int = 0
+
+
+class Load(NamedTuple):
+    """How much of one resource a node's pods request, and how much it offers."""
+
+    requested: int = 0
+    allocatable: int = 0
+
+    @property
+    def percent(self) -> int:
+        return compute_percent(self.requested, self.allocatable)
+
+    @property
+    def free(self) -> int:
+        return self.allocatable - self.requested
+
+
+class PictureNode(Struct, frozen=True, omit_defaults=True):
+    """A node in the picture. Its loads do not count the bricks that leave. `bricks` is None if they were not read.
+
+    `before` is its cpu in the state that it was compared with. An answer may add a `note` of a few words, a sentence
+    as `detail`, a `label` in place of the name, and a `mark` for a gauge. `is_sized` is false if the loads are only
+    percentages.
+    """
+
+    name: str
+    zone: str = ""
+    pool: str = ""
+    cpu: Load = Load()
+    memory: Load = Load()
+    pods: Load = Load()
+    gpus: Load = Load()
+    gpu_name: str = ""
+    flags: tuple[str, ...] = ()
+    is_launched: bool = False
+    bricks: tuple[Brick, ...] | None = None
+    state: NodeState = ""
+    before: Load | None = None
+    mark: Mark = ""
+    note: str = ""
+    detail: str = ""
+    label: str = ""
+    is_sized: bool = True
+
+    @property
+    def is_down(self) -> bool:
+        return self.state in ("lost", "not-ready")
+
+
+def read_nodes(
+    state: SimulationState, names: Collection[str] | None = None, get_colour: Callable[[Pod], int] | None = None
+) -> list[PictureNode]:
+    """Return every node, or those in `names`. They have bricks if they are few enough to be drawn with them."""
+    objects = [node for node in list_nodes(state) if names is None or node.name in names]
+    columns = state.cluster.peek_snapshot().columns
+    requested = {name: columns["requested", name].tolist() for name in {CPU, MEMORY, PODS, *columns.resources()}}
+    gpu_names = sorted(filter(_is_gpu, requested), key=len)  # `nvidia.com/gpu` before `nvidia.com/gpumem`
+    nodes = [_read_node(node, requested, columns.row_of[node.name], gpu_names) for node in objects]
+    if len(nodes) > MAX_GROWTH * MAX_CARDS:
+        return nodes
+    reader = _BrickReader(state, get_colour)
+    return [replace(node, bricks=tuple(map(reader.read, state.cluster.pods_on(node.name)))) for node in nodes]
+
+
+def _is_gpu(resource: str) -> bool:
+    return is_extended_resource(resource) and "gpu" in resource.lower()
+
+
+def _read_node(node: Node, requested: Mapping[str, Sequence[int]], row: int, gpu_names: Sequence[str]) -> PictureNode:
+    offered = node_allocatable(node)
+    gpu = next(filter(offered.get, gpu_names), "")
+    flags = list_flags(node)
+    if STARTING in node.annotations:
+        flags = ["starting"]
+    return PictureNode(
+        node.name,
+        get_zone(node),
+        get_pool_name(node),
+        Load(requested[CPU][row], offered.get(CPU, 0)),
+        Load(requested[MEMORY][row], offered.get(MEMORY, 0)),
+        Load(requested[PODS][row], offered.get(PODS, 0)),
+        Load(requested[gpu][row], offered[gpu]) if gpu else Load(),
+        shorten_key(gpu),
+        tuple(flags),
+        is_launched=LAUNCHED_BY in node.annotations,
+        state="not-ready" if "NotReady" in flags else "",
+    )
+
+
+def list_flags(node: Node) -> list[str]:
+    """Return a node's state and taints, each in a word or two."""
+    flags = ["NotReady"] if is_down(node) else []
+    if node.spec.unschedulable:
+        flags.append("cordoned")
+    taints = [taint for taint in node.taints if _STATE_TAINTS.get(taint.key) not in flags]
+    hard = [taint for taint in taints if taint.effect != "PreferNoSchedule"]
+    if hard:
+        flags.append(f"taint {shorten_key(hard[0].key)}" if len(hard) == 1 else count(len(hard), "taint"))
+    if soft_count := len(taints) - len(hard):
+        flags.append(count(soft_count, "soft taint"))
+    return flags
+
+
+def shorten_key(key: str) -> str:
+    """Return the name of a resource, label or taint without its domain."""
+    return key.rpartition("/")[2]
+
+
+def label_workloads(owners: Collection[ObjectKey]) -> dict[ObjectKey, str]:
+    """Return a short name for each top-level owner. Custom resources that share a name go by their kinds."""
+    uses = Counter(owner[1:] for owner in owners)
+    labels = {}
+    for owner in owners:
+        if uses[owner[1:]] > 1 and owner[0] not in KINDS:
+            labels[owner] = api_kind(owner[0]).lower()
+        else:
+            labels[owner] = _GENERATED_SUFFIX.sub("", owner[2]) if owner[0] == "ReplicaSet" else owner[2]
+    return labels
+
+
+class _BrickReader:
+    def __init__(self, state: SimulationState, get_colour: Callable[[Pod], int] | None) -> None:
+        families = get_families(state).by_owner
+        self._owners = {pod.key: owner for owner, family in families.items() for pod in family.pods}
+        self._labels = label_workloads(families)
+        self._get_colour = get_colour
+
+    def read(self, info: PodInfo) -> Brick:
+        pod = info.pod
+        owner = self._owners.get(info.key) or get_key("Pod", pod)
+        label = self._labels.get(owner, pod.name)
+        if is_static(pod):
+            label = label.removesuffix(f"-{pod.node_name}")
+        requested = dict(info.requested)
+        subset = get_subset_name(pod)
+        return Brick(
+            info.key,
+            "/".join(owner),
+            label,
+            requested.get(CPU, 0),
+            requested.get(MEMORY, 0),
+            _classify_pod(pod),
+            is_terminating=pod.is_terminating,
+            uid=pod.uid,
+            subset=subset,
+            colour=self._get_colour(pod) if subset and self._get_colour else 0,
+        )
+
+
+def _classify_pod(pod: Pod) -> _Kind:
+    if is_node_bound(pod) and not is_static(pod):
+        return "daemon"
+    if any(volume.persistent_volume_claim for volume in pod.spec.volumes or ()):
+        return "volume"
+    return "replica"
+
+
+def mark_changes(before: Iterable[PictureNode], after: Iterable[PictureNode]) -> list[PictureNode]:
+    """Return the nodes of both states, with what was added, lost or removed and the pods that arrive or leave."""
+    earlier = {node.name: node for node in before}
+    nodes = [_mark_node(earlier.pop(node.name, None), node) for node in after]
+    return nodes + [_mark_removed(node) for node in earlier.values()]
+
+
+def _mark_node(old: PictureNode | None, new: PictureNode) -> PictureNode:
+    if old is None:
+        return replace(new, state=new.state or "added", before=Load(), bricks=_mark_bricks((), new.bricks))
+    state = "lost" if new.is_down and not old.is_down else new.state
+    return replace(new, state=state, before=old.cpu, bricks=_mark_bricks(old.bricks, new.bricks))
+
+
+def _mark_removed(old: PictureNode) -> PictureNode:
+    loads = {name: Load(0, getattr(old, name).allocatable) for name in ("cpu", "memory", "pods", "gpus")}
+    return replace(old, state="removed", before=old.cpu, bricks=_mark_bricks(old.bricks, ()), **loads)
+
+
+def _mark_bricks(old: tuple[Brick, ...] | None, new: tuple[Brick, ...] | None) -> tuple[Brick, ...] | None:
+    if old is None or new is None:
+        return None
+    staying = {(brick.key, brick.uid) for brick in old} & {(brick.key, brick.uid) for brick in new}
+    present = [brick if (brick.key, brick.uid) in staying else replace(brick, mark="arrives") for brick in new]
+    gone = [replace(brick, mark="leaves") for brick in old if (brick.key, brick.uid) not in staying]
+    return (*present, *gone)

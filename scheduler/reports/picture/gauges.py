@@ -1,0 +1,80 @@
+"""Renders a pool of a large cluster as a card with one gauge for each node."""
+
+from collections.abc import Callable, Iterable, Sequence
+from functools import lru_cache
+from html import escape
+
+from django.utils.safestring import SafeString
+
+from scheduler.analysis.node_bricks import Load, PictureNode
+from scheduler.reports.picture.cards import list_figures
+from scheduler.reports.picture.fragments import Fragment, render_line
+from scheduler.reports.picture.wording import STATE_WORDS, count_nodes, describe_node
+
+_LEVELS = 20  # cluster-picture.css has a rule for each; one is 2 px of a gauge
+_CACHED_GAUGES = 16_384  # Kubernetes' 5,000 nodes at rest, in a forecast and after the run
+
+
+def render_pool(
+    pool: str, nodes: Sequence[PictureNode], locate: Callable[[PictureNode], str], *, is_selectable: bool
+) -> Fragment:
+    gauges = [_render_gauge(node, locate(node), is_selectable) for node in nodes]
+    working = [node for node in nodes if node.state not in STATE_WORDS]
+    figures = []
+    if working and all(node.is_sized for node in working):
+        figures = list_figures(_add_loads(node.cpu for node in working), _add_loads(node.memory for node in working))
+    context = {
+        "pool": pool,
+        "counts": count_nodes(nodes),
+        "figures": figures,
+        "is_down": all(node.is_down for node in nodes),
+        "is_selectable": is_selectable,
+        "gauges": SafeString("".join(gauge.html for gauge in gauges)),
+    }
+    signs = frozenset({"gauge"}).union(*{gauge.signs for gauge in gauges})
+    return Fragment(render_line("picture/_pool.html", context), signs)
+
+
+def _add_loads(loads: Iterable[Load]) -> Load:
+    return Load(*map(sum, zip(*loads, strict=True)))
+
+
+def _compute_level(load: Load) -> int:
+    """Any request shows, however small."""
+    if not load.requested:
+        return 0
+    return max(1, min(round(load.percent * _LEVELS / 100), _LEVELS))
+
+
+def _choose_sign(node: PictureNode) -> str:
+    if node.mark:
+        return node.mark
+    if node.is_down:
+        return "down"
+    if node.state:
+        return node.state
+    if "cordoned" in node.flags:
+        return "cordoned"
+    if node.before is None or node.before.requested == node.cpu.requested:
+        return ""
+    return "gain" if node.cpu.requested > node.before.requested else "loss"
+
+
+@lru_cache(maxsize=_CACHED_GAUGES)
+def _render_gauge(node: PictureNode, url: str, is_selectable: bool) -> Fragment:
+    """There are thousands, for which a template is too slow."""
+    sign = _choose_sign(node)
+    attributes = {"data-node": node.name, "data-level": str(_compute_level(node.cpu)), "title": describe_node(node)}
+    if sign:
+        attributes["data-sign"] = sign
+    if node.before and sign in ("gain", "loss"):
+        attributes["data-before"] = str(_compute_level(node.before))
+    if is_selectable:
+        attributes |= {"role": "option", "data-select": f"node:{node.name}"}
+    elif url:
+        attributes |= {"href": url, "tabindex": "-1"}
+    else:
+        attributes["role"] = "img"
+    tag = "a" if "href" in attributes else "i"
+    written = " ".join(f'{name}="{escape(value)}"' for name, value in attributes.items())
+    return Fragment(SafeString(f"<{tag} {written}></{tag}>"), frozenset({sign}))

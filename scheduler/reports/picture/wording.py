@@ -1,0 +1,121 @@
+"""The words of the picture: what its nodes and bricks say, and its legend."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+
+from scheduler.analysis.node_bricks import PictureNode
+from scheduler.engine.formatting import count, format_compared, format_memory, join_sentences, list_some
+from scheduler.engine.values.requests import CPU
+from scheduler.reports.picture.stacking import Block
+
+FULL_PERCENT = 90
+"""From here on, a resource is likely to turn the next pod away."""
+STATE_WORDS = {"lost": "lost", "not-ready": "NotReady", "removed": "removed"}
+"""The states that stand in place of a node's figures."""
+MEANINGS = {
+    "replica": "a pod, sized by its cpu request",
+    "equal": "a pod, not to scale: most request no cpu",
+    "whole": "requested cpu",
+    "gauge": "a node with half its cpu requested",
+    "volume": "with a volume",
+    "daemon": "DaemonSets",
+    "dot": "no cpu request",
+    "terminating": "Terminating",
+    "selected": "selected",
+    "stuck": "affected",
+    "arrives": "arrives",
+    "leaves": "leaves",
+    "gain": "more requested",
+    "loss": "less requested",
+    "lost": "on a lost node",
+    "not-ready": "on a node that is not ready",
+    "down": "NotReady",
+    "cordoned": "cordoned",
+    "problem": "with a problem",
+    "added": "added",
+    "removed": "removed",
+}
+"""The legend's entries, in order."""
+_MIB = 1 << 20
+_GIB = 1 << 30
+
+
+def _format_cpu(milli: int) -> str:
+    return f"{format_compared(CPU, milli)[0]} cpu"
+
+
+def describe_size(node: PictureNode) -> str:
+    """Return the allocatable cpu, to a tenth from one core on."""
+    if not node.is_sized:
+        return ""
+    milli = node.cpu.allocatable
+    return _format_cpu(milli if milli < 1000 else milli // 100 * 100)
+
+
+def describe_node(node: PictureNode) -> str:
+    """Return all that the picture says of a node, for its tooltip and for screen readers."""
+    facts = [node.name]
+    if node.state in ("lost", "added", "removed"):
+        facts.append(node.state)
+    facts += node.flags
+    if node.state not in ("lost", "removed"):
+        facts += [count(node.pods.requested, "pod"), f"cpu {node.cpu.percent}%", f"memory {node.memory.percent}%"]
+    if node.gpus.allocatable:
+        facts.append(describe_gpus(node))
+    if node.note and node.note not in facts:
+        facts.append(node.note)
+    text = ", ".join(facts)
+    return join_sentences(f"{text}.", node.detail) if node.detail else text
+
+
+def describe_gpus(node: PictureNode) -> str:
+    return f"{node.gpus.requested:,} of {node.gpus.allocatable:,} {node.gpu_name}"
+
+
+def describe_scarcity(node: PictureNode) -> str:
+    """Say what is left of the resource that runs out before cpu, if it nearly has."""
+    fullest = max(node.pods, node.gpus, node.memory, key=lambda load: load.percent)
+    if not node.is_sized or node.state in STATE_WORDS:
+        return ""
+    if fullest.percent < FULL_PERCENT or fullest.percent <= node.cpu.percent:
+        return ""
+    free = max(fullest.free, 0)
+    if fullest is node.pods:
+        return f"{count(free, 'pod slot')} left" if free else "no pod slot left"
+    if fullest is node.gpus:
+        return f"{free or 'no'} {node.gpu_name} left"
+    if free >= _GIB:
+        return f"{free * 10 // _GIB / 10:g}Gi left"
+    return f"{free // _MIB}Mi left" if free else "no memory left"
+
+
+def describe_block(block: Block, meanings: Mapping[str, str]) -> str:
+    first = block.first
+    subject = first.key
+    if len(block.bricks) > 1:
+        labels = list(dict.fromkeys(brick.label for brick in block.bricks))
+        subject = f"{count(len(block.bricks), 'pod')} of {list_some(labels)}"
+    facts = [_format_cpu(block.milli_cpu) if block.milli_cpu else "no cpu request"]
+    if memory := sum(brick.memory for brick in block.bricks):
+        facts.append(f"{format_memory(memory)} memory")
+    if first.subset and all(brick.subset == first.subset for brick in block.bricks):
+        facts.append(f"subset {first.subset}")
+    if block.kind == "volume":
+        facts.append(MEANINGS["volume"])
+    if block.is_terminating:
+        facts.append(MEANINGS["terminating"])
+    if first.mark and meanings[first.mark]:
+        facts.append(meanings[first.mark])
+    return f"{subject}: {', '.join(facts)}"
+
+
+def count_nodes(nodes: Sequence[PictureNode]) -> list[tuple[str, str]]:
+    """Return a state and a text for each count of a zone or pool, such as "10 nodes" and "+ 3 added"."""
+    states = Counter[str](node.state for node in nodes)
+    earlier = len(nodes) - states["added"]
+    counts = [(state, f"{states[state]:,} {word}") for state, word in STATE_WORDS.items() if states[state]]
+    if all(states[state] != earlier for state in STATE_WORDS):
+        counts.insert(0, ("", count(earlier, "node")))
+    if states["added"]:
+        counts.append(("added", f"+ {states['added']:,} added"))
+    return counts
