@@ -64,6 +64,7 @@ class ClusterState(TypedDict):
     speed: float
     steps_per_second: int | None  # if set, the run ignores the speed and its rate is 0
     rate: float  # virtual seconds a real second now: the speed, or more while a run below 1 waits
+    is_at_rest: NotRequired[bool]  # the run has ended, or has taken no step since the start or the latest edit
     kube_version: str
     is_early_pop_off: NotRequired[bool]  # although the version has it
     version_note: str

@@ -1,4 +1,4 @@
-"""Views of a forecast: its picture, its buttons, and the comparison behind it."""
+"""Views of a forecast: its lanes, its buttons, and the comparison behind it."""
 
 from functools import partial
 
@@ -21,11 +21,7 @@ from dashboard.common.views import (
 from dashboard.edits.views import get_next_url
 from dashboard.lanes.presenters.forecast import present_forecast_lanes
 from dashboard.load import GivingWay
-from dashboard.rows.edit_picture import present_forecast_picture
-from dashboard.rows.forecast import present_forecast_rows
-from dashboard.rows.views import read_row_query
 from dashboard.what_if.presenters import PAGE_ROWS, present_answer
-from scheduler import store
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count, strip_markup
 from scheduler.models import Cluster
@@ -38,30 +34,15 @@ from scheduler.what_if.forecast.report import complete_result, list_effects
 
 
 @past_view
-def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return the board's rows for the edit that ends at this event."""
-    _, pair = _get_drawn_pair(request, cluster)
-    with store.reading(cluster.pk, cluster.seq) as state:
-        return json_response(present_forecast_rows(cluster.pk, state, pair, read_row_query(request)))
-
-
-@past_view
-def get_picture(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return the nodes and the harmed workloads after the edit that ends at this event. `?q=` finds nodes."""
-    _, pair = _get_drawn_pair(request, cluster)
-    return json_response(present_forecast_picture(cluster, pair, read_row_query(request).search))
-
-
-@past_view
 def get_lanes(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return the lanes of the pods that the edit affects which ends at this event."""
-    edit, pair = _get_drawn_pair(request, cluster)
+    edit, pair = get_drawn_pair(request, cluster)
     url = reverse("edit-compare", args=(cluster.name,), query={"since": edit.first_seq})
     picture = present_forecast_lanes(pair, edit.recorded_seq, describe_edit(cluster, edit).title, url)
     return json_response({"picture": picture})
 
 
-def _get_drawn_pair(request: HttpRequest, cluster: Cluster) -> tuple[Edit, RunPair]:
+def get_drawn_pair(request: HttpRequest, cluster: Cluster) -> tuple[Edit, RunPair]:
     bar = build_forecast_bar(cluster, get_edit_log(request, cluster, cluster.seq))
     if bar is None or bar.log.is_stepped:
         raise Http404("No edit with a forecast ends at this event.")

@@ -6,8 +6,6 @@ from dashboard.edits import forecast_views, views
 
 cluster_patterns = [
     path("edits/", views.show_menu, name="edits"),
-    path("edits/forecast/rows.json", forecast_views.get_rows, name="edit-forecast-rows"),
-    path("edits/forecast/picture.json", forecast_views.get_picture, name="edit-forecast-picture"),
     path("edits/forecast/lanes.json", forecast_views.get_lanes, name="edit-forecast-lanes"),
     path("edits/compare/", forecast_views.compare_runs, name="edit-compare"),
     path("edits/draws/", forecast_views.switch_draws, name="edit-draws"),

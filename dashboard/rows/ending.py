@@ -1,10 +1,23 @@
-"""Decides whether the board goes back to its last cycle when a run ends."""
+"""Decides whether the board is at rest, and whether it may then go back to its last cycle."""
 
+from dashboard.cycles.schemas import RowsView
 from scheduler import store
 from scheduler.analysis.settling import Ending
 from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, read_final_phase
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.edit import Edit
+
+
+def is_at_rest(cluster_id: int, state: Simulation, step_rows: RowsView | None) -> bool:
+    """Return whether no run is under way: it has ended, or no step has followed the start or the latest edit."""
+    if state.open_cycle is not None:
+        return False
+    if step_rows is not None:
+        if "changes" not in step_rows:
+            return True
+        if Edit.objects.filter(cluster_id=cluster_id, first_seq__lte=state.seq, last_seq__gte=state.seq).exists():
+            return True
+    return Ending(state).is_reached(state)
 
 
 def ends_with_cycle(cluster_id: int, state: Simulation, finished_seq: int | None) -> bool:

@@ -11,7 +11,6 @@ from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.schemas import RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.rows.cycle import build_cycle_rows
-from dashboard.rows.edit_picture import load_edit_picture
 from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
 from dashboard.rows.step import load_question_rows, load_step_rows
 from scheduler import store
@@ -19,7 +18,6 @@ from scheduler.models import Cluster
 from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import cycle_record, last_cycle
 from scheduler.selectors.history import Position
-from scheduler.selectors.past import as_of
 
 _MAX_ROWS = 200
 
@@ -46,14 +44,6 @@ def get_rows(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     if request.GET.get("of") == "question":
         return json_response(load_question_rows(cluster, seq, query))
     return json_response(load_step_rows(cluster, seq, None, query))
-
-
-@cluster_view
-def get_edit_picture(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return a large cluster's nodes at `?at=`, and the workloads that its latest edit harms."""
-    seq = read_at_seq(request, cluster) or cluster.seq
-    shown = cluster if seq == cluster.seq else as_of(cluster, seq)  # the latest step links to live pages
-    return json_response(load_edit_picture(shown, seq))
 
 
 def _preview_pod(cluster: Cluster, seq: int, pod: str, query: RowQuery) -> RowsView | None:

@@ -7,11 +7,11 @@ from typing import Any
 import msgspec
 from django.template.loader import render_to_string
 
-from dashboard.board.presenters.state import build_snapshot, cluster_state
+from dashboard.board.presenters.state import BoardSnapshot, build_snapshot, cluster_state
 from dashboard.cycles.schemas import CycleView
+from dashboard.picture.presenters import load_picture
 from dashboard.queue.presenters.diagram import list_drawn_pods, load_diagram
 from dashboard.queue.views import build_queues, present_move
-from dashboard.rows.edit_picture import load_edit_picture
 from dashboard.rows.nodes import MAX_UNGROUPED, RowQuery
 from dashboard.rows.step import load_question_rows
 from dashboard.rows.views import load_cycle_rows
@@ -21,11 +21,18 @@ from dashboard.saved_runs.lanes import SavedLanes
 from dashboard.saved_runs.parts import PartPool
 from dashboard.status.presenters import present_saved_status
 from scheduler import store
+from scheduler.analysis.node_bricks import MAX_CARDS
 from scheduler.selectors.history import Position
 from scheduler.selectors.moves import MoveFilter, list_moves
 from scheduler.selectors.steps import describe_steps
 
 _AT_REST = {"wanted": "paused", "wanted_reason": "", "steps_per_second": None, "rate": 0}
+
+
+def _may_show_picture(snapshot: BoardSnapshot) -> bool:
+    """As `wantsPicture` in static/js/shown-cycle.js."""
+    has_cards = MAX_UNGROUPED < snapshot.map["node_count"] <= MAX_CARDS
+    return snapshot.is_at_rest or (has_cards and snapshot.step_rows is not None)
 
 
 class Recorder:
@@ -71,12 +78,15 @@ class Recorder:
         parts = self._add_all(answers)
         self.index["positions"].append({"seq": seq, "upto": phase, "isStep": is_step, "us": snapshot.now_us, **parts})
         if seq != self._last_seq:
-            self._record_event(seq, is_step=is_step, is_large=snapshot.map["node_count"] > MAX_UNGROUPED)
+            self._record_event(snapshot, is_step=is_step)
 
-    def _record_event(self, seq: int, *, is_step: bool, is_large: bool) -> None:
+    def _record_event(self, snapshot: BoardSnapshot, *, is_step: bool) -> None:
+        seq = snapshot.seq
         answers = {"question": load_question_rows(self._cluster, seq) if is_step else None, **self._lanes.draw(seq)}
-        answers["edit picture"] = msgspec.to_builtins(load_edit_picture(self._cluster, seq, has_links=False))
-        if is_large:
+        if _may_show_picture(snapshot):
+            answers["picture"] = msgspec.to_builtins(load_picture(self._cluster, seq))
+            answers["hidden picture"] = msgspec.to_builtins(load_picture(self._cluster, seq, hides_answers=True))
+        if snapshot.map["node_count"] > MAX_UNGROUPED:
             answers["changing"] = self._lanes.find_changing_nodes(seq)
         self.index["events"][seq] = self._add_all(answers | self._draw_queues(seq))
         self._last_seq = seq

@@ -11,17 +11,16 @@ from dashboard.common.forecasts import ForecastBar
 from dashboard.edits import forecast_views
 from dashboard.edits.views import show_menu
 from dashboard.lanes.views import get_lanes
-from dashboard.rows.views import get_edit_picture
+from dashboard.picture.views import get_forecast, get_picture
 from dashboard.status.schemas import StatusLine
 from scheduler.models import Cluster
 from scheduler.services.forecasts import has_pair
 
-_PICTURE, _FORECAST_PICTURE = "edit-picture.json", "edits/forecast/picture.json"
+_PICTURE, _FORECAST_PICTURE = "bricks.json", "edits/forecast/bricks.json"
 _View = Callable[..., HttpResponseBase]
-_VIEWS: dict[str, _View] = {"edits/": show_menu, "run.json": get_lanes, _PICTURE: get_edit_picture}
+_VIEWS: dict[str, _View] = {"edits/": show_menu, "run.json": get_lanes, _PICTURE: get_picture}
 _FORECAST_VIEWS: dict[str, _View] = {
-    _FORECAST_PICTURE: forecast_views.get_picture,
-    "edits/forecast/rows.json": forecast_views.get_rows,
+    _FORECAST_PICTURE: get_forecast,
     "edits/forecast/lanes.json": forecast_views.get_lanes,
 }
 

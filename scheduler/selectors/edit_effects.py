@@ -39,6 +39,21 @@ def find_last_edit(cluster: Cluster, ranges: list[store.EventRange]) -> Edit | N
     return edit if edit and edit.first_seq > get_snapshot_seq(cluster) else None
 
 
+def find_last_change(cluster: Cluster, ranges: list[store.EventRange]) -> int | None:
+    """Return the first event of the last edit that is not inert. The edits of one kubectl command count as one."""
+    rows = Edit.objects.filter(
+        cluster=cluster.pk, is_inert=False, first_seq__gt=get_snapshot_seq(cluster), first_seq__lte=ranges[-1].last
+    )
+    marks = rows.reverse().values_list("first_seq", "session").iterator(20)
+    kept = (mark for mark in marks if is_in_lineage(ranges, mark[0]))
+    first_seq, session = next(kept, (None, ""))
+    for earlier_seq, earlier_session in kept:
+        if not session or earlier_session != session:
+            break
+        first_seq = earlier_seq
+    return first_seq
+
+
 def read_effects(cluster: Cluster, edit: Edit | None) -> EditEffects:
     """Return what the current request may see of the edit's forecast. Call this outside `reading_lives`."""
     if edit is None or edit.forecast is None or screen_outcome(cluster, edit) is WITHHELD_OUTCOME:

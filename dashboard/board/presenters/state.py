@@ -14,6 +14,7 @@ from dashboard.nodes.schemas import ClusterView
 from dashboard.profiles.weights import get_weights, load_latest_weights
 from dashboard.queue.presenters.cards import present_queues
 from dashboard.queue.schemas import Lane
+from dashboard.rows.ending import is_at_rest
 from dashboard.rows.step import load_step_rows
 from scheduler import execution, store
 from scheduler.engine.settings import Settings
@@ -55,6 +56,7 @@ class BoardSnapshot(NamedTuple):
     weights: dict[str, dict[str, int]] | None = None
     step_rows: RowsView | None = None
     hurry_end_us: int | None = None
+    is_at_rest: bool = False
 
 
 def _measure_snapshot(snapshot: BoardSnapshot) -> int:
@@ -81,7 +83,7 @@ def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: 
         with store.reading(cluster.pk, seq) as simulation:
             found = _assemble_snapshot(
                 simulation, cluster.pk, cycle.view if cycle else None, cycle.marks if cycle else Marks()
-            )._replace(step_rows=step_rows)
+            )._replace(step_rows=step_rows, is_at_rest=is_at_rest(cluster.pk, simulation, step_rows))
         if phase:
             return found
         return (_past if is_past else _cache).put(key, found)
@@ -148,6 +150,7 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "wanted": "running" if cluster.wanted == Cluster.Wanted.RUNNING else "paused",
         "wanted_reason": cluster.wanted_reason,
         "is_settled": cluster.wanted != Cluster.Wanted.RUNNING and cluster.until == SETTLED,
+        "is_at_rest": seen.is_at_rest,
         "until": until,
         "speed": cluster.current_speed,
         "steps_per_second": cluster.current_steps_per_second,

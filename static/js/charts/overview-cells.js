@@ -42,24 +42,6 @@ export function describeUsage(tiles) {
   return { cells, legend: [['', 'cpu requested, 0 to 100%'], ...countLooks(cells, Object.values(CLOSED))] };
 }
 
-/** The look of each kind of change, and its words after the run and in a forecast. @type {Record<string, string[]>} */
-const CHANGES = {
-  added: ['added', 'added', 'would be added'],
-  arrived: ['arrived', 'got pods', 'would get pods'],
-  left: ['left', 'lost pods', 'would lose pods'],
-  removed: ['left', 'removed', 'would be removed'],
-};
-
-/** Show what an edit does to the nodes that are up and not cordoned. @param {Picture} picture @param {Record<string, string>} changed @param {boolean} isForecast */
-export function markChanges({ cells, legend }, changed, isForecast) {
-  for (const [change, [look, played, foreseen]] of Object.entries(CHANGES)) {
-    const words = isForecast ? foreseen : played;
-    const marked = cells.filter((cell) => changed[cell.name] === change && !cell.look);
-    for (const cell of marked) Object.assign(cell, { look, text: change === 'added' && isForecast ? words : `${cell.text}, ${words}` });
-    if (marked.length) legend.push([look, `${count(marked.length)} ${words}`]);
-  }
-}
-
 /** Mark the nodes of a workload that is changing. @param {Picture} picture @param {{name: string, new: string[], old: string[]}} workload */
 export function markWorkload({ cells, legend }, workload) {
   const words = workload.old.length ? { new: `new ${workload.name}`, old: `only old ${workload.name}` } : { new: workload.name, old: '' };

@@ -1,13 +1,11 @@
 // @ts-check
 // Every node of a cluster that is too large for a row each. Selecting a node shows its row, as Find a node does, and guesses it if the board asks.
 import { isSaved } from '../address.js';
-import { MAX_ROWS } from '../change/loader.js';
-import { getEditPicture } from '../change/picture.js';
-import { describeResults, describeUsage, markChanges, markWorkload } from '../charts/overview-cells.js';
+import { describeResults, describeUsage, markWorkload } from '../charts/overview-cells.js';
 import { h, setText } from '../dom.js';
 import { percent, plural } from '../format.js';
 import { getAskingRows } from '../guess.js';
-import { getShownCycle } from '../shown-cycle.js';
+import { MAX_ROWS, getShownCycle, showsPicture } from '../shown-cycle.js';
 import { read } from '../source.js';
 import { isPlaying } from '../swap.js';
 import './node-field.js';
@@ -25,21 +23,11 @@ function buildSign([name, words]) {
   return sign([['new', 'old', 'chosen'].includes(name) ? { look: 'unexamined', marks: [name] } : { look: name }], words);
 }
 
-/** A row of the map, as in templates/common/_cluster_map.html. @param {Zone} zone */
+/** A row of the map. @param {Zone} zone */
 function buildZone({ name, cpu, tiles }) {
-  const note = h('span', { class: 'map-note' }, `${plural(tiles.filter(({ state }) => state !== 'future').length, 'node')} · cpu ${percent(cpu)}`);
+  const note = h('span', { class: 'map-note' }, `${plural(tiles.length, 'node')} · cpu ${percent(cpu)}`);
   const squares = h('div', { class: 'cluster-map-cell', 'data-squares': tiles.length });
   return h('tr', {}, h('th', { scope: 'row', title: name }, name || 'no zone', ' ', note), h('td', {}, squares));
-}
-
-/** @param {Zone[]} zones @param {Record<string, string>} added the zone of each node that a forecast adds @returns {Zone[]} */
-function addFutureNodes(zones, added) {
-  const byName = new Map(zones.map((zone) => [zone.name, { ...zone, tiles: [...zone.tiles] }]));
-  for (const [name, zone] of Object.entries(added)) {
-    if (!byName.has(zone)) byName.set(zone, { name: zone, cpu: 0, tiles: [] });
-    byName.get(zone)?.tiles.push({ name, cpu: 0, state: 'future' });
-  }
-  return [...byName.values()];
 }
 
 class ClusterOverview extends HTMLElement {
@@ -69,20 +57,19 @@ class ClusterOverview extends HTMLElement {
 
   /** @param {any} state */
   async update(state) {
-    const edit = getShownCycle(state) || getAskingRows(state) ? null : getEditPicture(state);
-    this.hidden = state.map.node_count <= MAX_ROWS || Boolean(edit?.is_zoned);
+    this.hidden = state.map.node_count <= MAX_ROWS || showsPicture(state);
     const isRunning = isPlaying(state);
     if (this.hidden || (isRunning && this.isResting)) return;
     const isBeingScored = state.progress && state.cycle?.outcome === 'open';
     if (isBeingScored && !isRunning && this.field.picture) return; // the tiles may still be those of an earlier step
     const shown = isRunning || state.ui.picked ? null : getShownCycle(state);
     const cycle = shown?.evaluated ? shown : null;
-    const inputs = [cycle?.number, cycle?.rows.totals, cycle?.winner, state.map, state.ui.find, edit, !cycle && state.progress_line];
+    const inputs = [cycle?.number, cycle?.rows.totals, cycle?.winner, state.map, state.ui.find, !cycle && state.progress_line];
     if (inputs.every((input, index) => input === this.drawn[index])) return;
     this.drawn = inputs;
     this.isResting = isRunning;
     const workload = !cycle && state.progress_line ? await this.loadWorkload(state.cluster.seq) : null;
-    if (inputs === this.drawn) this.draw(state.map, cycle, workload, edit);
+    if (inputs === this.drawn) this.draw(state.map, cycle, workload);
     if (isRunning) setTimeout(() => this.resume(), RUN_INTERVAL_MS);
   }
 
@@ -98,16 +85,16 @@ class ClusterOverview extends HTMLElement {
     this.update(this.store.state);
   }
 
-  /** @param {any} map @param {any} cycle @param {any} workload @param {import('../change/types.js').EditPicture | null} edit */
-  draw(map, cycle, workload, edit) {
-    const groups = addFutureNodes(map.groups, edit?.added ?? {});
+  /** @param {any} map @param {any} cycle @param {any} workload */
+  draw(map, cycle, workload) {
+    /** @type {Zone[]} */
+    const groups = map.groups;
     const tiles = groups.flatMap((zone) => zone.tiles);
     /** @type {Zone[]} */
     const zones = groups.length > MAX_ZONES ? [{ name: 'all zones', cpu: map.cpu, tiles }] : groups;
     const picture = cycle ? describeResults(tiles, cycle.rows) : describeUsage(tiles);
     const { cells, legend } = picture;
     if (workload) markWorkload(picture, workload);
-    else if (edit?.changed) markChanges(picture, edit.changed, edit.moment === 'forecast');
     if (cycle?.winner) legend.push(['chosen', 'chosen']);
     cells.find(({ name }) => name === cycle?.winner)?.marks.push('chosen');
     setText(this.heading, `${plural(map.node_count, 'node')} with ${plural(map.pods_bound, 'pod')}`);

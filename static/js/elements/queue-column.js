@@ -9,7 +9,8 @@ import { getAskingRows } from '../guess.js';
 import { morph } from '../morph.js';
 import { drawCyclePod } from '../queue/cycle-pod.js';
 import { drawPod, drawWorkload, linkToTable, listSharedLines } from '../queue/pod-card.js';
-import { getShownCycle } from '../shown-cycle.js';
+import { WorkloadIndex } from '../picture/workload-index.js';
+import { getShownCycle, hasFirstFrame, showsPicture } from '../shown-cycle.js';
 import { isPlaying } from '../swap.js';
 import { Arrivals } from './lane-arrivals.js';
 import { WORDS } from './queue-words.js';
@@ -19,6 +20,11 @@ import { walkCards } from './walk.js';
 /** @typedef {{key: string, parts: Element[]}} Entry */
 
 const EXITS = { active: 'Pop', backoff: 'backoff ends', unschedulable: 'the cluster changes' };
+/** @type {Record<string, string>} what an empty queue is for */
+const PURPOSES = {
+  backoff: 'A pod waits here before its next attempt.',
+  unschedulable: 'A pod that fits no node waits here for a change.',
+};
 const MAX_ANIMATED_EVENTS = 40; // about ten cycles: nobody can follow more
 
 /** @param {string} text */
@@ -47,12 +53,13 @@ class QueueColumn extends HTMLElement {
   pod = h('div', { class: 'cycle-pod', role: 'group' });
   failure = createArrow('it fits no node');
   notes = h('p', { class: 'queue-notes' });
+  index = new WorkloadIndex();
 
   /** @param {import('../store.js').Store} store @param {{base: string}} room */
   start(store, { base }) {
     Object.assign(this, { store, base });
     this.boxes = [createBox('active', base), createBox('backoff', base), createBox('unschedulable', base)];
-    this.append(h('div', { class: 'queue-loop' }, this.pod, this.boxes.flatMap((box) => [box.exit, box.root]), this.failure), this.notes);
+    this.append(h('div', { class: 'queue-loop' }, this.pod, this.boxes.flatMap((box) => [box.exit, box.root]), this.failure), this.notes, this.index.root);
     this.addEventListener('click', (event) => this.handleClick(event));
     this.addEventListener('keydown', (event) => walkCards(this, event));
   }
@@ -61,16 +68,19 @@ class QueueColumn extends HTMLElement {
   update(state) {
     const { lanes, cluster, ui } = state;
     const cycle = state.cycle?.outcome === 'open' ? state.cycle : getShownCycle(state);
-    const question = getAskingRows(state)?.question;
+    const question = getAskingRows(state)?.question ?? (hasFirstFrame(state) ? state.step_rows.next_cycle : null);
+    const hint = describeIdle(state);
+    this.index.draw(showsPicture(state) && !isPlaying(state) ? state.picture : null);
+    this.toggleAttribute('data-folded', !this.index.root.hidden);
     const canPick = !isSaved && !state.hidesAnswers;
-    const inputs = [lanes, cluster, cycle, question, canPick, ui.picked, ui.openWorkload];
+    const inputs = [lanes, cluster, cycle, question, hint, canPick, ui.picked, ui.openWorkload];
     if (inputs.every((input, index) => input === this.drawn[index])) return;
     const moved = this.arrivals.of(lanes);
     const places = Math.abs(cluster.seq - this.seq) > MAX_ANIMATED_EVENTS ? null : measure(this, moved);
     [this.drawn, this.seq] = [inputs, cluster.seq];
     const byName = Object.fromEntries(lanes.map((/** @type {any} */ lane) => [lane.name, lane]));
     const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked, canPick, showsPriority: lanes.flatMap(listCards).some((/** @type {any} */ card) => card.priority) };
-    this.drawCycle(cycle, question);
+    this.drawCycle(cycle, question, hint);
     this.style.setProperty('--filled', String(this.boxes.filter(({ name }) => byName[name].count).length || 1));
     for (const { name, size, list } of this.boxes) {
       setText(size, count(byName[name].count));
@@ -89,11 +99,11 @@ class QueueColumn extends HTMLElement {
     if (card && list) list.scrollTop += card.getBoundingClientRect().bottom - list.getBoundingClientRect().bottom;
   }
 
-  /** @param {any} cycle @param {any} question about the next cycle, in place of one */
-  drawCycle(cycle, question) {
+  /** @param {any} cycle @param {any} question about the next cycle, in place of one @param {string} hint */
+  drawCycle(cycle, question, hint) {
     const hasFailed = cycle?.outcome === 'unschedulable' && cycle.evaluated > 0 && !cycle.feasible;
     const shown = question ? { number: 0, attempt: 0, pod: question.pod.key, needs: question.needs } : cycle;
-    morph(this.pod, ...(shown ? drawCyclePod(shown, this.base) : ['No pod in a cycle']));
+    morph(this.pod, ...(shown ? drawCyclePod(shown, this.base) : [hint]));
     setProps(this.pod, { 'data-empty': !shown, 'data-next': Boolean(question), 'aria-label': question ? 'Pod of the next cycle' : 'Pod of this cycle' });
     setProps(this.boxes[0].exit, { 'data-taken': Boolean(cycle) && !hasFailed });
     setProps(this.failure, { 'data-taken': hasFailed });
@@ -118,11 +128,28 @@ class QueueColumn extends HTMLElement {
 /** @param {Lane} lane */
 const listCards = ({ cards, workloads = [] }) => [...cards, ...workloads.flatMap((workload) => workload.cards)];
 
+/** Return the words of the box above the queues, while it has no pod. @param {any} state */
+function describeIdle(state) {
+  const hasNoStep = state.status?.isDone && showsPicture(state);
+  if (!hasNoStep || isSaved) return 'No pod in a cycle';
+  const hasZones = state.map.groups.some((/** @type {{name: string}} */ zone) => zone.name);
+  const things = [state.picture?.workloads && 'workload', 'node', hasZones && 'zone'].filter(Boolean);
+  return `Select a ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(things)} to try a change.`;
+}
+
+/** @param {Lane} lane @param {Context} context */
+function chooseCaption(lane, context) {
+  if (!lane.count) return PURPOSES[context.lane];
+  return context.lane === 'active' && context.showsPriority && !lane.workloads ? 'priority' : '';
+}
+
 /** What holds for every pod of a queue is said once, above them. @param {Lane} lane @param {Context} context @param {string} openWorkload @returns {Entry[]} */
 function listEntries(lane, context, openWorkload) {
   const isWhole = lane.cards.length === lane.count;
   const said = context.lane === 'unschedulable' && isWhole ? listSharedLines(lane.cards, context) : [];
   const entries = listPodEntries(lane, { ...context, said }, openWorkload);
+  const caption = chooseCaption(lane, context);
+  if (caption) return [{ key: 'caption', parts: [h('p', { class: 'queue-caption' }, caption)] }, ...entries];
   if (!said.length) return entries;
   const lines = said.toReversed().map((line, at) => h('span', { class: 'pod-card-why', title: line }, at ? line : `All: ${line}`));
   return [{ key: 'shared', parts: [h('p', { class: 'queue-shared' }, lines)] }, ...entries];

@@ -10,8 +10,11 @@ import '../elements/incoming-nodes.js';
 import '../elements/leaving-pods.js';
 import '../elements/weight-preview.js';
 import '../elements/pod-answers.js';
+import '../elements/cycle-guide.js';
+import '../dock/selection-dock.js';
+import { readSelection } from '../selection.js';
 
-const PANELS = 'node-rows, queue-column, cluster-overview, cycle-details, incoming-nodes, leaving-pods, weight-preview, pod-answers';
+const PANELS = 'node-rows, queue-column, cluster-overview, cycle-details, incoming-nodes, leaving-pods, weight-preview, pod-answers, cycle-guide, selection-dock, board-selection';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const picked = isSaved ? '' : getAddress().searchParams.get('pod')?.match(/^[a-z0-9-]+\/[a-z0-9][a-z0-9.-]*$/)?.[0];
@@ -22,7 +25,7 @@ const { pathname, search, hash } = getAddress();
 if (pathname !== base) replaceAddress(locateMoment(at ? Number(at) : null, '', base + search + hash));
 
 startTransport(server, {
-  ui: { picked: picked ?? '', cycleSeq: !isSaved && pathname !== base && server.cluster.seq },
+  ui: { selected: readSelection(), picked: picked ?? '', cycleSeq: !isSaved && pathname !== base && server.cluster.seq },
   panels: PANELS,
   whole: true,
   isScripted: true,

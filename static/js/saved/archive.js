@@ -42,7 +42,7 @@ export class Archive {
     if (pathname === '/state.json') return this.expand(position.state);
     if (pathname === '/status/') return this.expand(position[query.get('by') === 'phase' ? 'phase status' : 'status']);
     if (pathname === '/run.json') return this.drawLanes(event, query);
-    if (pathname === '/edit-picture.json') return this.expand(event['edit picture']);
+    if (pathname === '/bricks.json') return this.expand(event[query.has('hide') ? 'hidden picture' : 'picture']);
     if (pathname === '/changing.json') return this.expand(event.changing);
     if (pathname === '/queue/diagram.json') return this.drawQueues(event, query.get('after'));
     if (pathname === '/moves.json') return this.listMoves(query.get('pod') ?? '', position.seq);

@@ -1,4 +1,4 @@
-"""The board between cycles: the nodes of a large cluster, and the workloads that the latest edit harms."""
+"""The released `edit-picture.json`: the nodes of a large cluster, and the workloads that the latest edit harms."""
 
 from collections.abc import Sequence
 from datetime import datetime
@@ -7,21 +7,18 @@ from heapq import nlargest
 from django.template.loader import render_to_string
 from msgspec import Struct
 
+from dashboard.compat.zones import LineBuilder, NodeChange, NodeColumns, compare_nodes, measure_change
+from dashboard.picture.harm import load_harm
 from dashboard.rows.nodes import MAX_UNGROUPED, describe_nodes
-from dashboard.rows.zones import LineBuilder, NodeChange, NodeColumns, compare_nodes, measure_change
 from scheduler import store
-from scheduler.analysis.settling import Ending
-from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.models import Cluster
-from scheduler.models.edit import Edit
-from scheduler.reports.harmed_workloads import Moment, WorkloadGroup, arrange_groups, group_workloads, recount_groups
-from scheduler.selectors.edit_effects import find_last_edit, read_effects
-from scheduler.selectors.harm_at_end import load_groups_at_end
+from scheduler.reports.harmed_workloads import Moment, WorkloadGroup, arrange_groups, group_workloads
+from scheduler.selectors.edit_effects import find_last_edit
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.forecast.pairs import RunPair
 from scheduler.what_if.shared_launches import align_launches
@@ -53,29 +50,16 @@ class _EditPicture(Struct, omit_defaults=True):
 def load_edit_picture(cluster: Cluster, seq: int, *, has_links: bool = True) -> _EditPicture:
     """Compare the state at event `seq` with that before its latest edit."""
     edit = find_last_edit(cluster, store.lineage(cluster.pk, seq))
-    effects = read_effects(cluster, edit)
     before = _load_nodes(cluster, edit.first_seq - 1) if edit else None
     picture = _EditPicture(seq)
     with store.reading(cluster.pk, seq) as state:
         now = _index_nodes(state)
         _add_nodes(picture, compare_nodes(now if before is None else before, now), len(now))
-        if edit is None:
-            return picture
-        is_foreseen = effects.end_us is not None
-        has_ended = effects.has_ended(state.recorded_us, seq) if is_foreseen else _has_run_out(state, edit)
-        summaries = summarize_workloads(state) if effects.groups else {}
-    picture.is_awaited = not edit.outcome and "groups" not in (edit.forecast or ())
-    groups = recount_groups(effects.groups, summaries, has_ended=has_ended)
-    if has_ended and not is_foreseen:
-        groups = load_groups_at_end(cluster, edit.first_seq, seq)
-    moment: Moment = "ended" if has_ended else "running"
-    picture.moment = moment
-    picture.harmed = _render_groups(groups, moment, cluster if has_links else None)
+    if edit:
+        harm = load_harm(cluster, edit, seq)
+        picture.moment, picture.is_awaited = harm.moment, harm.is_awaited
+        picture.harmed = _render_groups(harm.groups, harm.moment, cluster if has_links else None)
     return picture
-
-
-def _has_run_out(state: Simulation, edit: Edit) -> bool:
-    return state.seq > edit.last_seq and state.open_cycle is None and Ending(state).is_reached(state)
 
 
 def present_forecast_picture(cluster: Cluster, pair: RunPair, search: str = "") -> _EditPicture:

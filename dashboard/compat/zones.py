@@ -1,4 +1,4 @@
-"""Compares every node with another state of itself, and lays the nodes out by zone. static/js/change/ draws them."""
+"""Compares every node with another state of itself, and lays the nodes out by zone."""
 
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Mapping, Sequence

@@ -1,0 +1,116 @@
+"""Builds the board's picture at an event, or at the end of an edit's forecast.
+
+Both are compared with the cluster before the edit, so a forecast and its run put each brick in the same place.
+"""
+
+from collections.abc import Mapping, Sequence
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from dashboard.picture.harm import Harm, load_harm
+from dashboard.picture.moments import load_moment, read_coloured_nodes
+from dashboard.picture.notes import Notes, compare_runs, judge_pending_pod
+from dashboard.picture.workloads import WorkloadIndex, build_workload_index
+from dashboard.rows.nodes import describe_nodes
+from scheduler import store
+from scheduler.analysis.node_bricks import PictureNode, mark_changes
+from scheduler.engine.simulation.fork import fork
+from scheduler.models import Cluster
+from scheduler.reports.harmed_workloads import arrange_groups, group_workloads
+from scheduler.reports.picture.cluster import PictureOptions, choose_layout, draw_cluster
+from scheduler.reports.picture.fragments import render_line
+from scheduler.selectors.edit_effects import find_last_change, find_last_edit
+from scheduler.what_if.forecast.pairs import RunPair
+
+_PLAYED_MEANINGS = {
+    "arrives": "arrived since the edit",
+    "leaves": "left",
+    "gain": "more since the edit",
+    "loss": "less",
+}
+
+
+class BoardPicture(Struct):
+    """`moment` is "forecast", "running" or "ended" after an edit, and else "". The parts that follow `title` are HTML.
+
+    `nodes` is split into lines, each in a list of its own, so that a saved run stores an unchanged node once.
+    """
+
+    seq: int
+    moment: str = ""
+    is_awaited: bool = False
+    layout: str = ""
+    title: str = ""
+    nodes: list[list[str]] = []
+    legend: str = ""
+    confined: str = ""
+    harmed: str = ""
+    workloads: str = ""
+
+
+def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> BoardPicture:
+    """Return the cluster at event `seq`. With `hides_answers`, it has no verdicts, and nothing of an edit's effect."""
+    nodes, workloads, confined = load_moment(cluster, seq)
+    picture = BoardPicture(seq, title=describe_nodes(len(nodes), {node.zone for node in nodes}))
+    picture.workloads = _render_workloads(workloads)
+    if confined:
+        picture.confined = _render("board/_confined.html", {"zones": list(confined.items())})
+    notes = Notes()
+    if not hides_answers:
+        if edit := find_last_edit(cluster, store.lineage(cluster.pk, seq)):
+            nodes = _mark_last_change(cluster, seq, nodes)
+            _add_harm(picture, load_harm(cluster, edit, seq))
+        if choose_layout(nodes, is_board=True) == "rows":
+            with store.reading(cluster.pk, seq) as state:
+                notes = judge_pending_pod(state)
+    _add_nodes(picture, nodes, notes, _PLAYED_MEANINGS)
+    return picture
+
+
+def present_forecast(cluster: Cluster, pair: RunPair) -> BoardPicture:
+    """Return the end of the run after the edit that ends at the cluster's event."""
+    end = fork(pair.edited.after)  # requests share the pair
+    picture = BoardPicture(cluster.seq, title="Forecast: when the run ends")
+    _add_harm(picture, Harm("forecast", group_workloads(pair.result.workloads)))
+    if not picture.harmed:
+        picture.workloads = _render_workloads(build_workload_index(end), is_forecast=True)
+    nodes = _mark_last_change(cluster, cluster.seq, read_coloured_nodes(end))
+    notes = Notes()
+    if choose_layout(nodes, is_board=True) == "rows":
+        notes = compare_runs(pair)
+    _add_nodes(picture, nodes, notes, {})
+    return picture
+
+
+def _mark_last_change(cluster: Cluster, seq: int, nodes: list[PictureNode]) -> list[PictureNode]:
+    first_seq = find_last_change(cluster, store.lineage(cluster.pk, seq))
+    if first_seq is None:
+        return nodes
+    return mark_changes(load_moment(cluster, first_seq - 1).nodes, nodes)
+
+
+def _add_nodes(picture: BoardPicture, nodes: Sequence[PictureNode], notes: Notes, meanings: Mapping[str, str]) -> None:
+    if notes.by_node:
+        nodes = [replace(node, note=notes.by_node.get(node.name, "")) for node in nodes]
+    drawn = draw_cluster(nodes, PictureOptions(is_board=True, meanings=meanings, note_heading=notes.heading))
+    picture.layout = drawn.layout
+    picture.nodes = [[line.strip()] for line in drawn.html.split("\n") if line.strip()]
+    picture.legend = drawn.legend.strip()  # a plain str
+
+
+def _add_harm(picture: BoardPicture, harm: Harm) -> None:
+    picture.moment = harm.moment
+    picture.is_awaited = harm.is_awaited
+    if harm.groups:
+        picture.harmed = _render("board/_harmed.html", {"columns": arrange_groups(harm.groups, harm.moment)})
+
+
+def _render_workloads(index: WorkloadIndex, *, is_forecast: bool = False) -> str:
+    if not index.total:
+        return ""
+    return _render("board/_workloads.html", {"index": index, "is_forecast": is_forecast})
+
+
+def _render(template: str, context: Mapping[str, object]) -> str:
+    return render_line(template, context).strip()  # a plain str, which msgspec can encode

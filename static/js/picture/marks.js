@@ -1,0 +1,94 @@
+// @ts-check
+// Finds the parts of the board that a selection is about, and marks them.
+import { h, setText } from '../dom.js';
+import { plural } from '../format.js';
+
+/** @typedef {{selected: string, workload: string, nodes: Record<string, number>}} Details what the dock has loaded */
+
+/** @param {string} attribute @param {string} value */
+const match = (attribute, value) => `[data-${attribute}="${CSS.escape(value)}"]`;
+
+/** @param {string} selected */
+function splitSelection(selected) {
+  const [kind] = selected.split(':');
+  return [kind, selected.slice(kind.length + 1)];
+}
+
+/** Return the selected workload, or that of the selected pod, or "". @param {Element} board @param {string} selected */
+function findWorkload(board, selected) {
+  const [kind, name] = splitSelection(selected);
+  if (kind === 'workload') return name;
+  if (kind !== 'pod') return '';
+  return board.querySelector(`.brick${match('select', selected)}`)?.getAttribute('data-workload') ?? '';
+}
+
+/** Give an attribute to these elements only. @param {Element} board @param {string} name @param {Iterable<Element>} elements */
+function moveMark(board, name, elements, value = '') {
+  const wanted = new Set(elements);
+  for (const element of board.querySelectorAll(`[${name}]`)) {
+    if (!wanted.delete(element) && !element.closest('selection-dock')) element.removeAttribute(name);
+  }
+  for (const element of wanted) element.setAttribute(name, value);
+}
+
+/** @param {Element} board @param {string} workload */
+const listBricks = (board, workload) => (workload ? [...board.querySelectorAll(`.brick${match('workload~', workload)}`)] : []);
+
+/** Return the cards or the gauge of a node, zone or pool. @param {Element} board @param {string} selected */
+function listPlaces(board, selected) {
+  const [kind, name] = splitSelection(selected);
+  if (kind === 'zone') return [...board.querySelectorAll(`.wall ${match('zone', name)} .wall-node`)];
+  if (kind === 'node' || kind === 'pool') return [...board.querySelectorAll(`.wall ${match(kind, name)}`)];
+  return [];
+}
+
+/** Show what a click would select. @param {Element} board @param {string} selected */
+export function markPreview(board, selected) {
+  moveMark(board, 'data-previewed', [...listPlaces(board, selected), ...listBricks(board, findWorkload(board, selected))]);
+}
+
+/**
+ * @param {Element} board @param {string} selected
+ * @param {Details | null} details about the drawn moment. Gauges and merged bricks do not tell whose pods they have.
+ */
+export function markSelection(board, selected, details) {
+  const workload = findWorkload(board, selected) || details?.workload || '';
+  const bricks = listBricks(board, workload);
+  const gauges = details ? [...board.querySelectorAll('.wall-gauges > *')].filter((gauge) => countOn(gauge, details)) : [];
+  const present = bricks.filter((brick) => !brick.matches('[data-mark=leaves]'));
+  const items = `:is(${match('select', selected)}, ${match('select', `workload:${workload}`)})`;
+  moveMark(board, 'aria-selected', board.querySelectorAll(`[role=option]${items}:not(selection-dock *)`), 'true');
+  moveMark(board, 'data-highlighted', [...bricks, ...gauges]);
+  moveMark(board, 'data-holds', present.flatMap((brick) => brick.closest('.wall-node') ?? []));
+  moveMark(board, 'data-outlined', listPlaces(board, selected));
+  moveMark(board, 'data-picked', bricks.length ? board.querySelectorAll('.wall, .picture-legend') : []);
+  for (const zone of board.querySelectorAll('.wall-zone')) {
+    const pods = countInZone(zone, present, details);
+    const note = zone.querySelector('.wall-replicas');
+    if (note) setText(note, pods ? plural(pods, 'pod') : '');
+  }
+  nameInLegend(board, bricks.length || gauges.length ? workload : '');
+}
+
+/** @param {Element} node @param {Details} details */
+function countOn(node, { nodes }) {
+  const name = node.getAttribute('data-node') ?? '';
+  return Object.hasOwn(nodes, name) ? nodes[name] : 0;
+}
+
+/** Return 0 if the number is not known. @param {Element} zone @param {Element[]} bricks @param {Details | null} details */
+function countInZone(zone, bricks, details) {
+  if (details) return [...zone.querySelectorAll('[data-node]')].reduce((pods, node) => pods + countOn(node, details), 0);
+  if (bricks.some((brick) => brick.matches('[data-workload*=" "]'))) return 0;
+  const inZone = bricks.filter((brick) => zone.contains(brick));
+  return inZone.reduce((pods, brick) => pods + Number(brick.getAttribute('data-pods') ?? 1), 0);
+}
+
+/** @param {Element} board @param {string} workload */
+function nameInLegend(board, workload) {
+  board.querySelector('.wall-legend > [data-entry=selected]')?.remove();
+  if (!workload) return;
+  const name = workload.split('/').slice(1).filter(Boolean).join('/');
+  const entry = h('span', { 'data-entry': 'selected' }, h('i', { 'data-sign': 'selected' }), name);
+  board.querySelector('.wall-legend')?.prepend(entry);
+}

@@ -1,0 +1,51 @@
+// @ts-check
+// The picture of the cluster on the board, with its title, its legend and Find. dashboard/picture/ renders it.
+import { h, setProps, setText } from '../dom.js';
+import { plural } from '../format.js';
+import { focusItem } from '../roving.js';
+import { showHtml } from './server-html.js';
+
+export class PictureView {
+  /** @type {HTMLElement[]} the nodes that Find matches, the shortest name first */ found = [];
+  title = h('h2');
+  result = h('small', { role: 'status' });
+  legend = h('div', { class: 'picture-legend' });
+  nodes = h('div');
+  confined = h('div', { class: 'picture-confined' });
+  header = h('header', {}, this.title, this.result, this.legend);
+  body = h('div', { class: 'picture-scroll' }, this.nodes, this.confined);
+  root = h('div', { class: 'board-picture', hidden: true }, this.header, this.body);
+
+  /** @param {any} state */
+  draw({ picture, cluster, ui }) {
+    setProps(this.root, {
+      'data-layout': picture?.layout,
+      'data-moment': picture?.moment,
+      'aria-busy': String(picture?.seq !== cluster.seq),
+    });
+    setText(this.title, picture?.title ?? plural(cluster.node_count, 'node'));
+    showHtml(this.legend, picture?.legend);
+    showHtml(this.nodes, picture?.nodes?.join(' '));
+    showHtml(this.confined, picture?.confined);
+    this.find(picture?.layout === 'rows' ? '' : ui.find.trim().toLowerCase());
+  }
+
+  /** @param {string} text part of a node's name */
+  find(text) {
+    const [before] = this.found;
+    for (const node of this.found) node.removeAttribute('data-found');
+    this.found = text ? [...this.nodes.querySelectorAll(`[data-node*="${CSS.escape(text)}" i]`)] : [];
+    this.found.sort((a, b) => String(a.dataset.node).length - String(b.dataset.node).length);
+    for (const node of this.found) node.setAttribute('data-found', '');
+    setText(this.result, text && `Found ${plural(this.found.length, 'node')}`);
+    if (this.found[0] !== before) this.found[0]?.scrollIntoView({ block: 'nearest' });
+  }
+
+  selectFound() {
+    const [node] = this.found;
+    if (!node || this.root.hidden) return;
+    const item = /** @type {HTMLElement} */ (node.querySelector('[data-select]') ?? node);
+    focusItem(item);
+    item.click();
+  }
+}
