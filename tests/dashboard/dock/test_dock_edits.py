@@ -5,8 +5,13 @@ from django.contrib.auth.models import Permission
 
 from scheduler import services, store
 from scheduler.analysis.lost_nodes import list_lost_nodes
-from scheduler.models import Cluster, Pod
+from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.volumes.zones import ZONE, get_zone
+from scheduler.models import Cluster, Event, Pod
 from scheduler.selectors.edits import load_edits
+from scheduler.services import what_if
+from scheduler.services.imports import DEMOS
+from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.dock.builders import (
     WEB,
     an_hpa,
@@ -176,3 +181,20 @@ def test_an_edit_needs_the_permission_of_its_model(db):
     assert "change_node" in send_edit(client, "lose", "node:node-0")["error"]
     assert "add_pod" in send_edit(client, "schedule-one-more", "pod:default/bare")["error"]
     assert client.post("/c/demo/evict-anyway/").status_code == 403
+
+
+def test_lose_writes_the_events_of_an_outages_try(admin_client):
+    cluster = DEMOS["autoscaled"]()
+    settle(cluster)
+    branch = services.cluster_branch(cluster.pk, None)
+    zone = get_zone(list_nodes(store.state_at(cluster.pk))[0])
+    job = what_if.submit_question(cluster, {"kind": "outage", "selector": f"{ZONE}={zone}", "seeds": 1})
+    run_waiting_tasks(job.pk)
+    admin_client.post(f"/c/autoscaled/what-if/{job.pk}/try/")
+    send_edit(admin_client, "lose", f"zone:{zone}", branch.name)
+    tried, lost = (
+        list(Event.objects.filter(cluster=row, seq__gt=row.seq).order_by("seq").values_list("kind", "payload"))
+        for row in (cluster, branch)
+    )
+    assert "unavailable" in str(lost)
+    assert lost == tried
