@@ -20,6 +20,7 @@ from scheduler.models import Cluster
 from scheduler.reports.harmed_workloads import arrange_groups, group_workloads
 from scheduler.reports.picture.cluster import PictureOptions, choose_layout, draw_cluster
 from scheduler.reports.picture.fragments import render_line
+from scheduler.reports.picture.wording import name_zone
 from scheduler.selectors.edit_effects import find_last_change, find_last_edit
 from scheduler.what_if.forecast.pairs import RunPair
 
@@ -55,7 +56,8 @@ def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> 
     picture = BoardPicture(seq, title=describe_nodes(len(nodes), {node.zone for node in nodes}))
     picture.workloads = _render_workloads(workloads)
     if confined:
-        picture.confined = _render("board/_confined.html", {"zones": list(confined.items())})
+        zones = [(zone, name_zone(zone), index) for zone, index in confined.items()]
+        picture.confined = _render("board/_confined.html", {"zones": zones})
     notes = Notes()
     if not hides_answers:
         if edit := find_last_edit(cluster, store.lineage(cluster.pk, seq)):

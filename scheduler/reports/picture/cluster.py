@@ -15,7 +15,7 @@ from scheduler.reports.picture.cards import Card, CardStyle, render_card
 from scheduler.reports.picture.fragments import Fragment, render_line
 from scheduler.reports.picture.gauges import render_pool
 from scheduler.reports.picture.scale import Scale, find_scale
-from scheduler.reports.picture.wording import MEANINGS, count_nodes, describe_size
+from scheduler.reports.picture.wording import MEANINGS, count_nodes, describe_size, name_zone
 from scheduler.reports.short_names import shorten_hosts
 
 MAX_ROWS = 24
@@ -62,6 +62,10 @@ class _Zone(NamedTuple):
     note: str
     is_down: bool
     columns: list[list[Fragment]]
+
+    @property
+    def title(self) -> str:
+        return name_zone(self.name) or "no zone"
 
 
 def draw_cluster(nodes: Sequence[PictureNode], options: PictureOptions | None = None) -> Picture:
@@ -225,14 +229,14 @@ class _Painter:
     def _list_facts(self, node: PictureNode, above: PictureNode | None) -> list[str]:
         """A card gives its pool and size only where they differ from those of the card above."""
         facts = ["new"] if node.state == "added" else []
-        if above is None:
-            facts += [node.pool, describe_size(node)]
-        elif above.pool != node.pool:
-            facts += [node.pool or "no pool", describe_size(node)]
-        elif describe_size(above) != describe_size(node):
+        has_new_pool = above is None or above.pool != node.pool
+        if has_new_pool and (node.pool or above):
+            facts.append(node.pool or "no pool")
+        if above is None or has_new_pool or describe_size(above) != describe_size(node):
             facts.append(describe_size(node))
+        warnings = []
         if self._cpu_scale.is_exceeded_by(node.cpu.allocatable) and not self.style.is_equal:
-            facts.append("not to scale")
+            warnings.append("not to scale")
         if any("taint" in flag for flag in node.flags):
-            facts.append("tainted")
-        return facts
+            warnings.append("tainted")
+        return warnings + facts if node.gpus.allocatable else facts + warnings  # GPUs leave little room

@@ -36,12 +36,18 @@ MEANINGS = {
     "removed": "removed",
 }
 """The legend's entries, in order."""
+_MAX_BARE_LETTERS = 2  # of a zone such as `a`, `1` or `1c`
 _MIB = 1 << 20
 _GIB = 1 << 30
 
 
 def _format_cpu(milli: int) -> str:
     return f"{format_compared(CPU, milli)[0]} cpu"
+
+
+def name_zone(zone: str) -> str:
+    """Return "zone a" for a name that is too short to be read as one, and else the name."""
+    return f"zone {zone}" if 0 < len(zone) <= _MAX_BARE_LETTERS else zone
 
 
 def describe_size(node: PictureNode) -> str:

@@ -215,7 +215,8 @@ export class NodeRows extends HTMLElement {
     const limits = isSaved && view.is_grouped ? ['This file has only these rows. '] : [];
     if (ui.picked || view.question) return limits;
     const toCluster = canFlip(this.state) ? [buildLink('Show the cluster', () => this.flip()), ' '] : [];
-    if (!view.attempt) return hasFirstFrame(this.state) ? toCluster : [...limits, ...this.buildFlip()];
+    if (hasFirstFrame(this.state)) return toCluster;
+    if (!cycle || !view.attempt) return [...limits, ...this.buildFlip()];
     const notes = stepRows ? [`The nodes as cycle ${count(cycle.run_number)} found them. `, ...toCluster] : toCluster;
     if (view.attempt.passed === 0 && !cycle.is_own && !view.preemption?.nominated && this.store && !isSaved && !this.state.hidesAnswers) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
     const { today, version } = cycle.node_rows.scores ?? {};
