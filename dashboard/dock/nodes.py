@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from dashboard.dock.schemas import Dock, DockList, DockRow, NodeChoices
 from dashboard.dock.selections import Selected, find_label_selector, list_selected_nodes
 from dashboard.dock.words import ABSENT, describe_request, describe_unreadiness
+from dashboard.picture.workloads import list_confined_workloads
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import compute_percent, count, format_cores, format_memory
-from scheduler.engine.objects import Node
+from scheduler.engine.objects import Node, api_kind
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.objects.pods import is_daemon
@@ -99,7 +100,10 @@ def _present_group(state: Simulation, selection: Selected, nodes: Sequence[Node]
 
 
 def _list_confined(state: Simulation, nodes: Sequence[Node]) -> list[DockList]:
-    return []
+    keys = list_confined_workloads(state, [node.name for node in nodes])
+    rows = [DockRow(f"workload:{'/'.join(key)}", key[2], (api_kind(key[0]),), key[1]) for key in keys[:_MAX_WORKLOADS]]
+    title = f"{count(len(keys), 'workload runs', 'workloads run')} only here"
+    return [DockList(title, rows, len(keys))] if keys else []
 
 
 def _sum_resources(state: Simulation, nodes: Sequence[Node]) -> tuple[Counter[str], Counter[str]]:

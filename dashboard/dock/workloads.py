@@ -20,10 +20,11 @@ from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import has_matching_profile, list_nodes
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.volumes.zones import get_zone
-from scheduler.reports.short_names import shorten_names
+from scheduler.reports.short_names import shorten_hosts
 
 _MAX_ROWS = 90  # in all lists together; thirty lines to scroll through
 _COLUMNS = 3  # as in the picture, so that a zone's replicas stand below it
+_NODE_LETTERS = 22  # leaves most of a row to the name of its pod
 _WAITING = "Without a node"
 
 
@@ -101,7 +102,7 @@ def _list_by_zone(state: Simulation, pods: Sequence[Pod], selected: str) -> list
     if not pods:
         return []
     zones = {node.name: get_zone(node) for node in list_nodes(state)}
-    short_names = shorten_names(zones)
+    short_names = shorten_hosts(list(zones), _NODE_LETTERS)
     groups = _group_by_zone(sorted(pods, key=lambda pod: (is_ready(state, pod), pod.node_name, pod.name)), zones)
     limit = max(_MAX_ROWS // len(groups), 1)
     lists = []

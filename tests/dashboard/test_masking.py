@@ -122,6 +122,8 @@ def fetch_dashboard(client, case, **query):
     fix = client.get(reverse("pod-fixes", args=("demo", "default", "app"))).json()["fixes"][0]
     for name, parameters in list_routes(urls.urlpatterns):
         named = {"pod": "default/app", "fix": fix["id"]} if name == "fix-result" else {}
+        if name == "dock":
+            named = {"select": "pod:default/app"}
         values["number"] = WhatIfJob.objects.get().pk if name.startswith("what-if") else 1
         if name.startswith("edit-"):
             values["number"] = Edit.objects.filter(cluster__name="demo").last().last_seq

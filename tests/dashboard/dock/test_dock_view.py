@@ -47,6 +47,12 @@ def test_a_zone_and_a_pool_open_what_if_with_their_label(admin_client):
     assert "selector=karpenter.sh/nodepool%3Dcheap" in ShownDock(admin_client, "pool:cheap").html
 
 
+def test_a_zone_lists_the_workloads_that_run_only_there(admin_client):
+    create_settled(a_deployment(4), an_owned_pod("db-0", "StatefulSet"))
+    assert ShownDock(admin_client, "zone:zone-0").rows == ["workload:StatefulSet/default/owner"]
+    assert ShownDock(admin_client, "zone:zone-1").rows == []
+
+
 def test_a_refusal_replaces_the_buttons(admin_client):
     static = a_pod("etcd", nodeName="node-0")
     static["metadata"]["annotations"] = {"kubernetes.io/config.mirror": "hash"}
