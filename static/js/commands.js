@@ -11,6 +11,7 @@ export function csrf() {
 export function blocked(state, name) {
   const { cluster } = state;
   if (isSaved) return 'A saved run is read-only';
+  if (TRIES.includes(name)) return '';
   if (state.past && EDITS.includes(name) && !isMirror()) return 'mayEdit' in document.documentElement.dataset ? '' : mayNot();
   if (state.past && name !== 'branch') return IN_THE_PAST;
   if (state.past) return document.documentElement.dataset.user ? '' : LOG_IN;
@@ -22,6 +23,7 @@ export function blocked(state, name) {
 export const isMirror = () => Boolean(globalThis.document?.documentElement?.dataset.mirror);
 const ON_A_BRANCH = ['next', 'cordon', 'uncordon'];
 const EDITS = ['cordon', 'uncordon', 'early-pop-on', 'early-pop-off'];
+const TRIES = ['drain', 'lose', 'scale', 'restart-pods', 'schedule-one-more']; // the server branches where it must
 
 const IN_THE_PAST = 'This is not possible in the past. Go to the latest state, or branch from here.';
 export const LOG_IN = 'Log in to step, run or branch.';
@@ -79,7 +81,7 @@ async function give(store, base, body) {
     return null;
   }
   store.dispatch({ type: 'command', command: { pending: body.command, error: '' } });
-  const isPastEdit = store.state.past && EDITS.includes(body.command);
+  const isPastEdit = store.state.past && [...EDITS, ...TRIES].includes(body.command);
   const answer = isPastEdit
     ? await postPastEdit(base, store.state.cluster.seq, body)
     : await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);

@@ -1,0 +1,91 @@
+// @ts-check
+// A dock from what the page has, without a request: its first moment, and all of it in a saved run.
+// The page may draw only a part of the cluster, so this lists what is drawn and counts nothing.
+import { h } from '../dom.js';
+import { getShownCycle } from '../shown-cycle.js';
+
+/** @typedef {{select: string, name: string, node: string, workload: string, requests: string}} DrawnPod */
+
+const PLACED_BRICK = '.brick[data-select^="pod:"]:not([data-mark=leaves])';
+const MAX_ROWS = 300; // more than a node has pods
+
+/** Return the noun and the name. @param {string} selection */
+function splitSelection(selection) {
+  const colon = selection.indexOf(':');
+  return [selection.slice(0, colon), selection.slice(colon + 1)];
+}
+
+/** @param {string} selection @returns {HTMLElement | null} */
+export const findBrick = (selection) => document.querySelector(`.brick[data-select="${CSS.escape(selection)}"]`);
+
+/** @param {string} selection */
+export function buildHead(selection, predicate = '', facts = '') {
+  const [noun, path] = splitSelection(selection);
+  const name = noun === 'workload' ? path.split('/').slice(-2).filter(Boolean).join('/') : path;
+  const heading = h('h2', {}, h('b', { class: 'dock-name' }, name), ` ${predicate}`);
+  const words = h('div', { class: 'dock-words' }, heading, h('p', { class: 'dock-facts' }, facts));
+  return h('header', { class: 'dock-head' }, words);
+}
+
+/** @param {string} selection @param {any} state */
+export function buildDrawnDock(selection, state) {
+  const [noun, name] = splitSelection(selection);
+  const rows = getShownCycle(state)?.node_rows;
+  const pods = rows ? listPodsInRows(rows) : listBricks();
+  if (noun === 'node') {
+    const own = pods.filter((pod) => pod.node === name).map((pod) => buildRow(pod, pod.requests, selection));
+    return h('div', {}, buildHead(selection, '', 'Node'), buildList('Pods drawn on it', own));
+  }
+  if (noun === 'zone' || noun === 'pool') {
+    const nodes = listNodes(noun, name).map((node) => buildRow(node, '', selection));
+    const head = buildHead(selection, '', noun === 'zone' ? 'Zone' : 'Pool');
+    return h('div', {}, head, buildList('Nodes drawn in it', nodes));
+  }
+  const chosen = pods.find((pod) => pod.select === selection);
+  const workload = noun === 'workload' ? name : chosen?.workload;
+  const replicas = pods.filter((pod) => pod === chosen || (workload && pod.workload === workload));
+  const facts = noun === 'workload' ? [name.split('/')[0]] : ['Pod', chosen?.requests];
+  const list = buildList('Replicas drawn', replicas.map((pod) => buildRow(pod, pod.node, selection)));
+  return h('div', {}, buildHead(selection, '', facts.filter(Boolean).join(' · ')), list);
+}
+
+/** @returns {DrawnPod[]} */
+function listBricks() {
+  return [...document.querySelectorAll(PLACED_BRICK)].map((brick) => {
+    const { dataset, title } = /** @type {HTMLElement} */ (brick);
+    const { select = '', workload = '' } = dataset;
+    const name = splitSelection(select)[1];
+    const node = brick.closest('[data-node]')?.getAttribute('data-node') ?? '';
+    return { select, name, node, workload, requests: title.replace(name, '').replace(/^\W+/, '') };
+  });
+}
+
+/** @param {import('../rows/types.js').RowsView} view @returns {DrawnPod[]} */
+function listPodsInRows(view) {
+  return view.nodes.flatMap(({ name: node, bar }) =>
+    bar.pods.map(({ key, owner, requests }) => ({ select: `pod:${key}`, name: key, node, workload: owner, requests })),
+  );
+}
+
+/** @param {string} noun @param {string} group */
+function listNodes(noun, group) {
+  return [...document.querySelectorAll(`.wall [data-${noun}="${CSS.escape(group)}"] [data-select^="node:"]`)]
+    .map((node) => node.getAttribute('data-select') ?? '')
+    .map((select) => ({ select, name: splitSelection(select)[1] }));
+}
+
+/** @param {{select: string, name: string}} entry @param {string} cell @param {string} selection */
+function buildRow({ select, name }, cell, selection) {
+  const marks = { 'data-select': select, 'aria-selected': String(select === selection) };
+  const parts = [h('span', { class: 'clip' }, name), ' ', h('span', { class: 'dock-cell' }, cell)];
+  return h('div', { class: 'dock-row', role: 'option', tabindex: -1, ...marks }, parts);
+}
+
+/** @param {string} title @param {HTMLElement[]} rows */
+function buildList(title, rows) {
+  if (!rows.length) return null;
+  const label = rows.length > MAX_ROWS ? `${title}, the first ${MAX_ROWS}` : title;
+  const heading = h('div', { class: 'dock-title', 'aria-hidden': 'true' }, label);
+  const list = h('div', { class: 'dock-list', role: 'group' }, heading, rows.slice(0, MAX_ROWS));
+  return h('div', { class: 'dock-lists', role: 'listbox', 'aria-label': label, 'data-roving': true }, list);
+}
