@@ -52,7 +52,7 @@ export async function openDrawer(address, control) {
   if (!mayDiscard()) return drawer.focus();
   const menu = control.closest('details.menu');
   menu?.removeAttribute('open');
-  opener = control.closest('.rows-menu') ? document.querySelector('.rows-body [tabindex="0"]') : menu?.querySelector('summary') ?? control;
+  opener = menu?.querySelector('summary') ?? control;
   resetDrawer(true);
   title.textContent = 'Loading the form…';
   drawer.focus();
@@ -72,8 +72,6 @@ export async function openDrawer(address, control) {
 
 /** Return a selector that finds the opener after the page was drawn again. */
 function describeOpener() {
-  const node = opener?.closest('.rows-line')?.getAttribute('data-node');
-  if (node) return `.rows-line[data-node="${CSS.escape(node)}"] > .rows-node`;
   const path = opener?.getAttribute('href')?.split('?')[0];
   return path ? `main a[href^="${CSS.escape(path)}"]` : '#board-edit > summary';
 }

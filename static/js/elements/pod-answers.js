@@ -1,10 +1,9 @@
 // A pod was picked: which nodes would take it. Asked anew when the cluster has changed; Esc or the cross ends it.
+import { isSaved } from '../address.js';
 import { announce, h, icon, setText } from '../dom.js';
 import { answerWords } from '../answers.js';
-import { splitKey } from '../format.js';
 import { withKey } from '../keyboard.js';
 import { rich } from '../rich.js';
-import { copyEntries } from '../rows/actions.js';
 import { read } from '../source.js';
 
 const PAUSE_MS = 300; // between questions, while the cluster changes
@@ -17,7 +16,7 @@ class PodAnswers extends HTMLElement {
     this.words = h('span');
     this.link = h('a', { class: 'mono strong' });
     this.why = h('a', {}, 'Details');
-    this.actions = h('span');
+    this.actions = h('button', { class: 'button button-quiet', type: 'button', hidden: isSaved }, 'Actions');
     const end = () => this.drop();
     this.append(
       h('p', {}, this.link, ' ', this.words, '. ', this.why),
@@ -41,8 +40,7 @@ class PodAnswers extends HTMLElement {
       setText(this.link, picked);
       this.link.href = this.why.href = `${this.base}pods/${picked}/`;
       setText(this.words, 'is being checked against all nodes');
-      const [NAMESPACE, NAME] = splitKey(picked);
-      this.actions.replaceChildren(...copyEntries('pod-menu', { NAMESPACE, NAME }).filter((entry) => entry.matches('[data-deletes]')));
+      this.actions.dataset.select = `pod:${picked}`; // opens its dock
     }
     this.ask(picked, fresh);
   }
