@@ -16,11 +16,25 @@ function findFirstScores(state) {
 }
 
 class CycleGuide extends HTMLElement {
+  start() {
+    const observer = new ResizeObserver(() => requestAnimationFrame(() => this.makeRoom()));
+    for (const part of document.querySelectorAll('.board-main, .rows-sheet, .rows-foot')) observer.observe(part);
+  }
+
+  /** The captions never make the rows scroll. */
+  makeRoom() {
+    const rows = !this.hidden && document.querySelector('.rows-scroll');
+    if (!rows) return;
+    this.removeAttribute('data-crowded');
+    this.toggleAttribute('data-crowded', rows.scrollHeight > rows.clientHeight);
+  }
+
   /** @param {any} state */
   update(state) {
     const scores = findFirstScores(state);
     setProps(this, { hidden: !scores });
     if (scores) this.querySelector('[data-scale]')?.replaceChildren(`, 0 to ${scores.max_score}`);
+    this.makeRoom();
   }
 }
 
