@@ -5,13 +5,14 @@ import { count, plural, splitKey } from '../format.js';
 import { PHASE_SENTENCES } from '../phase-sentences.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildHeading, buildHiddenText } from './cells.js';
-import { getAfterFilter, getScoreKey, hasColumn, place } from './columns.js';
+import { getAfterFilter, getScoreKey, getWidth, hasColumn, place } from './columns.js';
 import { TOTALS, describeTasks, describeTotals, getListKey, getReduceKey } from './parts.js';
 import { buildPreemptionHeadings } from './preemption.js';
 import { hasTask } from './score-cells.js';
 
 /** @typedef {import('./types.js').Scene} Scene */
 
+const LEGEND_LETTER = 6; // px, with room for the swatch
 const STAGES = ['Filter', 'Map', 'Reduce', 'Sum']; // numbered as in rows/_guide.html
 
 /** What a pod's page, which has a title of its own, needs of the rows'. @param {import('./types.js').RowsView} view */
@@ -78,18 +79,19 @@ function buildScoringPhases({ view, layout, parts }, scores) {
 
 /** @param {Scene} scene @param {(column: import('./types.js').Column) => Node} buildWeight */
 export function buildHeadings(scene, buildWeight) {
-  const bar = buildHeading({}, scene.view.resources.join(' and '), Boolean(scene.view.preemption?.nominated) && scene.layout.mode !== 'compact' && ', with priority', ' ', h('small', { class: 'rows-legend' }, buildLegend(scene.view)));
+  const bar = buildHeading({}, scene.view.resources.join(' and '), Boolean(scene.view.preemption?.nominated) && scene.layout.mode !== 'compact' && ', with priority', ' ', h('small', { class: 'rows-legend' }, buildLegend(scene)));
   return [buildHeading({}, buildHiddenText('Node')), bar, ...buildResultHeadings(scene, buildWeight)];
 }
 
-/** @param {import('./types.js').RowsView} view */
-function buildLegend({ attempt, nodes, next_cycle: next, empty_scores: emptyScores }) {
+/** @param {Scene} scene */
+function buildLegend({ view: { attempt, nodes, next_cycle: next, empty_scores: emptyScores }, layout }) {
   if (!attempt) return 'requests, by pod';
   const { key, owner } = attempt.pod;
   const hasSiblings = nodes.some(({ bar }) => bar.pods.some((pod) => pod.owner === owner));
   const siblings = hasSiblings && [h('i', { 'data-marked': true }), h('span', { class: 'clip', title: owner }, splitKey(owner)[1])];
   if (next && !siblings) {
-    return [h('i'), h('span', { class: 'clip' }, `${splitKey(key)[1]},`), ' if it goes here'];
+    const text = `${splitKey(key)[1]}, if it goes here`;
+    if (text.length * LEGEND_LETTER < getWidth(layout, 'bar')) return [h('i'), text];
   }
   const isDrawn = Boolean(next || emptyScores) || attempt.passed !== null;
   return [siblings, isDrawn && [h('i'), next ? ' next pod' : ' this pod']].flat();
