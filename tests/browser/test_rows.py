@@ -117,6 +117,16 @@ def test_the_first_step_fills_its_frame_without_moving_a_cell(visit, writer):
     assert bars.last.bounding_box()["width"] / bars.first.bounding_box()["width"] == pytest.approx(459 / 811, abs=0.01)
 
 
+def test_a_pods_page_selects_nothing_but_lists_a_nodes_pods(visit, writer):
+    elsewhere(services.take_step, elsewhere(DEMOS["tour"]).pk)
+    page = visit().log_in().open("/c/tour/pods/shop/checkout/")
+    page.locator("[data-node=node-a1] .rows-node").press("Enter")
+    details = page.get_by_role("dialog", name="node-a1")
+    expect(details).to_contain_text("2.5 of 4 cpu, 9Gi of 16Gi memory, before shop/checkout")
+    expect(details.get_by_role("listitem")).to_have_text(["shop/cache-1 2.5 cpu, 9Gi memory, priority 1,000"])
+    expect(page.locator("node-rows [data-select]")).to_have_count(0)
+
+
 def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, shared_worker):
     elsewhere(DEMOS["classic"])
     page = open_board(visit, "classic")

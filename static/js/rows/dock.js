@@ -61,7 +61,7 @@ export class ScoreDock {
     if (!node) return;
     this.selection = { node: node.name, action: 'details' };
     this.card.hidden = true;
-    this.extra.replaceChildren(...buildNodeDetails(node));
+    this.extra.replaceChildren(...buildNodeDetails(node, scene.view.attempt));
     this.open(node.name, cell);
   }
 

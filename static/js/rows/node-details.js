@@ -3,9 +3,10 @@
 import { h } from '../dom.js';
 import { describePod } from './pod-bar.js';
 
-/** @param {import('./types.js').NodeRow} node */
-export function buildNodeDetails({ name, facts, taints, bar, preemption }) {
-  const about = [...facts, bar.usage, ...taints, preemption?.text].filter(Boolean);
+/** @param {import('./types.js').NodeRow} node @param {import('./types.js').Attempt} [attempt] */
+export function buildNodeDetails({ name, facts, taints, bar, preemption }, attempt) {
+  const usage = attempt?.winner === name ? `${bar.usage}, before ${attempt.pod.key}` : bar.usage;
+  const about = [...facts, usage, ...taints, preemption?.text].filter(Boolean);
   const pods = bar.pods.map((pod) =>
     h('li', { 'data-owner': pod.owner }, pod.key, ' ', h('small', {}, describePod(pod)))
   );
