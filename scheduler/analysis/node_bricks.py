@@ -107,15 +107,19 @@ class PictureNode(Struct, frozen=True, omit_defaults=True):
 
 
 def read_nodes(
-    state: SimulationState, names: Collection[str] | None = None, get_colour: Callable[[Pod], int] | None = None
+    state: SimulationState,
+    names: Collection[str] | None = None,
+    get_colour: Callable[[Pod], int] | None = None,
+    *,
+    has_bricks: bool = True,
 ) -> list[PictureNode]:
-    """Return every node, or those in `names`. They have bricks if they are few enough to be drawn with them."""
+    """Return every node, or those in `names`. They get no bricks if they are too many to be drawn with them."""
     objects = [node for node in list_nodes(state) if names is None or node.name in names]
     columns = state.cluster.peek_snapshot().columns
     requested = {name: columns["requested", name].tolist() for name in {CPU, MEMORY, PODS, *columns.resources()}}
     gpu_names = sorted(filter(_is_gpu, requested), key=len)  # `nvidia.com/gpu` before `nvidia.com/gpumem`
     nodes = [_read_node(node, requested, columns.row_of[node.name], gpu_names) for node in objects]
-    if len(nodes) > MAX_GROWTH * MAX_CARDS:
+    if not has_bricks or len(nodes) > MAX_GROWTH * MAX_CARDS:
         return nodes
     reader = _BrickReader(state, get_colour)
     return [replace(node, bricks=tuple(map(reader.read, state.cluster.pods_on(node.name)))) for node in nodes]
