@@ -1,13 +1,18 @@
-"""The column beside a small cluster's rows: a Pending pod's verdicts, or the difference that an edit makes."""
+"""The column beside a small cluster's rows: a Pending pod's verdicts, an edit's difference, or what is left."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from dashboard.rows.bars import describe_amount
 from dashboard.rows.verdicts import has_verdicts, judge_node
+from scheduler.analysis.node_bricks import PictureNode
 from scheduler.engine.explain.unknown import uses_described
-from scheduler.engine.formatting import count, strip_markup
+from scheduler.engine.formatting import count, format_memory, strip_markup
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values.requests import CPU
+from scheduler.reports.picture.wording import STATE_WORDS
 from scheduler.reports.short_names import shorten_names
 from scheduler.selectors.attempts import preview_attempt
 from scheduler.what_if.forecast.node_ends import NodeEnd, compare_node_ends, find_redrawn_owners
@@ -22,12 +27,21 @@ class Notes(NamedTuple):
     by_node: Mapping[str, str] = {}
 
 
+def describe_room(nodes: Sequence[PictureNode]) -> Notes:
+    by_node = {}
+    for node in nodes:
+        if node.state not in STATE_WORDS:
+            memory = format_memory(max(node.memory.free, 0))
+            by_node[node.name] = f"{describe_amount(CPU, max(node.cpu.free, 0))}, {memory}"
+    return Notes("not requested", by_node)
+
+
 def judge_pending_pod(state: Simulation) -> Notes:
-    """Run the filters for the newest of the queued pods that have been tried, if it still fits on no node."""
-    tried = [queued for queued in state.queue if queued.entry.initial_attempt_us is not None]
-    if not tried:
+    """Return the verdicts on the newest Unschedulable pod, or else the newest queued one, if it fits on no node."""
+    waiting = [queued for queued in state.queue if queued.entry.initial_attempt_us is not None]
+    if not waiting:
         return Notes()
-    newest = max(tried, key=lambda queued: (queued.entry.initial_attempt_us, queued.key))
+    newest = max(waiting, key=lambda pod: (pod.place == UNSCHEDULABLE, pod.entry.initial_attempt_us, pod.key))
     attempt = preview_attempt(state, newest.key)
     if attempt is None or not has_verdicts(attempt):
         return Notes()
@@ -36,7 +50,7 @@ def judge_pending_pod(state: Simulation) -> Notes:
     rows = attempt.cycle.snapshot.row_of
     verdicts = {name: judge_node(attempt, row, is_feasible=False)["text"] for name, row in rows.items()}
     name = newest.pod.name
-    return Notes(f"Why {shorten_names([name])[name]} does not fit", verdicts)
+    return Notes(f"why {shorten_names([name])[name]} does not fit", verdicts)
 
 
 def compare_runs(pair: RunPair) -> Notes:
@@ -47,7 +61,7 @@ def compare_runs(pair: RunPair) -> Notes:
         if difference := strip_markup(describe_difference(end)):
             doubt = chance.describe(end)
             by_node[name] = f"{difference} ({doubt})" if doubt else difference
-    return Notes("What the edit changes", by_node) if by_node else Notes()
+    return Notes("what the edit changes", by_node) if by_node else Notes()
 
 
 class ChanceJudge:

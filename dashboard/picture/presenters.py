@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dashboard.picture.harm import Harm, load_harm
 from dashboard.picture.moments import load_moment, read_coloured_nodes
-from dashboard.picture.notes import Notes, compare_runs, judge_pending_pod
+from dashboard.picture.notes import Notes, compare_runs, describe_room, judge_pending_pod
 from dashboard.picture.workloads import WorkloadIndex, build_workload_index
 from dashboard.rows.nodes import describe_nodes
 from scheduler import store
@@ -41,6 +41,7 @@ class BoardPicture(Struct):
     seq: int
     moment: str = ""
     is_awaited: bool = False
+    has_verdicts: bool = False
     layout: str = ""
     title: str = ""
     nodes: list[list[str]] = []
@@ -66,6 +67,7 @@ def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> 
         if choose_layout(nodes, is_board=True) == "rows":
             with store.reading(cluster.pk, seq) as state:
                 notes = judge_pending_pod(state)
+            picture.has_verdicts = bool(notes.by_node)
     _add_nodes(picture, nodes, notes, _PLAYED_MEANINGS)
     return picture
 
@@ -93,7 +95,8 @@ def _mark_last_change(cluster: Cluster, seq: int, nodes: list[PictureNode]) -> l
 
 
 def _add_nodes(picture: BoardPicture, nodes: Sequence[PictureNode], notes: Notes, meanings: Mapping[str, str]) -> None:
-    if notes.by_node:
+    if choose_layout(nodes, is_board=True) == "rows":
+        notes = notes if notes.by_node else describe_room(nodes)
         nodes = [replace(node, note=notes.by_node.get(node.name, "")) for node in nodes]
     drawn = draw_cluster(nodes, PictureOptions(is_board=True, meanings=meanings, note_heading=notes.heading))
     picture.layout = drawn.layout

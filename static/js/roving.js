@@ -1,7 +1,7 @@
 // @ts-check
 // An element with `data-roving` is one tab stop. Left and Right go through its items in order, and Up and Down by place.
 
-const ITEM = '[data-select]';
+const ITEM = ':is([data-select], .wall a)';
 const SIDEWAYS_COST = 4; // a px to the side counts as so many ahead, which keeps Up and Down in their column
 const OVERLAP_PX = 2; // boxes that touch may overlap by rounding
 
@@ -13,7 +13,9 @@ export function focusItem(item, options) {
   const stop = item.closest('[data-roving]')?.querySelector(`${ITEM}[tabindex="0"]`);
   item.tabIndex = 0;
   item.focus(options);
-  if (stop !== item) stop?.removeAttribute('tabindex');
+  if (stop === item) return;
+  if (stop instanceof HTMLAnchorElement) stop.tabIndex = -1;
+  else stop?.removeAttribute('tabindex');
 }
 
 /**

@@ -19,7 +19,7 @@ from scheduler.reports.picture.wording import (
 )
 
 _CARD_PX = 325  # the width of a card's track in a window of 1440 px
-_ROW_PX = 560  # that of the widest row's track beside a column of notes
+_ROW_PX = 590  # that of the widest row's track
 _LETTER_PX = 6.5  # a generous average for a row's bricks, which also have a letter of padding on each side
 _MIN_NAMED_LANES = 0.72  # 11.5 of a lane's 16 px hold a line of text
 _DOT_PX = 10  # as in cluster-picture.css
@@ -110,8 +110,10 @@ def _measure_parts(track: Track, card: Card, style: CardStyle) -> dict[str, str]
 
 def _list_flags(node: PictureNode, style: CardStyle) -> list[str]:
     """The state word says that a node is not ready, and a card's facts that it is tainted."""
-    flags = [flag for flag in node.flags if flag not in ("NotReady", node.note)]
-    return flags if style.is_row else [flag for flag in flags if "taint" not in flag]
+    flags = [flag for flag in node.flags if flag != "NotReady" or node.state not in STATE_WORDS]
+    if style.is_row:
+        return flags
+    return [flag for flag in flags if "taint" not in flag and flag != node.note]
 
 
 def _list_gpu_squares(gpus: Load) -> list[bool]:

@@ -22,13 +22,14 @@ MAX_ROWS = 24
 """Up to so many nodes, the board gives each a row."""
 _COLUMNS = 3
 _MAX_TALL_CARDS = 12  # beside other content, more cards than four lines of them get half the height
+_MAX_TALL_ROWS = 7  # so many rows of two lanes fit above the dock
 _MEDIAN_LANES = 2
 _MIN_ROW_SHARE = 0.08  # the smallest node's track can still be seen and clicked
 _MAX_WIDE_GAUGES = 300  # so many fill a screen at twice the width
 _MAX_TALL_GAUGES = 1_500  # more would need over two screens
 _CARD_LETTERS = 24  # of a name, which leaves half of a card's heading for the rest
 _ROW_LETTERS = 20  # as in a cycle's rows
-_LETTERS_PER_SIZE = 8  # cluster-picture.css has equal bricks for 8, 16 and 24 letters
+_BRICK_SIZES = {"small": 8, "medium": 13}  # the letters that an equal brick of cluster-picture.css holds
 _DIGITS = re.compile(r"\d+")
 
 _Layout = Literal["rows", "cards", "gauges"]
@@ -152,6 +153,7 @@ class _Painter:
         self._labels = shorten_hosts([node.name for node in drawn], _ROW_LETTERS if is_row else _CARD_LETTERS)
         is_tall = options.is_board or len(earlier) <= _MAX_TALL_CARDS
         self._median_lanes = _MEDIAN_LANES if is_tall else _MEDIAN_LANES // 2
+        self._row_lanes = 2 if len(earlier) <= _MAX_TALL_ROWS else 1
         self.style = CardStyle(
             is_row=is_row,
             is_equal=2 * sum(not brick.milli_cpu for brick in self._bricks) > len(self._bricks),
@@ -168,9 +170,7 @@ class _Painter:
                 return "large"
             return "medium" if nodes <= _MAX_TALL_GAUGES else "small"
         letters = max((len(brick.label) for brick in self._bricks), default=0)
-        if letters <= _LETTERS_PER_SIZE:
-            return "small"
-        return "medium" if letters <= 2 * _LETTERS_PER_SIZE else "large"
+        return next((size for size, most in _BRICK_SIZES.items() if letters <= most), "large")
 
     def list_subsets(self) -> list[tuple[int, str]]:
         return sorted({(brick.colour, brick.subset) for brick in self._bricks if brick.colour})
@@ -200,6 +200,7 @@ class _Painter:
             node,
             self._labels[node.name],
             " · ".join(facts),
+            lanes=self._row_lanes,
             cpu_width=_measure_row(node.cpu, self._cpu_scale),
             memory_width=_measure_row(node.memory, self._memory_scale),
         )

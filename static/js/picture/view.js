@@ -21,6 +21,7 @@ export class PictureView {
     setProps(this.root, {
       'data-layout': picture?.layout,
       'data-moment': picture?.moment,
+      'data-verdicts': picture?.has_verdicts,
       'aria-busy': String(picture?.seq !== cluster.seq),
     });
     setText(this.title, picture?.title ?? plural(cluster.node_count, 'node'));
