@@ -141,7 +141,7 @@ class _Student:
             was_running = shown.get("wanted") == "running"
 
     def _load_status(self, seq: int) -> None:
-        moments = ("edit-picture.json", "edits/forecast/picture.json", "edits/forecast/rows.json")
+        moments = ("bricks.json", "edits/forecast/bricks.json")
         query = {"page": "lanes", "with": ["edits/", "run.json?strip=1", *(f"{path}?at={seq}" for path in moments)]}
         if "data-awaits-forecast" in self._request("GET", "status/", params=query):
             self._request("GET", "status/wait/", params=query)

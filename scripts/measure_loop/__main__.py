@@ -102,7 +102,7 @@ def _play_to_end(measure: _Action) -> None:
     measure("Run to the end", Board.run)
     measure("Back after Run", Board.move, "back", times=7)
     measure("", Board.edit_node, "")
-    measure("Forecast, first", Board.open, _FORECAST, "edits/forecast/picture.json", "edits/forecast/lanes.json")
+    measure("Forecast, first", Board.open, _FORECAST, "edits/forecast/bricks.json", "edits/forecast/lanes.json")
     _measure_forecasts(measure, _AFTER_RUN)
     measure("", Board.return_to_snapshot)
     _measure_forecasts(measure)

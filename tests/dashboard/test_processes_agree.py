@@ -31,6 +31,7 @@ SEEDS = range(int(os.environ.get("TEST_SEEDS", 2)))
 CLUSTER_PATHS = (
     *("state.json", "run.json", "step.json", "step.json?thrifty=1", "node-rows.json", "node-rows.json?of=cycle"),
     *("queue/diagram.json", "queue/counts/", "lanes/unschedulable.json", "nodes.json", "pods.json", "flow.json"),
+    *("bricks.json", "edits/forecast/bricks.json"),
     *("problems/count.json", "edits/forecast/rows.json", "edits/forecast/lanes.json", "objects.json"),
     *("edits/forecast/wait/", "status/wait/"),
     *("pods/?settle=1", "nodes/", "problems/", "uniteddeployments/"),

@@ -18,7 +18,7 @@ from tests.dashboard.roles import create_user, log_in
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db
-FORECAST = [f"edits/forecast/{name}.json" for name in ("picture", "rows", "lanes")]
+FORECAST = [f"edits/forecast/{name}.json" for name in ("bricks", "lanes")]
 
 
 @pytest.fixture(autouse=True)
@@ -45,7 +45,7 @@ def deploy(user, cluster, name="web", replicas=3, clock="paused"):
 
 
 def list_addresses(seq):
-    return ["edits/?next=/c/lab/", "run.json?", *(f"{path}?at={seq}" for path in ("edit-picture.json", *FORECAST))]
+    return ["edits/?next=/c/lab/", "run.json?", *(f"{path}?at={seq}" for path in ("bricks.json", *FORECAST))]
 
 
 def load_status(client, addresses, path="status/"):
@@ -72,7 +72,7 @@ def test_each_part_is_what_its_own_address_answers(ann, cluster, role):
     for address, body in parts.items():
         assert hide_token(body) == hide_token(client.get(f"/c/lab/{address}").text), address
     line, parts = load_status(client, list_addresses(services.take_step(cluster.pk)))
-    assert list_paths(parts) == ["edits/", "run.json", "edit-picture.json"]
+    assert list_paths(parts) == ["edits/", "run.json", "bricks.json"]
     for address, body in parts.items():
         assert hide_token(body) == hide_token(client.get(f"/c/lab/{address}").text), address
 
@@ -82,10 +82,16 @@ def test_a_long_forecast_is_awaited_and_then_brings_its_parts(ann, cluster, monk
     client, addresses = log_in(ann), list_addresses(deploy(ann, cluster))
     line, parts = load_status(client, addresses)
     assert "data-awaits-forecast" in line
-    assert list_paths(parts) == ["edits/", "run.json", "edit-picture.json"]
+    assert list_paths(parts) == ["edits/", "run.json", "bricks.json"]
     assert list_paths(load_status(client, addresses, "status/wait/")[1]) == ["edits/", "run.json", *FORECAST]
     forecasts._pairs.clear()
-    assert list_paths(load_status(client, addresses)[1]) == ["edits/", "run.json", "edit-picture.json"]
+    assert list_paths(load_status(client, addresses)[1]) == ["edits/", "run.json", "bricks.json"]
+
+
+def test_the_released_parts_are_still_answered(ann, cluster):
+    seq = deploy(ann, cluster)
+    paths = ["edit-picture.json", "edits/forecast/picture.json", "edits/forecast/rows.json"]
+    assert list_paths(load_status(log_in(ann), [f"{path}?at={seq}" for path in paths])[1]) == paths[1:]
 
 
 def test_a_status_without_parts_simulates_nothing(ann, cluster):
