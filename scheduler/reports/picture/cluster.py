@@ -182,7 +182,7 @@ class _Painter:
             pools = _group_nodes(nodes, lambda node: node.pool).items()
             columns = [[render_pool(*pool, options.locate, is_selectable=options.is_board) for pool in pools]]
         elif self.layout == "rows":
-            nodes.sort(key=lambda node: node.name)  # as in a cycle's rows
+            nodes.sort(key=lambda node: (node.state == "added", node.name))  # by name, as in a cycle's rows
             columns = [[self._draw_row(node) for node in nodes]]
         elif is_alone:
             columns = [self._draw_cards(column) for column in _split_into_columns(nodes)]
