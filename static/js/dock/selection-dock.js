@@ -31,6 +31,7 @@ class SelectionDock extends HTMLElement {
     this.append(this.body, close);
     this.addEventListener('click', (event) => this.handleClick(event));
     this.addEventListener('submit', (event) => this.handleScale(event));
+    this.stayAboveFoot();
     if (isSaved) {
       store.addEventListener('painted', () => this.showDrawn());
       return;
@@ -38,6 +39,12 @@ class SelectionDock extends HTMLElement {
     /** @param {{seq: number}} cluster */
     const identifyMoment = ({ seq }) => `${seq} ${isPlaying(store.state)} ${store.state.hidesAnswers}`;
     follow(store, () => this.load(), identifyMoment);
+  }
+
+  /** On a phone, the timeline and the transport cover the bottom of the page. */
+  stayAboveFoot() {
+    const foot = document.querySelector('.foot');
+    if (foot) new ResizeObserver(() => this.style.setProperty('--foot-h', `${foot.clientHeight}px`)).observe(foot);
   }
 
   /** @param {any} state */
