@@ -30,14 +30,14 @@ export function buildHead(selection, predicate = '', facts = '') {
 /** @param {string} selection @param {any} state */
 export function buildDrawnDock(selection, state) {
   const [noun, name] = splitSelection(selection);
-  const rows = getShownCycle(state)?.node_rows;
-  const pods = rows ? listPodsInRows(rows) : listBricks();
+  const hasPicture = document.querySelector('.wall')?.checkVisibility(); // a hidden one is of another step
+  const pods = hasPicture ? listBricks() : listPodsInRows(state);
   if (noun === 'node') {
     const own = pods.filter((pod) => pod.node === name).map((pod) => buildRow(pod, pod.requests, selection));
     return h('div', {}, buildHead(selection, '', 'Node'), buildList('Pods drawn on it', own));
   }
   if (noun === 'zone' || noun === 'pool') {
-    const nodes = listNodes(noun, name).map((node) => buildRow(node, '', selection));
+    const nodes = hasPicture ? listNodes(noun, name).map((node) => buildRow(node, '', selection)) : [];
     const head = buildHead(selection, '', noun === 'zone' ? 'Zone' : 'Pool');
     return h('div', {}, head, buildList('Nodes drawn in it', nodes));
   }
@@ -60,9 +60,11 @@ function listBricks() {
   });
 }
 
-/** @param {import('../rows/types.js').RowsView} view @returns {DrawnPod[]} */
-function listPodsInRows(view) {
-  return view.nodes.flatMap(({ name: node, bar }) =>
+/** @param {any} state @returns {DrawnPod[]} */
+function listPodsInRows(state) {
+  /** @type {import('../rows/types.js').RowsView | null} */
+  const view = getShownCycle(state)?.node_rows ?? state.step_rows;
+  return (view?.nodes ?? []).flatMap(({ name: node, bar }) =>
     bar.pods.map(({ key, owner, requests }) => ({ select: `pod:${key}`, name: key, node, workload: owner, requests })),
   );
 }
