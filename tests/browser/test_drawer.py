@@ -104,14 +104,15 @@ def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(v
     page = visitor.open("/c/demo/")
     drawer, tile, taint = (
         page.locator("#edit-drawer"),
-        page.locator("[data-node=node-1] > .rows-node"),
+        page.locator("[data-select='node:node-1']"),
         find_field(page, "taints-key"),
     )
     tile.click()
-    page.locator(".rows-menu").get_by_role("link", name="Edit").click()
+    page.locator("selection-dock summary").click()
+    page.locator("selection-dock").get_by_role("link", name="Edit").click()
     taint.press("Escape")
     expect(drawer).to_be_hidden()
-    expect(tile).to_be_focused()
+    expect(page.locator("selection-dock summary")).to_be_focused()
 
     visitor.open("/c/demo/nodes/node-1/#edit")  # where the palette leads
     taint.fill("dedicated")
