@@ -31,8 +31,11 @@ _AT_REST = {"wanted": "paused", "wanted_reason": "", "steps_per_second": None, "
 
 def _may_show_picture(snapshot: BoardSnapshot) -> bool:
     """As `wantsPicture` in static/js/shown-cycle.js."""
-    has_cards = MAX_UNGROUPED < snapshot.map["node_count"] <= MAX_CARDS
-    return snapshot.is_at_rest or (has_cards and snapshot.step_rows is not None)
+    if snapshot.is_at_rest:
+        return True
+    if snapshot.step_rows is None:
+        return False
+    return "next_cycle" in snapshot.step_rows or MAX_UNGROUPED < snapshot.map["node_count"] <= MAX_CARDS
 
 
 class Recorder:

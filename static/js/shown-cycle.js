@@ -18,7 +18,7 @@ const isFlipped = (state) => state.ui.flippedAt === getFlipKey(state);
 
 /** Whether a cycle can give way to the nodes. A saved run has them only where it shows them. @param {any} state */
 export function canFlip(state) {
-  if (!state.map || state.cycle?.outcome === 'open') return false;
+  if (!state.map || state.cycle?.outcome === 'open' || isPlaying(state)) return false;
   return !isSaved || state.cluster.is_at_rest || Boolean(state.step_rows);
 }
 

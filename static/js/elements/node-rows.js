@@ -85,7 +85,7 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto} ${Boolean(getAskingRows(state))}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, showsPicture(state) && state.picture, state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, showsPicture(state) && state.picture, canFlip(state), hasFirstFrame(state), state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -204,6 +204,7 @@ export class NodeRows extends HTMLElement {
     const hasWeights = isOwn && this.scene.layout.mode === 'scores' && this.scene.parts.has(WINNER);
     setProps(this, { 'data-cycle': isOwn && cycle.number, 'data-phase': view.attempt?.phase, 'data-weights': hasWeights, 'data-loading': this.loader.isLoading });
     morph(this.notes, ...this.buildNotes(this.scene));
+    this.dispatchEvent(new Event('redrawn', { bubbles: true }));
   }
 
   /** @param {import('../rows/types.js').Scene} scene */

@@ -60,7 +60,8 @@ export function markSelection(board, selected, details) {
   moveMark(board, 'aria-selected', board.querySelectorAll(`[role=option]${items}:not(selection-dock *)`), 'true');
   moveMark(board, 'data-highlighted', [...bricks, ...gauges]);
   moveMark(board, 'data-holds', present.flatMap((brick) => brick.closest('.wall-node') ?? []));
-  moveMark(board, 'data-outlined', listPlaces(board, selected));
+  const inRows = board.querySelectorAll(`.rows-body ${match('select', selected)}`);
+  moveMark(board, 'data-outlined', [...listPlaces(board, selected), ...inRows]);
   moveMark(board, 'data-picked', bricks.length ? board.querySelectorAll('.wall, .picture-legend') : []);
   for (const zone of board.querySelectorAll('.wall-zone')) {
     const pods = countInZone(zone, present, details);
