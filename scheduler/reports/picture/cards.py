@@ -19,7 +19,7 @@ from scheduler.reports.picture.wording import (
 )
 
 _CARD_PX = 325  # the width of a card's track in a window of 1440 px
-_ROW_PX = 590  # that of the widest row's track
+_ROW_PX = 560  # that of the widest row's track
 _LETTER_PX = 6.5  # a generous average for a row's bricks, which also have a letter of padding on each side
 _MIN_NAMED_LANES = 0.72  # 11.5 of a lane's 16 px hold a line of text
 _DOT_PX = 10  # as in cluster-picture.css
@@ -66,7 +66,7 @@ def render_card(card: Card, style: CardStyle) -> Fragment:
         "flags": ", ".join(_list_flags(node, style)),
         "state_word": STATE_WORDS.get(node.state, ""),
         "figures": list_figures(node.cpu, node.memory),
-        "gpus": describe_gpus(node) if node.gpus.allocatable else "",
+        "gpus": describe_gpus(node.gpus, node.gpu_name) if node.gpus.allocatable else "",
         "gpu_squares": _list_gpu_squares(node.gpus),
         "blocks": [_present_block(block, card, style) for block in track.blocks],
         "dots": [_present_block(block, card, style) for block in track.dots],
@@ -129,8 +129,7 @@ def _has_room_for_name(block: Block, card: Card) -> bool:
 def _list_unnamed(track: Track, card: Card) -> list[Block]:
     """Return the workloads whose bricks may be too small for a name. A row lists them in its free space."""
     small = [block for block in (*track.blocks, *track.dots) if not _has_room_for_name(block, card)]
-    named = [block for block in small if block.kind != "daemon" or len(block.bricks) == 1]
-    return group_by_workload(brick for block in named for brick in block.bricks)
+    return group_by_workload(brick for block in small for brick in block.bricks if block.kind != "daemon")
 
 
 def _is_named(block: Block, card: Card, style: CardStyle) -> bool:

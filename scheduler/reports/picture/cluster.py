@@ -25,7 +25,8 @@ _MAX_TALL_CARDS = 12  # beside other content, more cards than four lines of them
 _MAX_TALL_ROWS = 7  # so many rows of two lanes fit above the dock
 _MEDIAN_LANES = 2
 _MIN_ROW_SHARE = 0.08  # the smallest node's track can still be seen and clicked
-_MAX_WIDE_GAUGES = 300  # so many fill a screen at twice the width
+_MAX_HUGE_GAUGES = 130  # so many fill the board, seven to a line
+_MAX_WIDE_GAUGES = 300  # likewise, 13 to a line
 _MAX_TALL_GAUGES = 1_500  # more would need over two screens
 _CARD_LETTERS = 24  # of a name, which leaves half of a card's heading for the rest
 _ROW_LETTERS = 20  # as in a cycle's rows
@@ -149,6 +150,9 @@ class _Painter:
         self._cpu_scale = find_scale([node.cpu.allocatable for node in earlier])
         self._memory_scale = find_scale([node.memory.allocatable for node in earlier])
         self._bricks = [brick for node in drawn for brick in node.bricks or ()]
+        daemon_sets = {brick.workload: brick.label for brick in self._bricks if brick.kind == "daemon"}
+        if len(daemon_sets) == 1:
+            self.meanings["daemon"] = f"DaemonSet {daemon_sets.popitem()[1]}"
         is_row = self.layout == "rows"
         self._labels = shorten_hosts([node.name for node in drawn], _ROW_LETTERS if is_row else _CARD_LETTERS)
         is_tall = options.is_board or len(earlier) <= _MAX_TALL_CARDS
@@ -166,6 +170,8 @@ class _Painter:
         """Return the size of the gauges, or of the bricks if all have the same."""
         if self.layout == "gauges":
             nodes = sum(node.state != "added" for node in self._nodes)
+            if nodes <= _MAX_HUGE_GAUGES and self._options.is_board:
+                return "huge"
             if nodes <= _MAX_WIDE_GAUGES:
                 return "large"
             return "medium" if nodes <= _MAX_TALL_GAUGES else "small"

@@ -9,7 +9,7 @@ from django.utils.safestring import SafeString
 from scheduler.analysis.node_bricks import Load, PictureNode
 from scheduler.reports.picture.cards import list_figures
 from scheduler.reports.picture.fragments import Fragment, render_line
-from scheduler.reports.picture.wording import STATE_WORDS, count_nodes, describe_node
+from scheduler.reports.picture.wording import STATE_WORDS, count_nodes, describe_gpus, describe_node
 
 _LEVELS = 20  # cluster-picture.css has a rule for each; one is 2 px of a gauge
 _CACHED_GAUGES = 16_384  # Kubernetes' 5,000 nodes at rest, in a forecast and after the run
@@ -27,6 +27,7 @@ def render_pool(
         "pool": pool,
         "counts": count_nodes(nodes),
         "figures": figures,
+        "gpus": _describe_gpus(working),
         "is_down": all(node.is_down for node in nodes),
         "is_selectable": is_selectable,
         "gauges": SafeString("".join(gauge.html for gauge in gauges)),
@@ -37,6 +38,14 @@ def render_pool(
 
 def _add_loads(loads: Iterable[Load]) -> Load:
     return Load(*map(sum, zip(*loads, strict=True)))
+
+
+def _describe_gpus(nodes: Sequence[PictureNode]) -> str:
+    """Different kinds are not added up."""
+    names = {node.gpu_name for node in nodes if node.gpus.allocatable}
+    if len(names) != 1:
+        return ""
+    return describe_gpus(_add_loads(node.gpus for node in nodes), names.pop())
 
 
 def _compute_level(load: Load) -> int:

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from scheduler.analysis.node_bricks import PictureNode
+from scheduler.analysis.node_bricks import Load, PictureNode
 from scheduler.engine.formatting import count, format_compared, format_memory, join_sentences, list_some
 from scheduler.engine.values.requests import CPU
 from scheduler.reports.picture.stacking import Block
@@ -29,7 +29,7 @@ MEANINGS = {
     "loss": "less requested",
     "lost": "on a lost node",
     "not-ready": "on a node that is not ready",
-    "down": "NotReady",
+    "down": "lost or NotReady",
     "cordoned": "cordoned",
     "problem": "with a problem",
     "added": "added",
@@ -67,15 +67,15 @@ def describe_node(node: PictureNode) -> str:
     if node.state not in ("lost", "removed"):
         facts += [count(node.pods.requested, "pod"), f"cpu {node.cpu.percent}%", f"memory {node.memory.percent}%"]
     if node.gpus.allocatable:
-        facts.append(describe_gpus(node))
+        facts.append(describe_gpus(node.gpus, node.gpu_name))
     if node.note and node.note not in facts:
         facts.append(node.note)
     text = ", ".join(facts)
     return join_sentences(f"{text}.", node.detail) if node.detail else text
 
 
-def describe_gpus(node: PictureNode) -> str:
-    return f"{node.gpus.requested:,} of {node.gpus.allocatable:,} {node.gpu_name}"
+def describe_gpus(gpus: Load, name: str) -> str:
+    return f"{gpus.requested:,} of {gpus.allocatable:,} {name}"
 
 
 def describe_scarcity(node: PictureNode) -> str:
