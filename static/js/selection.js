@@ -5,6 +5,7 @@ import { markPreview, markSelection } from './picture/marks.js';
 import { focusItem, moveFocus } from './roving.js';
 
 const SELECTION = /^(workload|pod|node|zone|pool):./;
+const OVERLAYS = 'dialog[open], details.menu[open], :popover-open, #edit-drawer:not([hidden])';
 
 /** Return the selection in the address, or "". */
 export function readSelection() {
@@ -103,7 +104,7 @@ class BoardSelection extends HTMLElement {
   /** An open dialog or menu closes first. @param {KeyboardEvent} event */
   handleEscape(event) {
     if (event.key !== 'Escape' || !this.store.state.ui.selected) return;
-    if (!document.querySelector('dialog[open], details.menu[open], :popover-open')) this.select('');
+    if (!document.querySelector(OVERLAYS)) this.select('');
   }
 }
 

@@ -17,7 +17,7 @@ import { listLeading, listNodes, overlayPreview, overlayProgress } from '../rows
 import { WINNER, getTaskKey, listParts } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
-import { canFlip, getFlipKey, getShownCycle, hasFirstFrame, showsPicture } from '../shown-cycle.js';
+import { canFlip, getFlipKey, getShownCycle, hasFirstFrame, showsPicture, wantsPicture } from '../shown-cycle.js';
 import { getDisplayedCycle, getPreview } from '../weights.js';
 import { WeightFields, buildFixedWeight, setDraft } from './weight-fields.js';
 
@@ -85,7 +85,7 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto} ${Boolean(getAskingRows(state))}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, showsPicture(state) && state.picture, canFlip(state), hasFirstFrame(state), state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, showsPicture(state) && state.picture, wantsPicture(state), canFlip(state), hasFirstFrame(state), state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -202,7 +202,7 @@ export class NodeRows extends HTMLElement {
     this.fields?.syncValues();
     setProps(this.search, { hidden: !view.is_grouped || isSaved || !(this.store || view.is_pod_page) });
     const hasWeights = isOwn && this.scene.layout.mode === 'scores' && this.scene.parts.has(WINNER);
-    setProps(this, { 'data-cycle': isOwn && cycle.number, 'data-phase': view.attempt?.phase, 'data-weights': hasWeights, 'data-loading': this.loader.isLoading });
+    setProps(this, { 'data-cycle': isOwn && cycle.number, 'data-phase': view.attempt?.phase, 'data-weights': hasWeights, 'data-loading': this.loader.isLoading || wantsPicture(this.state) });
     morph(this.notes, ...this.buildNotes(this.scene));
     this.dispatchEvent(new Event('redrawn', { bubbles: true }));
   }
