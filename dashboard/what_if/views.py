@@ -220,7 +220,7 @@ def get_progress(request: HttpRequest, cluster: Cluster, number: int) -> HttpRes
 
 @cluster_view
 def get_result(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    return json_response(_read_result(request, cluster, number))
+    return json_response(what_if.export_result(_read_result(request, cluster, number)))
 
 
 @cluster_view

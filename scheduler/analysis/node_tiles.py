@@ -1,4 +1,4 @@
-"""What a map shows of each node: its place, how full it is, and what an answer says about it."""
+"""What a what-if result says of each node: its place, how full it is, and what became of it."""
 
 from collections.abc import Collection
 from typing import Literal, get_args

@@ -375,8 +375,16 @@ def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
         "question": question if reveal else _mask_question(question),
         "progress": get_progress(job),
         "error": job.error,
-        "result": job.result,
+        "result": job.result and export_result(job.result),
     }
+
+
+def export_result(stored: dict[str, Any]) -> dict[str, Any]:
+    """Return a stored result as the command prints it, without the nodes that only HTML shows."""
+    if "pictures" not in stored:
+        return stored
+    pictures = {key: value for key, value in stored["pictures"].items() if key not in ("nodes", "hosts")}
+    return stored | {"pictures": pictures}
 
 
 def _mask_question(question: dict[str, Any]) -> dict[str, Any]:

@@ -242,7 +242,7 @@ def _get_analysis(job: WhatIfJob) -> Analysis:
         if job.reads_values is None:
             masked = simulation if job.is_masked else Masker().mask_state(simulation)
             _get_unfinished(job.pk).update(reads_values=job_reads_values(job, question, masked))
-        _analyses[key] = Analysis(simulation, question)
+        _analyses[key] = Analysis(simulation, question, records_nodes=True)
     return _analyses[key]
 
 

@@ -55,6 +55,7 @@ class Analysis:
     """Answers one what-if question. `simulation` is not changed, and must not change while this is in use.
 
     Without `suggests_fixes`, the answer has no fixes, each of which takes about as long as the answer itself.
+    Set `records_nodes` if it will be shown as HTML, or its picture has only percentages.
     """
 
     def __init__(
@@ -64,11 +65,13 @@ class Analysis:
         progress: Progress | None = None,
         *,
         suggests_fixes: bool = True,
+        records_nodes: bool = False,
     ) -> None:
         self.simulation, self.question, self.progress = simulation, question, progress
         self._solver = comparison.SOLVER if question.is_over_time else SOLVERS[question.kind]
         self._baselines: dict[int, Baseline] = {}
         self._suggests_fixes = suggests_fixes and question.kind not in ("scale-up", "profile")
+        self._records_nodes = records_nodes
         self._delegate: Delegate | None = None
         self._failure: tuple[Task, TaskResult] | None = None
 
@@ -206,6 +209,7 @@ class Analysis:
             if self.question.each and not self._baselines[seed].run.stop:  # together, the domains move every pod
                 self._baselines[seed].count_selected_pods()
         self._baselines[seed].progress = self.progress
+        self._baselines[seed].records_nodes = self._records_nodes
         return self._baselines[seed]
 
     def _complete(self, result: Result, baseline: Baseline) -> None:
@@ -219,6 +223,8 @@ class Analysis:
         result.condition = result.describe_new_nodes() if result.verdict == "ok" else ""
         mention_quiet_pool(result)
         if not (result.pictures.before or baseline.run.stop or self.question.is_over_time):
+            if self._records_nodes and not result.pictures.after:
+                result.pictures.nodes = []  # none has changed, or nothing had to be run
             complete_map(result, baseline.state)
         result.existing_problems = list_existing_problems(baseline)
         titles = [amendment.title for amendment in self.question.amendments]

@@ -59,6 +59,7 @@ from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.autoscalers import NoNode, judge_no_node, report_autoscalers
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.devices import judge_devices
+from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.headings import TODAYS_NODES, list_failing_counts, rank_failing
 from scheduler.what_if.in_place import list_updated_in_place, were_all_unready
 from scheduler.what_if.node_loss import explain_stranded_pod
@@ -185,6 +186,7 @@ class Assessment:
         self.collect(scaling.caveats)
         unfinished = [run.explain_cut("The run did not end")] if run.is_exhausted else []
         caveats = [*select_level(self.baseline.caveats, Level.UNKNOWN), *unfinished, *list_caveats(self)]
+        changed_nodes = list_changed_nodes(run.before, state)
         result = Result(
             decide_verdict(caveats, workloads),
             workloads=sort_workloads(workloads),
@@ -196,10 +198,12 @@ class Assessment:
             nodes_added=len(scaling.launches),
             nodes_removed=scaling.removed,
             pictures=Pictures(
-                after=list_later_tiles(run.before, state, list_changed_nodes(run.before, state), lost=self.lost),
+                after=list_later_tiles(run.before, state, changed_nodes, lost=self.lost),
                 placements=list_placements(run.before, (self.counts[key] for key in self.required)),
             ),
         )
+        if self.baseline.records_nodes:
+            result.pictures.nodes = record_nodes(run.before, state, changed_nodes)
         mark_daemon_nodes(result, (self.counts[key] for key in self.required))
         result.set_caveats(caveats)
         result.pod_owners = {

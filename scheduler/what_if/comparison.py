@@ -28,6 +28,7 @@ from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.assessment import MAX_DOUBTED, describe_shortfall, explain_shortfall, list_short
 from scheduler.what_if.autoscalers import judge_no_node
 from scheduler.what_if.baseline import Baseline, measure_changes
+from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.headings import describe_downtime, name_workloads, summarize_failure
 from scheduler.what_if.pictures import complete_map, list_later_tiles, list_placements
@@ -104,6 +105,8 @@ def compare_states(
     affected = {row.key for row in result.workloads if row.status != "unaffected"}
     result.pictures.placements = list_placements(before, (row for row in new.values() if row.owner in affected))
     result.pictures.after = list_later_tiles(before, after, lost=lost - list_lost_nodes(before))
+    result.pictures.nodes = record_nodes(before, after)
+    result.pictures.is_comparison = True
     complete_map(result, before)
     text = "The two states are compared as they are. Nothing is simulated."
     result.add_caveats(Caveat.assumption("compared-as-is", text))

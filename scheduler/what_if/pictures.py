@@ -17,6 +17,7 @@ from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.fixes.execution import get_daemon_node
+from scheduler.what_if.drawn_nodes import complete_nodes
 from scheduler.what_if.result import OTHER_NODES, Placement, Result
 
 MAX_ALIKE, MAX_PLACEMENT_NODES, USAGE_SAMPLES = 12, 8, 100
@@ -130,6 +131,8 @@ def complete_map(result: Result, before: SimulationState) -> None:
     causes = describe_held_nodes(result)
     for name in causes.keys() & new.keys():
         new[name].detail = causes[name]
+    if pictures.nodes is not None:
+        complete_nodes(result, before, new)
     pictures.cpu_by_node = [_sample_usage(side.values(), len(new)) for side in (old, new)]
     (pictures.before, pictures.after), pictures.marks = _fold(old, new), {}
     _complete_groups(result, before)

@@ -118,7 +118,7 @@ class _CommandAnalysis(Analysis):
     def __init__(
         self, simulation: Simulation, question: Question, command: DrainNodes | DeleteNodes, progress: Progress | None
     ) -> None:
-        super().__init__(simulation, question, progress)
+        super().__init__(simulation, question, progress, records_nodes=True)
         self._command = command
         self.runs: dict[int, tuple[Assessment, TaskResult]] = {}
 

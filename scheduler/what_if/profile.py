@@ -30,6 +30,7 @@ from scheduler.what_if import unknowns
 from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.assessment import TaskResult, explain_shortfall
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.headings import name_workloads, summarize_failure
 from scheduler.what_if.pictures import complete_map, list_later_tiles
 from scheduler.what_if.question import DEFAULT_RESTARTS, Question
@@ -119,6 +120,8 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> TaskR
     result.sides = [measure_side("current", current.after), measure_side("proposed", proposed.after)]
     result.allocation = compare_allocation(current.after, proposed.after, question.group_by)
     result.pictures.after = list_later_tiles(current.after, proposed.after)
+    if baseline.records_nodes:
+        result.pictures.nodes = record_nodes(current.after, proposed.after)
     complete_map(result, current.after)
     text = (
         f"Both sides schedule {count(len(pods), 'pod')} from scratch, in the same order, so neither is the "

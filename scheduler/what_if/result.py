@@ -11,6 +11,9 @@ from scheduler.analysis.autoscaling.review import Launch
 from scheduler.analysis.causes import label_change
 from scheduler.analysis.caveats import Caveat, Level, Parts, TextPart, find_option, format_parts, format_title
 from scheduler.analysis.health import Health, describe_replicas, format_replicas, judge_health
+from scheduler.analysis.node_bricks import (
+    PictureNode,
+)
 from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.clock import SECOND_US
@@ -374,6 +377,10 @@ class Pictures(Struct, omit_defaults=True):
     `cpu_by_node` has, for before and after, evenly spaced samples of the nodes' requested percentages, fullest first.
     `undrained` counts the pods that stay on each node that a drain should have emptied. `domain` is the one
     of several outages that is shown.
+
+    `nodes` are recorded only for a page or an HTML report, and are completed like `after`. If they have no bricks,
+    `hosts` has the nodes of each workload, by `KIND/NAMESPACE/NAME`, before or after the change.
+    With `is_comparison`, a node also shows its earlier figure.
     """
 
     before: list[NodeTile] = []
@@ -385,6 +392,9 @@ class Pictures(Struct, omit_defaults=True):
     domain: str = ""
     marks: dict[str, tuple[TileState, str]] = {}
     ready: list[ReadyPods] = []
+    nodes: list[PictureNode] | None = None
+    hosts: dict[str, list[str]] = {}
+    is_comparison: bool = False
 
 
 class Result(Struct):

@@ -164,9 +164,14 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             with show_progress(self.stderr) as progress:
                 if originals:
                     question = _ask_server(given, simulation, question, originals, progress)
-                result = Analysis(simulation, question, progress, suggests_fixes=not options.get("no_fixes")).answer(
-                    partial(run_in_processes, jobs=options["jobs"])
+                analysis = Analysis(
+                    simulation,
+                    question,
+                    progress,
+                    suggests_fixes=not options.get("no_fixes"),
+                    records_nodes=options["output"] == "html",
                 )
+                result = analysis.answer(partial(run_in_processes, jobs=options["jobs"]))
         except Invalid as error:
             raise Unreadable([f"error: {format_option_error(error)}"]) from None
         finally:

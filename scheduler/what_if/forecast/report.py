@@ -3,6 +3,7 @@
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.formatting import strip_markup
 from scheduler.what_if.assessment import list_all_workloads, list_short
+from scheduler.what_if.drawn_nodes import record_nodes
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.clauses import describe_effects
 from scheduler.what_if.forecast.differences import Fate
@@ -36,6 +37,8 @@ def complete_result(pair: RunPair, outcome: EditOutcome) -> Result:
             if (other := new.pod(name)) and other.node_name != pod.node_name
         ]
     result.pictures.after = list_later_tiles(old, new, lost=pair.assessment.lost)
+    result.pictures.nodes = record_nodes(old, new)
+    result.pictures.is_comparison = True
     complete_map(result, old)
     result.add_caveats(Caveat.assumption("settled-first", _METHOD))
     return result
