@@ -9,9 +9,9 @@ from dashboard.nodes.presenters.columns import Fleet
 from dashboard.nodes.presenters.groups import Group, flatten_rows
 from dashboard.nodes.presenters.query import shorten_resource
 from scheduler.analysis.node_tiles import NodeTile, list_tiles
+from scheduler.compat.node_map import MAX_POOLS, MAX_TILES, MapGroup, arrange_groups
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY
-from scheduler.reports.node_map import MAX_POOLS, MAX_TILES, MapGroup, arrange_groups
 
 _NO_LABEL = "no label"
 _LIGHTEST_SHADE = 0.12

@@ -17,6 +17,7 @@ from dashboard.common.formatting import SECOND_US
 from dashboard.common.views import show
 from dashboard.learn.lesson import load_library
 from dashboard.learn.picture import build_initial_state
+from dashboard.patterns.pictures import draw_specimens
 from dashboard.pods.schemas import Part, Versus
 from dashboard.profiles.arguments import build_argument_groups
 from dashboard.profiles.presets import STRATEGY, list_presets
@@ -119,6 +120,7 @@ def patterns(request: HttpRequest) -> HttpResponse:
         "patterns",
         **load_samples(),
         **build_specimens(),
+        pictures=draw_specimens(),
         pods=PODS,
         nodes=NODES,
         steps=STEPS,

@@ -8,16 +8,22 @@ from msgspec.structs import replace
 
 from dashboard.common.findings import present_findings
 from dashboard.common.manifests import load_yaml
+from dashboard.common.node_links import build_node_locator
 from dashboard.common.views import PageNotFound, past_view, show
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.pools.presenters import limits, nodes, waiting
 from scheduler import store
+from scheduler.analysis.node_bricks import (
+    MAX_CARDS,
+    read_nodes,
+)
 from scheduler.analysis.node_tiles import list_tiles
 from scheduler.analysis.pools import PoolSummary
 from scheduler.diagnosis.problems import Problem
 from scheduler.engine.formatting import join_sentences
 from scheduler.models import Cluster
-from scheduler.reports.node_map import arrange_maps
+from scheduler.reports.page_picture import draw_for_page
+from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.selectors.inventory import get_pools
 from scheduler.selectors.problems import get_audit
 from scheduler.services.mirrors import get_context
@@ -40,13 +46,19 @@ def show_pool(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse
     names, audit = {node.name for node in pool.nodes}, get_audit(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         gauges, requests = limits.measure_limits(simulation, pool), limits.measure_requests(simulation, pool)
-        tiles = [replace(tile, pool=name) for tile in list_tiles(simulation, names)]
         is_stored = simulation.cluster.get(*pool.key) is not None
         problems = waiting.list_waiting(simulation, audit, pool)
         shown = min(problems, key=lambda problem: request.GET.get("pod") not in problem.pods, default=None)
         pod = simulation.pod(shown.pods[0]) if shown else None
-        styles = load_owner_styles(cluster.pk, simulation)
-        node_rows = nodes.list_node_rows(simulation, tiles, pod, styles) if len(tiles) <= nodes.MAX_CARDS else []
+        node_rows, picture = [], None
+        if pod and len(names) <= nodes.MAX_CARDS:
+            styles = load_owner_styles(cluster.pk, simulation)
+            node_rows = nodes.list_node_rows(simulation, list_tiles(simulation, names), pod, styles)
+        else:
+            drawn = [
+                replace(node, pool=name) for node in read_nodes(simulation, names, has_bricks=len(names) <= MAX_CARDS)
+            ]
+            picture = draw_for_page(drawn, PictureOptions(locate=build_node_locator(cluster, names)))
     findings = waiting.select_findings(audit, pool, shown)
     others = (other for other in get_pools(cluster) if other.key != pool.key)
     return show(
@@ -63,7 +75,7 @@ def show_pool(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse
         requests=requests,
         types=limits.describe_types(pool),
         node_rows=node_rows,
-        map=arrange_maps(tiles)[0],
+        picture=picture,
         is_stored=is_stored,
         manifest=load_yaml(request, cluster, pool.key),
         findings=findings,

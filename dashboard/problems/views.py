@@ -7,15 +7,17 @@ from django.shortcuts import render
 
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.findings import present_finding
+from dashboard.common.node_links import build_node_locator
 from dashboard.common.tries import may_try
 from dashboard.common.views import json_response, paginate_rows, past_view, show
 from scheduler import store
 from scheduler.diagnosis.findings import Audit, Extent, Finding, Status
-from scheduler.diagnosis.problem_tiles import mark_findings
+from scheduler.diagnosis.problem_nodes import mark_problem_nodes
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
 from scheduler.reports.diagnosis_text import ProblemReport
-from scheduler.reports.node_map import arrange_maps
+from scheduler.reports.page_picture import draw_for_page
+from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.reports.problems import list_counters
 from scheduler.selectors.problems import get_audit, get_audit_with_warnings, get_remedies
 from scheduler.services.coverage import load_input_notices
@@ -32,10 +34,12 @@ def count_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 @past_view
 def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     audit, context, notices = get_audit_with_warnings(cluster), get_context(cluster.pk), load_input_notices(cluster)
-    node_map = None
-    if audit.problem_count != 1:  # the map tells problems apart
+    picture = None
+    if audit.problem_count != 1:  # the picture tells problems apart
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            node_map = arrange_maps(mark_findings(simulation, audit.findings))[0]
+            nodes = mark_problem_nodes(simulation, audit.findings)
+        locate = build_node_locator(cluster, [node.name for node in nodes])
+        picture = draw_for_page(nodes, PictureOptions(locate=locate))
     text, counter = request.GET.get("q", "").strip().lower(), request.GET.get("show", "")
     page = paginate_rows(
         request, [pair for pair in enumerate(audit.findings, 1) if _matches(audit, pair[1], text, counter)]
@@ -48,7 +52,7 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         audit=audit,
         warned=audit.edit_warnings,
         counters=list_counters(audit),
-        map=node_map,
+        picture=picture,
         omissions=[notice for notice in notices if notice.is_omission],
         notices=[notice for notice in notices if not notice.is_omission],
         rows=[present_finding(finding, context, number) for number, finding in page],
@@ -89,9 +93,9 @@ def download_report(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     notes = [*map(strip_markup, audit.edit_warnings), *map(str, load_input_notices(cluster))]
     notes += [f"Fixes were simulated for the first {SIMULATED_IN_REPORT} findings only."] if rest else []
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        tiles = mark_findings(simulation, audit.findings)
+        nodes = mark_problem_nodes(simulation, audit.findings)
     audit = replace(audit, findings=[*tried, *rest])
-    page = ProblemReport(audit.problems, notes, audit=audit, context=get_context(cluster.pk), tiles=tiles).format_html()
+    page = ProblemReport(audit.problems, notes, audit=audit, context=get_context(cluster.pk), nodes=nodes).format_html()
     return download(
         request, lambda out: out.write(page), f"{file_stem(cluster)}-problems.html", "text/html; charset=utf-8"
     )

@@ -1,7 +1,6 @@
 """Shared template tags and filters: icons, meters, number and name formatting, and sortable column headers."""
 
 import re
-from collections.abc import Sequence
 from datetime import UTC, datetime
 from functools import lru_cache
 
@@ -21,7 +20,6 @@ from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.reports.charts.chart import Chart
-from scheduler.reports.node_map import MapLayout
 from scheduler.reports.tables import Name
 from scheduler.selectors.cycle_numbers import CycleNumbers, load_cycle_numbers
 from scheduler.selectors.inventory import get_pools
@@ -110,16 +108,6 @@ def pod_link(cluster: Cluster, key: str) -> SafeString:
     return format_html('<a href="{}">{}</a>', reverse("pod", args=(cluster.name, namespace, name)), key)
 
 
-@register.inclusion_tag("common/_cluster_map.html")
-def cluster_map(
-    layout: MapLayout, cluster: Cluster | None = None, title: str = "", legend: Sequence[tuple[str, str]] = ()
-) -> dict[str, object]:
-    """Render a map from `arrange_maps`. With a `cluster`, its nodes and pools link to their pages."""
-    keys = {pool.key[2]: pool.key for pool in reversed(get_pools(cluster))} if cluster else {}
-    columns = [(Name(name, keys.get(name)), width) for name, width in layout.pools]
-    return {"map": layout, "columns": columns, "cluster": cluster, "title": title, "legend": legend}
-
-
 @register.inclusion_tag("common/_pool_links.html")
 def pool_links(cluster: Cluster, node: str = "") -> dict[str, object]:
     """Render links to the cluster's pools, or to those that have this node."""
@@ -138,12 +126,6 @@ def linked(text: str, cluster: Cluster | None) -> SafeString:
     """Render text, as a link if it is a `Name` whose object has a page."""
     url = _get_name_url(text, cluster)
     return format_html('<a href="{}">{}</a>', url, text) if url else conditional_escape(text)
-
-
-@register.filter
-def linked_without_tab_stop(text: str, cluster: Cluster | None) -> SafeString:
-    url = _get_name_url(text, cluster)
-    return format_html('<a href="{}" tabindex="-1">{}</a>', url, text) if url else conditional_escape(text)
 
 
 def _get_name_url(text: str, cluster: Cluster | None) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from dashboard.common.node_links import build_node_locator
 from scheduler import store
 from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.formatting import count, list_some, strip_markup
@@ -14,7 +15,7 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.versions import RECORDED_PATCHES
 from scheduler.models import Cluster
 from scheduler.reports.controls import word_for_page
-from scheduler.reports.what_if_page import arrange_result, unlink_absent
+from scheduler.reports.what_if_page import arrange_result, unlink_names
 from scheduler.selectors.edits import load_edits
 from scheduler.what_if.allocation import find_group_labels
 from scheduler.what_if.comparison import describe_fix
@@ -56,9 +57,11 @@ def present_answer(result: Result, cluster: Cluster | None = None) -> dict[str, 
     page = arrange_result(result, PAGE_ROWS)
     if cluster:
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            maps = [page.map.layout] if page.map else []
+            if page.map:
+                locate = build_node_locator(cluster, [node.name for node in list_nodes(simulation)])
+                page.map.options = replace(page.map.options, locate=locate)
             panels = [*page.panels, *filter(None, [page.ready])]
-            unlink_absent(panels, page.tables, maps, lambda key: simulation.cluster.get(*key) is None)
+            unlink_names(panels, page.tables, lambda key: simulation.cluster.get(*key) is None)
             workloads = summarize_workloads(simulation) if page.harmed else {}
         for row in (row for column in page.harmed for row in (*column.rows, *column.folded)):
             row.name.key = row.key if row.key in workloads else None

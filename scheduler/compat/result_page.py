@@ -4,15 +4,15 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from scheduler.compat.node_map import MapLayout, arrange_maps
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.reports.charts.chart import LINE, Box, Chart, Label
 from scheduler.reports.charts.what_if import MAX_WORKLOADS
 from scheduler.reports.controls import word_for_page
-from scheduler.reports.node_map import MapLayout, arrange_maps
 from scheduler.reports.tables import Table
 from scheduler.reports.what_if import build_tables, format_percent, list_facts, name_briefly, name_subject
-from scheduler.reports.what_if_page import Panel, arrange_result, unlink_absent
+from scheduler.reports.what_if_page import Panel, arrange_result, unlink_names
 from scheduler.what_if.result import Allocation, Result, WorkloadResult
 
 MAX_GROUPS, _NAMES, _ROW = 8, 46, 26
@@ -44,6 +44,15 @@ class Answer:
     def unlink(self, is_absent: Callable[[ObjectKey], bool]) -> None:
         tables = [Table("", (), [self.lead]), *filter(None, [self.warnings]), *self.tables, *self.folded]
         unlink_absent(self.panels, tables, [layout for _, layout in self.maps], is_absent)
+
+
+def unlink_absent(
+    panels: list[Panel], tables: list[Table], maps: list[MapLayout], is_absent: Callable[[ObjectKey], bool]
+) -> None:
+    unlink_names(panels, tables, is_absent)
+    cells = (cell for layout in maps for _, row in layout.zones for cell in row)
+    for placed in (placed for cell in cells for placed in cell.tiles):
+        placed.tile.has_page = not is_absent(("Node", "", placed.tile.name))
 
 
 def arrange_answer(result: Result, max_rows: int, *, has_controls: bool) -> dict[str, Any]:

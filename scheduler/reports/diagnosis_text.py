@@ -9,7 +9,11 @@ from typing import Any, NamedTuple
 
 from scheduler.analysis.causes import Remedy, format_key
 from scheduler.analysis.kubectl_context import add_context
+from scheduler.analysis.node_bricks import (
+    PictureNode,
+)
 from scheduler.analysis.node_tiles import NodeTile
+from scheduler.analysis.tile_nodes import convert_tile
 from scheduler.diagnosis.findings import Audit, Finding, Status, audit_problems
 from scheduler.diagnosis.pods import Outcome
 from scheduler.diagnosis.problems import Problem
@@ -19,7 +23,6 @@ from scheduler.fixes.report import build_remedy, encode_best_fix
 from scheduler.fixes.search import Tried
 from scheduler.reports.advice import FEW_PROBLEMS, WITHHELD, Advice, list_advice, name_workaround
 from scheduler.reports.markdown import escape_markdown
-from scheduler.reports.node_map import arrange_maps
 from scheduler.reports.problems import list_counters
 from scheduler.reports.stylesheets import read_stylesheets
 from scheduler.reports.text import Heading, chain_commands, draw_bar, format_plain, indent_lines, section
@@ -53,7 +56,7 @@ class ProblemReport:
     """The report that `podium diagnose` prints. `fixes` holds the best fix, or None, for each row that was searched.
 
     Without `audit`, the findings are made from `problems` alone. `context` is the kubeconfig context for commands.
-    `tiles` are the nodes on the map of the HTML report. `is_searched`: the user has asked for fixes.
+    The HTML report draws `nodes`, or else `tiles`. `is_searched`: the user has asked for fixes.
     `alternatives` has the fixes of another kind than a row's best.
     """
 
@@ -65,6 +68,7 @@ class ProblemReport:
     tiles: list[NodeTile] = field(default_factory=list)
     is_searched: bool = False
     alternatives: dict[Problem, list[Tried]] = field(default_factory=dict)
+    nodes: list[PictureNode] = field(default_factory=list)
 
     @cached_property
     def _audit(self) -> Audit:
@@ -252,10 +256,14 @@ class ProblemReport:
     def format_html(self) -> str:
         from django.template.loader import render_to_string  # slow to import
 
+        from scheduler.reports.page_picture import draw_for_page
+        from scheduler.reports.picture.cluster import PictureOptions
+
         notes = [*(f"{label}: {text}" for label, text in self._list_scope()), *self.notes]
         context = {"summary": self._audit.summarize(), "sections": self._build_sections(), "notes": notes}
-        overview = {"counters": list_counters(self._audit), "map": arrange_maps(self.tiles)[0]}
-        css = read_stylesheets("data-table", "chart", "cluster-map", "problems")
+        nodes = self.nodes or list(map(convert_tile, self.tiles))
+        overview = {"counters": list_counters(self._audit), "picture": draw_for_page(nodes, PictureOptions())}
+        css = read_stylesheets("data-table", "chart", "cluster-picture", "page-picture", "problems")
         return render_to_string("problems/report.html", {**context, **overview, "css": css})
 
 

@@ -17,10 +17,9 @@ from scheduler.reports.charts.ready_pods import build_ready_chart
 from scheduler.reports.charts.recovery import build_timeline, list_milestones
 from scheduler.reports.fit_errors import explain_fit_errors
 from scheduler.reports.harmed_workloads import HarmColumn, arrange_groups, group_workloads
-from scheduler.reports.node_map import MapLayout
 from scheduler.reports.profile_comparison import LABELS
 from scheduler.reports.profile_rows import ProfileRows, arrange_profiles
-from scheduler.reports.result_map import ResultMap, build_result_map
+from scheduler.reports.result_picture import ResultPicture, build_result_picture
 from scheduler.reports.tables import Name, Table
 from scheduler.reports.what_if import build_tables
 from scheduler.reports.what_if_answer import Group, Member, ShortAnswer, build_short_answer
@@ -73,7 +72,7 @@ class ResultPage:
 
     word: str
     short: ShortAnswer
-    map: ResultMap | None
+    map: ResultPicture | None
     rows: list[_ChipRow]
     domains: list[Domain]
     fixes: list[FixRow]
@@ -91,18 +90,13 @@ class ResultPage:
         return "Also: " + "; ".join(f"{number:,} {fate}" for fate, number in fates.items())
 
 
-def unlink_absent(
-    panels: list[Panel], tables: list[Table], maps: list[MapLayout], is_absent: Callable[[ObjectKey], bool]
-) -> None:
-    """Keep the names and tiles of objects that only the simulation had from becoming links."""
+def unlink_names(panels: list[Panel], tables: list[Table], is_absent: Callable[[ObjectKey], bool]) -> None:
+    """Keep the names of objects that only the simulation had from becoming links."""
     tables = [*tables, *(panel.chart.table for panel in panels)]
     texts = [label.text for panel in panels for label in panel.chart.labels]
     for text in (*texts, *(cell for table in tables for row in table.rows for cell in row)):
         if isinstance(text, Name) and text.key and is_absent(text.key):
             text.key = None
-    cells = (cell for layout in maps for _, row in layout.zones for cell in row)
-    for placed in (placed for cell in cells for placed in cell.tiles):
-        placed.tile.has_page = not is_absent(("Node", "", placed.tile.name))
 
 
 def arrange_result(result: Result, max_rows: int) -> ResultPage:
@@ -114,7 +108,7 @@ def arrange_result(result: Result, max_rows: int) -> ResultPage:
     return ResultPage(
         result.verdict,
         short,
-        build_result_map(result),
+        build_result_picture(result),
         [_arrange_chips(group, max_rows) for group in short.groups[:max_rows]],
         worst[:_SHOWN_DOMAINS],
         [FixRow(index, fix) for index, fix in enumerate(result.fixes)],

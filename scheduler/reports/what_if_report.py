@@ -11,7 +11,14 @@ MAX_ROWS = 1_000
 
 def render_report(result: Result) -> str:
     css = read_stylesheets(
-        "chip", "data-table", "cluster-map", "chart", "what-if-result", "harmed-workloads", "profile-comparison"
+        "chip",
+        "data-table",
+        "cluster-picture",
+        "page-picture",
+        "chart",
+        "what-if-result",
+        "harmed-workloads",
+        "profile-comparison",
     )
     context = {"result": result, "answer": arrange_result(result, MAX_ROWS), "css": css, "cluster": None}
     return render_to_string("what_if/report.html", context)

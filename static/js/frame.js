@@ -11,7 +11,7 @@ import { startFaults } from './faults.js';
 import { startFocus } from './refocus.js';
 import { startMenus } from './menus.js';
 import { startMessages } from './messages.js';
-import { startClusterMaps } from './cluster-map.js';
+import { startPagePictures } from './page-picture.js';
 import { startOrigin } from './origin.js';
 import './elements/node-bar.js';
 
@@ -53,7 +53,7 @@ offer('copy the link of this page', copyLink);
 offer('theme: system, light, dark, with high contrast', cycleTheme);
 offer('high contrast on or off', turnContrast);
 if (base && !document.getElementById('state')) startTransport();
-startClusterMaps();
+startPagePictures();
 startPalette();
 bind('Ctrl K', 'search or command', () => document.querySelector('[data-palette-open]').click());
 startKeys();

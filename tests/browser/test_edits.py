@@ -45,7 +45,7 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     expect(page.locator(FORECAST)).to_have_text("The run has ended.")
     expect(page.locator(".banner:visible")).to_have_count(0)
     expect(page.locator(".replica-counts li")).to_have_text(["5 from the snapshot", "7 simulated"])
-    expect(page.locator(f"[data-node='{NODE}'] .map-tile-note")).to_have_text("cordoned (edit 1)")
+    expect(page.locator(f"[data-node='{NODE}'] .wall-facts")).to_contain_text("cordoned edit 1")
     header.get_by_text("2 edits").click()
     expect(header.get_by_role("listitem")).to_contain_text(["14 Sep", "Cordon", "Scale from 5 to 12", "Start"])
     assert looks.violations(page) == []

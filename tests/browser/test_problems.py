@@ -17,7 +17,7 @@ def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(vi
     page.get_by_role("button", name="Import", exact=True).click()
     expect(page.locator("h1")).to_contain_text("The worst: Deployment batch/filler", timeout=30_000)
     worst = page.locator(".problem").first
-    expect(page.locator('.map-tile[data-state="problem"]', has_text="small-40")).to_be_in_viewport()
+    expect(page.locator(".wall-node[data-state]", has_text="small-40")).to_contain_text("#2")
     expect(worst.locator(".problem-cause")).to_contain_text("It needs 11 cpu")
     expect(worst.locator(".problem-cause")).to_be_in_viewport()
     expect(worst.locator(".problem-fix")).to_contain_text("works in simulation", timeout=30_000)

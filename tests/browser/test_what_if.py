@@ -27,7 +27,7 @@ QUESTIONS = [
 def expect_short_result(page, heading):
     expect(page.locator("h1:has(.chip)")).to_contain_text(heading, timeout=90_000)
     page.wait_for_load_state()
-    expect(page.locator(".cluster-map")).to_be_in_viewport(ratio=1)
+    expect(page.locator(".wall")).to_be_in_viewport(ratio=1)
     assert page.evaluate("document.documentElement.scrollHeight") <= MAX_HEIGHT, heading
     assert not any(word in page.locator("main > .doc").inner_text() for word in ("seed", " event ")), heading
 
@@ -50,9 +50,9 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     assert violations(page) == []
     page.get_by_label("Surge").fill("7")
     ask_once(page, "emptyDir data blocks 17 of 21 nodes")
-    expect(page.locator(".cluster-map")).to_contain_text("replaced by new-4")
+    expect(page.locator(".wall")).to_contain_text("replaced by new-4")
     page.get_by_role("button", name="shop/reviews 10").click()
-    expect(page.locator(".map-tile[data-highlighted] .dot-stuck[data-highlighted]")).to_have_count(10)
+    expect(page.locator(".wall-node[data-highlighted] [data-mark=stuck][data-highlighted]")).to_have_count(10)
     assert violations_in_both(page) == []
     assert too_wide(page, (390,)) == []
     page.set_viewport_size(DESK)

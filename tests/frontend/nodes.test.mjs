@@ -1,7 +1,7 @@
 // The map of the nodes: where keys lead.
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { findTarget } from '../../static/js/cluster-map.js';
+import { findTarget } from '../../static/js/elements/node-moves.js';
 
 test('keys move within and between groups and stop at the ends', () => {
   const layOut = (group, length, top) => Array.from({ length }, (_, at) => ({ left: 11 * (at % 3), top: top + 11 * Math.floor(at / 3), group }));

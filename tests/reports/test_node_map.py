@@ -1,13 +1,12 @@
-"""The node map that answers and reports share."""
+"""The node map of earlier releases."""
 
 from collections import Counter
 
 import pytest
-from django.template.loader import render_to_string
 from msgspec.structs import replace
 
 from scheduler.analysis.node_tiles import NodeTile, PodGroup, list_tiles
-from scheduler.reports.node_map import MAX_POOLS, WIDTH, arrange_maps
+from scheduler.compat.node_map import MAX_POOLS, WIDTH, arrange_maps
 from tests.what_if.asking import load
 from tests.what_if.manifests import node, pod
 
@@ -74,12 +73,8 @@ def test_the_smallest_of_many_pools_share_a_column():
     )
 
 
-def test_a_map_without_nodes_is_empty_and_names_stay_text():
+def test_a_map_without_nodes_is_empty():
     assert arrange_maps([])[0].zones == []
-    (layout,) = arrange_maps([NodeTile("n", "<z>", "<p>", detail="<d>", pods=2, stuck=1)])
-    page = render_to_string("common/_cluster_map.html", {"map": layout, "cluster": None})
-    assert not any(text in page for text in ("<z>", "<p>", "<d>"))
-    assert ("dot-stuck" in page, "dot-moved" in page) == (True, False)
 
 
 def test_a_full_cell_shows_old_and_updated_pods_and_counts_the_rest():

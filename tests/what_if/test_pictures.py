@@ -4,9 +4,9 @@ import msgspec
 import pytest
 
 from scheduler.analysis.node_tiles import PodGroup
+from scheduler.compat.answer_tiles import build_result_map
+from scheduler.compat.node_map import arrange_maps
 from scheduler.compat.result_page import arrange_answer
-from scheduler.reports.node_map import arrange_maps
-from scheduler.reports.result_map import build_result_map
 from scheduler.what_if.pictures import MAX_ALIKE
 from scheduler.what_if.result import Replacements
 from tests.what_if.asking import ask

@@ -12,7 +12,7 @@ from scheduler.engine.objects import Pod
 from scheduler.engine.state.state import SimulationState
 
 MAX_CARDS = 12
-"""A larger pool is drawn as the node map."""
+"""A larger pool has the picture of its nodes instead, as has one for which no pod waits."""
 
 
 @dataclass(frozen=True)

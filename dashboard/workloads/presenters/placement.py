@@ -1,14 +1,22 @@
-"""The map of where a workload's pods run, which marks the simulated ones, and the changes that would move them."""
+"""The picture of where a workload's pods run, which marks the simulated ones, and the changes that would move them."""
 
 from collections import Counter, defaultdict
 from collections.abc import Collection
 from dataclasses import replace
 
+from msgspec import structs
+
+from dashboard.common.node_links import build_node_locator
 from scheduler.analysis.causes import Remedy
 from scheduler.analysis.lives.ownership import Ownership, read_version
-from scheduler.analysis.node_tiles import PodGroup, list_tiles
+from scheduler.analysis.node_bricks import (
+    MAX_CARDS,
+    Mark,
+    read_nodes,
+)
 from scheduler.analysis.placement.workloads import WorkloadPlacement
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
+from scheduler.engine.formatting import count
 from scheduler.engine.labels.nodes import RequiredNodeAffinity
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
@@ -17,29 +25,63 @@ from scheduler.fixes.placement import find_pattern_fixes
 from scheduler.fixes.report import list_changes
 from scheduler.fixes.trial import build_lookup
 from scheduler.manifests.diff import diff_change
-from scheduler.reports.node_map import MapLayout, arrange_maps
+from scheduler.models import Cluster
+from scheduler.reports.page_picture import PagePicture, draw_for_page
+from scheduler.reports.picture.cluster import PictureOptions
 from scheduler.selectors.edits import EditLog
 from scheduler.services.fixes import build_placement_remedy
 
+_BRICK_MEANINGS = {"selected": "of this workload", "arrives": "of this workload, placed in simulation"}
+_GAUGE_MEANINGS = {"selected": "runs this workload", "arrives": "got a pod of it in simulation"}
 
-def map_placement(
-    state: SimulationState, workload: WorkloadSummary, simulated: Collection[str], log: EditLog
-) -> MapLayout:
-    """Draw only the workload's pods, and dim the nodes that its node selector or affinity excludes."""
-    pods = Counter((pod.node_name, pod.key in simulated) for pod in workload.pods)
+
+def draw_placement(
+    cluster: Cluster, state: SimulationState, workload: WorkloadSummary, simulated: Collection[str], log: EditLog
+) -> PagePicture:
+    """Mark the workload's pods, and note the nodes that were edited or that its node selector or affinity excludes."""
+    marks: dict[str, Mark] = {pod.key: "arrives" if pod.key in simulated else "selected" for pod in workload.pods}
+    receivers = {pod.node_name for pod in workload.pods if pod.key in simulated}
+    excluded = _find_excluded(state, workload)
+    versions = _count_versions(workload)
+    has_cards = len(list_nodes(state)) <= MAX_CARDS
+    by_zone = defaultdict[str, Counter[str]](Counter)
+    nodes = []
+    for node in read_nodes(state, has_bricks=has_cards):
+        notes = []
+        mark: Mark = ""
+        detail = ""
+        if edit := log.find_latest(("Node", "", node.name)):
+            notes.append(f"edit {edit.number}")
+        if pods := versions.get(node.name):
+            by_zone[node.zone].update(pods)
+            mark = "arrives" if node.name in receivers else "selected"
+            if not has_cards or "pod" not in pods:
+                notes.append(_describe_pods(workload, pods))
+        elif node.name in excluded:
+            notes.append("excluded")
+            detail = "The workload's node selector or affinity does not match it."
+        bricks = node.bricks and tuple(structs.replace(brick, mark=marks.get(brick.key, "")) for brick in node.bricks)
+        nodes.append(structs.replace(node, bricks=bricks, mark=mark, note=", ".join(notes), detail=detail))
+    options = PictureOptions(
+        locate=build_node_locator(cluster, [node.name for node in nodes]),
+        meanings=_BRICK_MEANINGS if has_cards else _GAUGE_MEANINGS,
+        zone_notes={zone: _describe_pods(workload, pods) for zone, pods in by_zone.items()},
+    )
+    return draw_for_page(nodes, options)
+
+
+def _find_excluded(state: SimulationState, workload: WorkloadSummary) -> set[str]:
     sample = build_sample_pod(state, workload.key)
     affinity = RequiredNodeAffinity.of(sample) if sample else None
-    excluded = {node.name for node in list_nodes(state) if affinity and not affinity.matches(node.name, node.labels)}
-    tiles, versions = list_tiles(state), _count_versions(workload)
-    for tile in tiles:
-        groups = PodGroup("present", pods[tile.name, False]), PodGroup("new", pods[tile.name, True])
-        tile.groups = [group for group in groups if group.pods]
-        tile.is_dimmed = tile.name in excluded and not tile.groups
-        if edit := log.find_latest(("Node", "", tile.name)):
-            tile.note = f"{tile.note} (edit {edit.number})" if tile.note else f"edit {edit.number}"
-        if not tile.note and "pod" not in versions[tile.name]:
-            tile.note = ", ".join(noun.removesuffix(" pod") for noun in sorted(versions[tile.name]))
-    return arrange_maps(tiles, pods=versions)[0]
+    return {node.name for node in list_nodes(state) if affinity and not affinity.matches(node.name, node.labels)}
+
+
+def _describe_pods(workload: WorkloadSummary, pods: Counter[str]) -> str:
+    if "pod" not in pods:
+        return ", ".join(f"{number:,} {noun.removesuffix(' pod')}" for noun, number in sorted(pods.items()))
+    if workload.key[0] in ("DaemonSet", "Job", "CronJob"):
+        return f"{pods.total():,} of its pods"
+    return count(pods.total(), "replica")
 
 
 def _count_versions(workload: WorkloadSummary) -> defaultdict[str, Counter[str]]:

@@ -12,7 +12,7 @@ from dashboard.common.manifests import load_yaml
 from dashboard.common.tries import may_try
 from dashboard.common.views import PageNotFound, describe_last_seen, get_edit_log, past_view, show
 from dashboard.workloads.presenters import page, survival
-from dashboard.workloads.presenters.placement import map_placement, present_fixes
+from dashboard.workloads.presenters.placement import draw_placement, present_fixes
 from dashboard.workloads.presenters.replicas import build_marked_bar
 from dashboard.workloads.presenters.room import describe_room
 from dashboard.workloads.presenters.scaling import Scaling
@@ -76,7 +76,9 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         stored = find_object(simulation, key)
         context = {
             "facts": list(page.list_facts(simulation, workload, availability.budgets)),
-            "map": map_placement(simulation, workload, simulated, log) if workload.pods or workload.desired else None,
+            "picture": draw_placement(cluster, simulation, workload, simulated, log)
+            if workload.pods or workload.desired
+            else None,
         }
     return show(
         request,

@@ -9,7 +9,7 @@ from django.core.management.base import CommandError
 from scheduler.analysis.configuration_changes import describe_configuration
 from scheduler.analysis.coverage import list_input_notices
 from scheduler.analysis.message_reading import PodMessage
-from scheduler.diagnosis.problem_tiles import mark_findings
+from scheduler.diagnosis.problem_nodes import mark_problem_nodes
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.notices import NOT_CHECKED
 from scheduler.management import offline
@@ -117,7 +117,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         self.found_pending = audit.has_problems if options["fail_on"] == "problems" else audit.has_pending
         self.found_pending |= given.may_hide_pods
         if options["output"] == "html":
-            report.tiles = mark_findings(simulation, audit.findings)
+            report.nodes = mark_problem_nodes(simulation, audit.findings)
         if options["output"] == "json":
             self.stdout.write(format_json(report.as_json()))
         elif options["output"] == "table":

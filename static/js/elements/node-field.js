@@ -1,8 +1,8 @@
 // Draws the nodes of the map inside it as squares, in each cell that has `data-squares`. Enter chooses one.
 // `picture` has `names`, `cells` (see node-shades.js) that each have a `text`, a `label`, and a `height` in px.
-import { findTarget, isMove } from '../cluster-map.js';
 import { announce, h, s, setText } from '../dom.js';
 import { across, pitchWithin } from './node-layout.js';
+import { findTarget, isMove } from './node-moves.js';
 import { placeOf, shades } from './node-shades.js';
 
 const SAY_MS = 250;

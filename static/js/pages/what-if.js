@@ -28,25 +28,28 @@ async function follow(panel, wait) {
 }
 
 /**
- * Highlight a chip's pods and nodes on the map, or nothing if it was pressed already.
+ * Highlight a chip's pods and nodes in the picture, or nothing if it was pressed already.
  * @param {HTMLElement} chip
  */
 function toggleHighlight(chip) {
   const isOn = chip.ariaPressed !== 'true';
   for (const other of chips) other.ariaPressed = String(isOn && other === chip);
-  const { highlights, nodes = '' } = chip.dataset;
+  const { highlights = '', nodes = '' } = chip.dataset;
+  const hosts = JSON.parse(document.getElementById('workload-hosts')?.textContent ?? '{}');
+  const named = new Set([...nodes.split(' '), ...(hosts[highlights] ?? [])]);
   let matches = 0;
-  for (const tile of document.querySelectorAll('.map-tile')) {
-    const name = tile.getAttribute('data-node') ?? '';
-    let isMatch = isOn && (highlights === `Node//${name}` || nodes.split(' ').includes(name));
-    for (const pods of tile.querySelectorAll('[data-workload]')) {
-      if (pods.toggleAttribute('data-highlighted', isOn && pods.getAttribute('data-workload') === highlights)) isMatch = true;
+  for (const node of document.querySelectorAll('.wall [data-node]')) {
+    const name = node.getAttribute('data-node') ?? '';
+    let isMatch = isOn && (highlights === `Node//${name}` || named.has(name));
+    for (const brick of node.querySelectorAll('.brick')) {
+      const isOwn = brick.matches(`[data-workload~="${CSS.escape(highlights)}"]`);
+      if (brick.toggleAttribute('data-highlighted', isOn && isOwn)) isMatch = true;
     }
-    if (tile.toggleAttribute('data-highlighted', isMatch)) matches += 1;
+    if (node.toggleAttribute('data-highlighted', isMatch)) matches += 1;
   }
-  document.querySelector('.cluster-map')?.toggleAttribute('data-highlighting', isOn);
+  document.querySelector('.wall')?.toggleAttribute('data-highlighting', matches > 0);
   const status = document.querySelector('[data-highlight-status]');
-  if (status) status.textContent = isOn ? `${(chip.querySelector('.vh') ?? chip.firstChild)?.textContent?.trim()}: ${matches ? `${plural(matches, 'node')} highlighted` : 'nothing to highlight on this map'}` : '';
+  if (status) status.textContent = isOn ? `${(chip.querySelector('.vh') ?? chip.firstChild)?.textContent?.trim()}: ${matches ? `${plural(matches, 'node')} highlighted` : 'nothing to highlight in this picture'}` : '';
 }
 
 const chips = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll('[data-highlights]'));

@@ -42,7 +42,7 @@ def test_a_plain_pool_may_have_the_name_of_a_node_pool(browser):
     assert browser.get("/c/c/pools/general/").context["pool"].key[0] == "NodePool"
     response = browser.get("/c/c/pools/general/?kind=Pool")
     assert response.context["heading"] == "Pool `general` has **13 nodes**. 1 pod waits for one of its nodes."
-    assert 'class="cluster-map"' in response.text
+    assert 'class="wall"' in response.text
     assert browser.get("/c/c/pools/none/").status_code == 404
 
 

@@ -8,6 +8,7 @@ from django.db.migrations.loader import MigrationLoader
 
 from scheduler import services, store
 from scheduler.analysis.causes import Remedy, RootCause
+from scheduler.compat.answer_tiles import mark_findings
 from scheduler.diagnosis.findings import Finding, Symptom
 from scheduler.diagnosis.suggestions import merge_remedies
 from scheduler.engine.commands import UpdateObject
@@ -76,7 +77,9 @@ def autoscaled():
 def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
     response = browser.get("/c/autoscaled/problems/")
     assert [counter.number for counter in response.context["counters"]] == [0, 3, 4, 2]
-    tiles = [placed.tile for _, cells in response.context["map"].zones for cell in cells for placed in cell.tiles]
+    with store.reading(autoscaled.pk) as state:
+        tiles = mark_findings(state, response.context["audit"].findings)
+    assert response.text.count('class="wall-note">#') == 4
     badges = {"general-c-06": "1", "batch-a-01": "2", "batch-b-02": "2", "general-b-04": "3"}
     assert {tile.name: tile.badge for tile in tiles if tile.badge} == {
         name: f"#{number}" for name, number in badges.items()
@@ -144,7 +147,7 @@ def test_the_report_stands_alone_and_has_the_map_and_the_tried_fixes(browser, au
     response = browser.get("/c/autoscaled/problems/report.html")
     page = b"".join(response).decode()
     assert 'filename="autoscaled-problems.html"' in response["Content-Disposition"]
-    assert page.count('class="map-tile"') == 8
+    assert page.count('class="wall-node"') == 8
     assert "6 of 6 replicas would be scheduled" in page
     assert not any(text in page for text in ("<script", "<link", 'href="/'))
 

@@ -54,11 +54,17 @@ def test_the_report_has_the_pictures_and_the_cause_but_loads_nothing(operator):
     job = answer(operator, kind="apply", manifest=json.dumps(deployment("huge", 1, cpu="64")))
     report = operator.get(f"{PAGE}{job.pk}/report.html").getvalue().decode()
     for text in (
-        'class="cluster-map"',
+        'class="wall"',
         "It needs 64 cpu. All 3 nodes have at most",
     ):
         assert text in report
     assert not any(text in report for text in ("<script", "href=", "@import"))
+
+
+def test_bricks_are_stored_for_the_page_but_are_not_in_the_json(operator):
+    job = answer(operator, kind="outage", selector="a1")
+    assert 'data-mark="arrives"' in operator.get(f"{PAGE}{job.pk}/").text
+    assert "nodes" not in operator.get(f"{PAGE}{job.pk}/result.json").json()["pictures"]
 
 
 def test_a_result_from_before_pictures_still_opens(operator):

@@ -256,3 +256,11 @@ def test_a_saved_request_shows_before_the_pods_are_replaced(browser):
 def test_deleting_a_node_counts_workloads_and_pods_apart(operator):
     create(*build_web("a1", "a1", "b1"))
     assert "1 workload rescheduled" in operator.get("/c/c/nodes/a1/delete/").text
+
+
+@pytest.mark.parametrize(("nodes", "mark", "marked"), [(3, 'data-mark="selected"', 3), (60, 'data-sign="selected"', 2)])
+def test_the_picture_marks_only_the_workloads_pods(browser, nodes, mark, marked):
+    create(*build_web("n0", "n0", "n1"), pod("other", "n2"), nodes=[node(f"n{number}", "a") for number in range(nodes)])
+    drawing = browser.get(WEB).context["picture"].drawing
+    assert drawing.html.count(mark) == marked
+    assert "3 replicas" in drawing.html

@@ -1,5 +1,5 @@
 // @ts-check
-// A map is one Tab stop. Keys move between its nodes and headings, and Escape returns to the map.
+// Where each key leads among the squares of a node-field.
 
 /** @typedef {{left: number, top: number, group: unknown}} Place */
 
@@ -31,22 +31,4 @@ export const isMove = (event) => event.key in MOVES && !event.ctrlKey && !event.
 export function findTarget(key, places, at) {
   const target = MOVES[key](places, at);
   return places[target] ? target : at;
-}
-
-/** @param {KeyboardEvent} event */
-function moveFocus(event) {
-  const focused = /** @type {HTMLElement} */ (event.target);
-  const map = focused.closest?.('.cluster-map[tabindex]');
-  if (!(map instanceof HTMLElement)) return;
-  if (event.key === 'Escape') return map.focus();
-  if (!isMove(event)) return;
-  event.preventDefault();
-  const tiles = /** @type {HTMLElement[]} */ ([...map.querySelectorAll('a, button')]);
-  const places = tiles.map((tile) => Object.assign(tile.getBoundingClientRect(), { group: tile.closest('td, th') }));
-  const at = tiles.indexOf(focused);
-  tiles[at < 0 ? 0 : findTarget(event.key, places, at)]?.focus();
-}
-
-export function startClusterMaps() {
-  document.addEventListener('keydown', moveFocus);
 }

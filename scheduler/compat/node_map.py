@@ -1,4 +1,4 @@
-"""Arranges node tiles as a map whose rows are zones and whose columns are pools, for pages and HTML reports."""
+"""Arranges node tiles as a map whose rows are zones and whose columns are pools. No page uses it."""
 
 import math
 import re

@@ -1,0 +1,202 @@
+"""Draws a result's one picture: the nodes after the change, with what became of each and of its pods."""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+
+from scheduler.analysis.node_bricks import (
+    Load,
+    PictureNode,
+)
+from scheduler.analysis.node_tiles import NodeTile
+from scheduler.analysis.tile_nodes import convert_tile
+from scheduler.engine.formatting import count, join_sentences
+from scheduler.reports.fit_errors import explain_fit_errors
+from scheduler.reports.page_picture import PagePicture, draw_for_page
+from scheduler.reports.picture.cluster import PictureOptions, choose_layout
+from scheduler.what_if.drawn_nodes import index_hosts
+from scheduler.what_if.pictures import describe_held_nodes
+from scheduler.what_if.result import Pictures, Result
+
+_COPY = re.compile(r"(.+)-new-\d+")
+_TONES = {"lost": "no", "blocked": "no", "removed": "", "drained": "ok", "replaced": "ok", "added": "ok"}
+_POD_CHANGES = {"moved": "arrived", "left": "gone"}
+
+
+@dataclass
+class ResultPicture:
+    """`changes` has a tone and a count of nodes, such as "17 blocked". `hosts` stands in for missing bricks."""
+
+    title: str
+    changes: list[tuple[str, str]]
+    nodes: list[PictureNode]
+    hosts: dict[str, list[str]]
+    options: PictureOptions
+
+    def draw(self) -> PagePicture:
+        return draw_for_page(self.nodes, self.options)
+
+
+def build_result_picture(result: Result) -> ResultPicture | None:
+    """Return the picture, or None if nothing was simulated or the result was stored without one."""
+    pictures = result.pictures
+    if not pictures.before:
+        return None
+    if pictures.nodes is None:
+        nodes = _convert_tiles(pictures)
+        hosts = {workload: sorted(names) for workload, names in index_hosts(pictures.after).items()}
+        undrawn = {tile.name: tile.nodes - 1 for tile in pictures.after if tile.nodes > 1}
+    else:
+        nodes = {node.name: node for node in pictures.nodes}
+        hosts = pictures.hosts
+        undrawn = {}
+    fates = {name: _name_fate(node) for name, node in nodes.items()}
+    _note_obstacles(result, nodes, fates)
+    _label_new_nodes(result, nodes)
+    places = {} if undrawn else _merge_replacements(nodes)
+    fates |= dict.fromkeys(places.values(), "replaced")
+    _note_unreplaced(result, nodes)
+    if pictures.nodes is None:
+        _note_moves(pictures.after, nodes)
+    counts = Counter[str]()
+    for name in nodes:
+        counts[fates[name]] += 1 + undrawn.get(name, 0)
+    drawn = list(nodes.values())
+    return ResultPicture(
+        _name_picture(result),
+        [(tone, f"{counts[fate]:,} {fate}") for fate, tone in _TONES.items() if counts[fate]],
+        drawn,
+        {workload: [places.get(name, name) for name in names] for workload, names in hosts.items()},
+        PictureOptions(
+            meanings=_word_legend(result, drawn),
+            zone_notes=_note_undrawn(nodes, undrawn),
+            shows_before=pictures.is_comparison,
+        ),
+    )
+
+
+def _convert_tiles(pictures: Pictures) -> dict[str, PictureNode]:
+    earlier = {tile.name: Load(tile.cpu, 100) for tile in pictures.before}
+    return {tile.name: replace(convert_tile(tile), before=earlier.get(tile.name)) for tile in pictures.after}
+
+
+def _name_fate(node: PictureNode) -> str:
+    return node.note if node.note in ("blocked", "kept", "drained") else node.state
+
+
+def _add_note(node: PictureNode, note: str) -> PictureNode:
+    return replace(node, note=", ".join(filter(None, (node.note, note))))
+
+
+def _note_obstacles(result: Result, nodes: dict[str, PictureNode], fates: dict[str, str]) -> None:
+    """Name what blocks each node. One that a scale-down merely keeps is no obstacle."""
+    owners = defaultdict[str, Counter[str]](Counter)
+    for blocker in result.blockers:
+        owners[blocker.node][result.pod_owners.get(f"{blocker.namespace}/{blocker.name}", blocker).name] += 1
+    details = describe_held_nodes(result)
+    for name, node in nodes.items():
+        nodes[name] = replace(node, detail=explain_fit_errors(details.get(name, node.detail)))
+        if fates[name] in ("blocked", "kept") and (blockers := owners.get(name)):
+            others = f" +{len(blockers) - 1}" if len(blockers) > 1 else ""
+            nodes[name] = replace(
+                nodes[name], note=f"blocked by {blockers.most_common(1)[0][0]}{others}", flags=_drop_cordon(node)
+            )
+            fates[name] = "blocked"
+        elif fates[name] == "kept":
+            nodes[name] = replace(nodes[name], state="not-ready" if "NotReady" in node.flags else "")
+
+
+def _drop_cordon(node: PictureNode) -> tuple[str, ...]:
+    """Every drain cordons, and a card has no room to say both that and what blocks it."""
+    return tuple(flag for flag in node.flags if flag != "cordoned")
+
+
+def _label_new_nodes(result: Result, nodes: dict[str, PictureNode]) -> None:
+    """Number the nodes whose names the simulation made up."""
+    earlier = set(result.baseline.nodes_added)
+    copies = {name for name, node in nodes.items() if node.state == "added" and _COPY.fullmatch(name)}
+    new = ({launch.node for launch in result.launches} | earlier | copies) & nodes.keys()
+    for number, name in enumerate(sorted(new, key=lambda name: (nodes[name].zone, len(name), name)), 1):
+        nodes[name] = replace(nodes[name], label=f"new-{number}")
+        if name in earlier:
+            nodes[name] = _add_note(nodes[name], "added before")
+
+
+def _merge_replacements(nodes: dict[str, PictureNode]) -> dict[str, str]:
+    """Draw each copy of a removed node in that node's place. Return those places by the copies' names."""
+    places = {}
+    for copy in [node for node in nodes.values() if node.state == "added"]:
+        old = nodes.get(match[1]) if (match := _COPY.fullmatch(copy.name)) else None
+        if old and old.state == "removed":
+            nodes[old.name] = replace(
+                nodes.pop(copy.name),
+                name=old.name,
+                label=old.label,
+                is_launched=old.is_launched,
+                before=old.before,
+                state="",
+                mark="arrives",
+                note=f"replaced by {copy.label}",
+                detail=join_sentences(f"{copy.label} is {copy.name}.", copy.detail),
+            )
+            places[copy.name] = old.name
+    return places
+
+
+def _word_unreplaced(result: Result) -> str:
+    is_unsure = any(row.status == "unknown" for row in result.workloads)
+    return "not replaced or unknown" if is_unsure else "not replaced"
+
+
+def _note_unreplaced(result: Result, nodes: dict[str, PictureNode]) -> None:
+    """Count the pods without a replacement on each node whose bricks do not show them."""
+    pods = Counter(move.node for move in (*result.moves, *result.preempted) if not move.to)
+    words = _word_unreplaced(result)
+    for name in pods.keys() & nodes.keys():
+        node = nodes[name]
+        if node.bricks is None or node.state not in ("lost", "removed"):
+            node = replace(node, mark="stuck", state=node.state or "problem")
+            nodes[name] = _add_note(node, f"{pods[name]:,} {words}")
+
+
+def _note_moves(tiles: Iterable[NodeTile], nodes: dict[str, PictureNode]) -> None:
+    for tile in tiles:
+        if tile.state in ("lost", "removed") or tile.name not in nodes:
+            continue
+        for state, verb in _POD_CHANGES.items():
+            if pods := sum(group.pods for group in tile.list_groups() if group.state == state):
+                nodes[tile.name] = _add_note(nodes[tile.name], f"{count(pods, 'pod')} {verb}")
+
+
+def _note_undrawn(nodes: Mapping[str, PictureNode], undrawn: Mapping[str, int]) -> dict[str, str]:
+    by_zone = Counter[str]()
+    for name, number in undrawn.items():
+        by_zone[nodes[name].zone] += number
+    return {zone: f"and {number:,} not drawn" for zone, number in by_zone.items()}
+
+
+def _name_picture(result: Result) -> str:
+    if result.domains:
+        return f"After losing {result.pictures.domain}" if result.pictures.domain else "After the worst outage"
+    if result.pictures.recovery:
+        return "After the outage"
+    return "After the drain" if result.nodes_affected and result.lower_bound is None else "After the change"
+
+
+def _word_legend(result: Result, nodes: list[PictureNode]) -> dict[str, str]:
+    if choose_layout(nodes, is_board=False) == "gauges":
+        return {
+            "stuck": f"had a pod that is {_word_unreplaced(result)}",
+            "arrives": "replaced",
+            "down": "lost or NotReady",
+        }
+    states = {node.state for node in nodes for brick in node.bricks or () if brick.mark == "stuck"}
+    troubles = []
+    if states - {"lost", "removed"}:
+        troubles.append("blocks")
+    if states & {"lost", "removed"}:
+        troubles.append(_word_unreplaced(result))
+    return {"stuck": " or ".join(troubles), "arrives": "moved here or new", "leaves": "gone from here"}

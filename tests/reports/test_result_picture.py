@@ -1,0 +1,69 @@
+"""The picture of a what-if result is true, with recorded nodes and without them."""
+
+import msgspec
+import pytest
+
+from scheduler.reports.result_picture import build_result_picture
+from scheduler.what_if.analysis import Analysis
+from scheduler.what_if.question import Question
+from scheduler.what_if.result import Result
+from tests.what_if.asking import ask, load
+from tests.what_if.manifests import ZONE, deployment, node, pod, running, zoned_nodes
+
+WEB = [*zoned_nodes(), *running(deployment("web", 3), "a1", "b1", "c1")]
+LARGE = [*(node(f"n{number}", "ab"[number % 2]) for number in range(200)), *running(deployment("web", 2), "n0", "n1")]
+
+
+def draw(objects, kind, **fields):
+    """Return the picture of the result as it is stored, and its nodes by name."""
+    result = Analysis(
+        load(objects), Question(kind, seeds=1, **fields), suggests_fixes=False, records_nodes=True
+    ).answer()
+    picture = build_result_picture(msgspec.json.decode(msgspec.json.encode(result), type=Result))
+    return picture, {drawn.name: drawn for drawn in picture.nodes}
+
+
+def list_marks(drawn):
+    return sorted((brick.label, brick.mark) for brick in drawn.bricks)
+
+
+def test_a_lost_node_shows_which_of_its_pods_are_not_replaced():
+    picture, nodes = draw([*WEB, pod("bare", "a1")], "outage", nodes=("a1",))
+    assert (nodes["a1"].state, list_marks(nodes["a1"])) == ("lost", [("bare", "stuck"), ("web", "")])
+    assert [*list_marks(nodes["b1"]), *list_marks(nodes["c1"])].count(("web", "arrives")) == 1
+    assert picture.options.meanings["stuck"] == "not replaced"
+
+
+def test_a_blocked_node_marks_the_pod_that_blocks_it():
+    picture, nodes = draw([*WEB, pod("bare", "a1")], "drain", nodes=("a1",))
+    assert (nodes["a1"].note, list_marks(nodes["a1"])) == ("blocked by bare", [("bare", "stuck"), ("web", "")])
+    assert (picture.changes, picture.options.meanings["stuck"]) == ([("no", "1 blocked")], "blocks")
+
+
+@pytest.mark.parametrize(("surge", "fate"), [(0, "drained"), (1, "replaced by new-1")])
+def test_bricks_add_up_to_their_node_when_a_drain_loses_a_pod(surge, fate):
+    _, nodes = draw([*WEB, pod("bare", "a1")], "drain", nodes=("a1",), force=True, surge=surge)
+    assert nodes["a1"].note == f"{fate}, 1 not replaced"
+    for drawn in nodes.values():
+        assert sum(brick.milli_cpu for brick in drawn.bricks if brick.mark != "leaves") == drawn.cpu.requested
+
+
+def test_a_large_result_has_every_node_but_no_pods():
+    picture, nodes = draw(LARGE, "outage", selector=f"{ZONE}=a")
+    assert (len(nodes), {drawn.bricks for drawn in nodes.values()}) == (200, {None})
+    assert picture.changes == [("no", "100 lost")]
+    assert set(picture.hosts["Deployment/default/web"]) > {"n0", "n1"}
+    assert picture.draw().table.rows[0] == ["n0", "a", "", "lost"]
+
+
+def test_a_result_without_recorded_nodes_is_drawn_from_its_percentages():
+    result = ask(WEB, "drain", nodes=("a1",))
+    nodes = build_result_picture(result).nodes
+    assert result.pictures.nodes is None
+    assert [drawn.cpu.percent for drawn in nodes] == [tile.cpu for tile in result.pictures.after]
+    assert {drawn.note for drawn in nodes} == {"drained, 1 pod gone", "1 pod arrived", ""}
+
+
+def test_a_large_result_without_recorded_nodes_counts_those_that_it_cannot_draw():
+    picture = build_result_picture(ask(LARGE, "outage", selector=f"{ZONE}=a"))
+    assert (picture.changes, picture.options.zone_notes["a"]) == ([("no", "100 lost")], "and 86 not drawn")
