@@ -8,7 +8,7 @@ from dashboard.dock.selections import Selected, find_label_selector, list_select
 from dashboard.dock.words import ABSENT, describe_request, describe_unreadiness
 from dashboard.picture.workloads import list_confined_workloads
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.formatting import compute_percent, count, format_cores, format_memory
+from scheduler.engine.formatting import compute_percent, count, format_compared, format_cores, format_memory
 from scheduler.engine.objects import Node, api_kind
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.nodes import get_readiness, is_down
@@ -51,9 +51,10 @@ def _present_node(state: Simulation, node: Node) -> Dock:
     else:
         standing = f"**{describe_request(CPU, abs(free_cpu))}** {_name_balance(free_cpu)}"
     pool = get_pool_name(node)
+    instance_type = node.labels.get(INSTANCE_TYPE, "")
     facts = [
         f"{format_memory(abs(free_memory))} memory {_name_balance(free_memory)}",
-        node.labels.get(INSTANCE_TYPE, ""),
+        "" if instance_type == pool else instance_type,
         pool and f"pool {pool}",
         get_zone(node),
         ", ".join(map(format_taint, node.taints)) or "no taints",
@@ -86,10 +87,9 @@ def _present_group(state: Simulation, selection: Selected, nodes: Sequence[Node]
     requested, allocatable = _sum_resources(state, nodes)
     cpu, memory = (compute_percent(requested[name], allocatable[name]) for name in (CPU, MEMORY))
     facts = [
-        selection.noun.capitalize(),
         count(sum(len(state.cluster.pods_on(node.name)) for node in nodes), "pod"),
         f"{format_cores(requested[CPU])} of {format_cores(allocatable[CPU])} cpu",
-        f"{format_memory(requested[MEMORY])} of {format_memory(allocatable[MEMORY])}",
+        " of ".join(format_compared(MEMORY, requested[MEMORY], allocatable[MEMORY])),
     ]
     if down := sum(map(is_down, nodes)):
         facts.append(f"{count(down, 'node')} NotReady")

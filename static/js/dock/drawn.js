@@ -22,7 +22,7 @@ export const findBrick = (selection) => document.querySelector(`.brick[data-sele
 export function buildHead(selection, predicate = '', facts = '') {
   const [noun, path] = splitSelection(selection);
   const name = noun === 'workload' ? path.split('/').slice(-2).filter(Boolean).join('/') : path;
-  const heading = h('h2', {}, h('b', { class: 'dock-name' }, name), ` ${predicate}`);
+  const heading = h('h2', {}, { zone: 'Zone ', pool: 'Pool ' }[noun], h('b', { class: 'dock-name' }, name), ` ${predicate}`);
   const words = h('div', { class: 'dock-words' }, heading, h('p', { class: 'dock-facts' }, facts));
   return h('header', { class: 'dock-head' }, words);
 }
@@ -38,8 +38,7 @@ export function buildDrawnDock(selection, state) {
   }
   if (noun === 'zone' || noun === 'pool') {
     const nodes = hasPicture ? listNodes(noun, name).map((node) => buildRow(node, '', selection)) : [];
-    const head = buildHead(selection, '', noun === 'zone' ? 'Zone' : 'Pool');
-    return h('div', {}, head, buildList('Nodes drawn in it', nodes));
+    return h('div', {}, buildHead(selection), buildList('Nodes drawn in it', nodes));
   }
   const chosen = pods.find((pod) => pod.select === selection);
   const workload = noun === 'workload' ? name : chosen?.workload;
