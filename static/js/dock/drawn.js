@@ -22,7 +22,8 @@ export const findBrick = (selection) => document.querySelector(`.brick[data-sele
 export function buildHead(selection, predicate = '', facts = '') {
   const [noun, path] = splitSelection(selection);
   const name = noun === 'workload' ? path.split('/').slice(-2).filter(Boolean).join('/') : path;
-  const heading = h('h2', {}, { zone: 'Zone ', pool: 'Pool ' }[noun], h('b', { class: 'dock-name' }, name), ` ${predicate}`);
+  const lead = { zone: 'Zone ', pool: 'Pool ' }[noun];
+  const heading = h('h2', {}, lead, h('b', { class: 'dock-name' }, name), ` ${predicate}`);
   const words = h('div', { class: 'dock-words' }, heading, h('p', { class: 'dock-facts' }, facts));
   return h('header', { class: 'dock-head' }, words);
 }
