@@ -5,6 +5,7 @@ from functools import lru_cache
 
 from dashboard.common.colours import COLOURS, OwnerStyles, get_owner_key, get_sibling_key
 from dashboard.rows.schemas import BarPod, PodBar, PodState
+from scheduler.analysis.node_bricks import shorten_key
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import format_compared
@@ -91,8 +92,3 @@ def get_request(pod: PodInfo, resource: str) -> int:
 def describe_amount(resource: str, amount: int) -> str:
     noun = "pod" if (resource, amount) == (PODS, 1) else shorten_key(resource)
     return f"{format_compared(resource, amount)[0]} {noun}"
-
-
-def shorten_key(key: str) -> str:
-    """Return the name of a resource, label or taint without its domain."""
-    return key.rpartition("/")[2]

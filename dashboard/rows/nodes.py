@@ -5,26 +5,23 @@ from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
 from dashboard.cycles.schemas import RowsView
-from dashboard.rows.bars import Resources, describe_amount, shorten_key
+from dashboard.rows.bars import Resources, describe_amount
 from dashboard.rows.schemas import NodeRow, PodBar, RowGroup
+from scheduler.analysis.node_bricks import list_flags, shorten_key
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count, format_memory
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_controller
-from scheduler.engine.objects.nodes import is_down, list_avoided_controllers
+from scheduler.engine.objects.nodes import list_avoided_controllers
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
 from scheduler.engine.values.taints import format_taint
 from scheduler.engine.versions import Behavior
 from scheduler.engine.volumes.zones import get_zone
+from scheduler.reports.picture.cluster import MAX_ROWS
 from scheduler.reports.short_names import shorten_names
 
-MAX_UNGROUPED = 24  # nodes
+MAX_UNGROUPED = MAX_ROWS  # nodes
 LEADING_ROWS = 6
-_STATE_TAINTS = {
-    "node.kubernetes.io/unschedulable": "cordoned",
-    "node.kubernetes.io/not-ready": "NotReady",
-    "node.kubernetes.io/unreachable": "NotReady",
-}
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,19 +131,6 @@ def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_clas
         "taints": list(map(format_taint, node.taints)),
         "bar": bar,
     }
-
-
-def list_flags(node: Node) -> list[str]:
-    flags = ["NotReady"] if is_down(node) else []
-    if node.spec.unschedulable:
-        flags.append("cordoned")
-    taints = [taint for taint in node.taints if _STATE_TAINTS.get(taint.key) not in flags]
-    hard = [taint for taint in taints if taint.effect != "PreferNoSchedule"]
-    if hard:
-        flags.append(f"taint {shorten_key(hard[0].key)}" if len(hard) == 1 else count(len(hard), "taint"))
-    if soft_count := len(taints) - len(hard):
-        flags.append(count(soft_count, "soft taint"))
-    return flags
 
 
 def _is_avoided(node: Node, pod: Pod) -> bool:

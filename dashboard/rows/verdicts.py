@@ -5,9 +5,10 @@ from collections import Counter
 import numpy as np
 
 from dashboard.cycles.presenters.filters import name_filter
-from dashboard.rows.bars import Resources, describe_amount, get_request, pair_requested, pair_resources, shorten_key
+from dashboard.rows.bars import Resources, describe_amount, get_request, pair_requested, pair_resources
 from dashboard.rows.nodes import Group
 from dashboard.rows.schemas import Verdict
+from scheduler.analysis.node_bricks import shorten_key
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.formatting import count, join_words
