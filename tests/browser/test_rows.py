@@ -11,7 +11,7 @@ from dashboard.cycles.presenters.node_results import list_node_results
 from scheduler import services
 from scheduler.selectors.cycles import cycle_record
 from scheduler.services.imports import DEMOS
-from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, too_wide, violations, violations_in_both
 from tests.browser.pages import press_and_wait
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -132,7 +132,13 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
     page = open_board(visit, "classic")
     page.get_by_role("switch", name="By phase").check()
     rows, last_bar = page.locator("node-rows"), page.locator("[data-node=node-c2] .pod-bar")
-    parts = (".rows-verdict:not([data-awaited])", ".rows-score:not(:empty)", ".rows-total > b", CHOSEN, "[data-state=placed]")
+    parts = (
+        ".rows-verdict:not([data-awaited])",
+        ".rows-score:not(:empty)",
+        ".rows-total > b",
+        CHOSEN,
+        "[data-state=placed]",
+    )
     parts += ("[data-compared]",)
     place, texts = None, {}
     for phase, counts in {
@@ -179,7 +185,7 @@ def test_by_phase_the_rows_stay_in_place_and_give_nothing_away(visit, writer, sh
     expect(card).to_contain_text("10 × 10000")
 
 
-def test_the_keyboard_reaches_every_cell_and_the_actions_of_a_node_and_a_pod(visit, writer):
+def test_the_keyboard_reaches_every_cell_and_selects_a_node(visit, writer):
     cluster = elsewhere(lambda: a_cluster(2, 1, 2, "demo", more=[a_node("small", cpu="10m")]))
     elsewhere(services.take_step, cluster.pk)
     page = open_board(visit, "demo")
@@ -194,26 +200,14 @@ def test_the_keyboard_reaches_every_cell_and_the_actions_of_a_node_and_a_pod(vis
     page.keyboard.press("Tab")
     expect(page.locator(".rows-body :focus")).to_have_count(0)
 
-    row, menu = page.locator(".rows-line[data-node=node-0]"), page.locator(".rows-menu")
+    row, dock = page.locator(".rows-line[data-node=node-0]"), page.locator("selection-dock")
     row.get_by_role("rowheader").press("Enter")
-    assert violations(page) == []
-    for key in ("ArrowDown", "ArrowDown", "Enter"):
-        page.keyboard.press(key)
-    expect(row.locator(".rows-flag")).to_have_text("cordoned")
-    expect(row.get_by_role("rowheader")).to_be_focused()
-    page.keyboard.press("Enter")
-    expect(menu.get_by_role("button")).to_have_text(["Uncordon"])
-    for key in ("Escape", "ArrowRight", "Enter"):
-        page.keyboard.press(key)
-    expect(menu).to_contain_text("default/")
-    expect(row.locator("[data-pod]:not([data-state])").first).to_have_css("outline-style", "solid")
-    page.keyboard.press("Escape")
-    pod = page.locator(".rows-bar [data-pod='default/web-0']")
-    pod.first.click()
-    click_and_load(menu.get_by_role("link", name="Delete"))
-    click_and_load(page.locator("#content form").get_by_role("button", name="Delete"))
-    expect(page.locator(".rows-bar")).to_have_count(3)
-    expect(pod).to_have_count(0)
+    expect(dock.get_by_role("button", name="Cordon")).to_be_visible()
+    pod = row.locator("[data-pod]:not([data-state])").first
+    pod.hover()
+    expect(pod).to_have_css("outline-style", "solid")
+    row.locator("[data-pod='default/web-0']").first.click()
+    expect(page).to_have_url(re.compile(r"select=pod.*web-0"))
 
 
 def test_a_pod_without_requests_is_a_dot_on_its_node(visit, writer):

@@ -160,8 +160,8 @@ class RunLanes extends HTMLElement {
   }
 
   identifyRequest() {
-    const { cluster, editPicture } = this.store.state;
-    return `${cluster.seq} ${this.buildQuery()} ${Boolean(editPicture?.is_awaited)}`; // a late forecast regroups the lanes
+    const { cluster, picture } = this.store.state;
+    return `${cluster.seq} ${this.buildQuery()} ${Boolean(picture?.is_awaited)}`; // a late forecast regroups the lanes
   }
 
   async load() {

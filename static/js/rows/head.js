@@ -22,7 +22,7 @@ export const describeSelection = (view) => (view.is_grouped ? view.title : '');
 export function buildTitle(view) {
   const { title, version, attempt } = view;
   if (view.is_pod_page) return [];
-  const about = view.about || [attempt?.number && `Cycle ${count(attempt.run_number)}`, `Kubernetes ${version}`].filter(Boolean).join(' · ');
+  const about = [attempt?.number && `Cycle ${count(attempt.run_number)}`, `Kubernetes ${version}`].filter(Boolean).join(' · ');
   return [h('h2', { class: 'clip' }, title), h('small', { class: 'clip', title: about }, about)];
 }
 

@@ -14,7 +14,7 @@
  *   passed: number | null, winner: string, note: string, error: string}} Attempt
  * @typedef {import('./parts.js').View} Scores
  * @typedef {import('./parts.js').Column & {at: number}} Column
- * @typedef {{title: string, about?: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
+ * @typedef {{title: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
  *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, is_pod_page?: boolean,
  *   changes?: {subject: string, text: string}[], next_cycle?: NextCycle, empty_scores?: Scores | null}} RowsView
  * @typedef {{pod: BarPod, resources: string[], nodes: NodeRow[], empty_scores: Scores | null}} NextCycle
