@@ -310,9 +310,10 @@ def _write_ending(
     problem = _describe_problem(line, cluster, troubles, end.drains, purpose.troubled)
     is_in_heading = end.changed and get_object_url(cluster, end.changed) == urlsplit(line.page.address).path
     standing = "" if is_in_heading else end.standing
-    if line.page.kind == "lanes" and ends_with_cycle and not (troubles or problem):
-        if not _rests_on_cycle(cluster, end):
-            line.has_cycle_in_note = True
+    follows_cycle = line.page.kind == "lanes" and ends_with_cycle
+    line.yields_to_cycle = follows_cycle and not _rests_on_cycle(cluster, end)
+    if follows_cycle and not (troubles or problem):
+        if line.yields_to_cycle:
             line.sentence, line.note = join_sentences(lead, purpose.text or standing), line.details["Last step"]
             return
         line.sentence = join_sentences(lead, line.details["Last step"])

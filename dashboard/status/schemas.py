@@ -53,4 +53,4 @@ class StatusLine:
     has_new_forecast: bool = False  # whether other parts of the page may not know of it
     offers_keyed_draws: bool = False
     shows_edit: bool = False  # whether the step is part of the latest edit
-    has_cycle_in_note: bool = False  # a board that shows the run's last cycle swaps sentence and note
+    yields_to_cycle: bool = False  # a board that shows the run's last cycle makes the sentence its note
