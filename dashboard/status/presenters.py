@@ -68,7 +68,8 @@ def present_status(
     _add_edit(line, cluster, bar)
     if steps and end:
         _add_end(line, cluster, end)
-        if line.state == "end":
+        is_back_at_rest = line.state == "reversal" and line.is_at_start and _is_on_board(line, cluster)
+        if line.state == "end" or is_back_at_rest:
             _write_last_words(line, cluster, bar, end, steps)
     elif cluster.wanted_reason and not past:
         line.details["Run"] = cluster.wanted_reason

@@ -99,3 +99,10 @@ def test_only_the_cycle_of_a_bare_pod_ends_a_run_in_the_sentence(admin_client, h
     sentence, note = read_line(admin_client)
     assert sentence.startswith("The run has ended.")
     assert "default/web goes to" in (note if has_controller else sentence)
+
+
+def test_undoing_the_only_edit_brings_the_figures_back(admin_client):
+    cluster = services.cluster_create("test", [*ZONED, *BUSY])
+    edit = services.nodes_cordon(cluster.pk, ["a"])
+    admin_client.post("/c/test/edits/restore/", {"to": "last", "edit": edit.first_seq})
+    assert read_line(admin_client)[0] == "2 pods request 70% of cpu and no memory."
