@@ -11,6 +11,7 @@ from scheduler.engine.formatting import compute_percent, count, format_compared,
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.volumes.zones import get_zone
+from scheduler.reports.picture.wording import name_zone
 from scheduler.selectors.usage import CPU, MEMORY, Usage, usage
 
 _RESOURCES = (CPU, MEMORY)
@@ -81,7 +82,7 @@ def _describe_zone_shortage(used: Usage, ready: list[int]) -> str:
 
     worst = max(shortages, key=measure_share)
     amounts = [_describe_amount(resource, amount) for resource, amount in shortages[worst].items()]
-    return f"Without `{worst}`, these nodes lack {join_words(amounts)}." if amounts else ""
+    return f"Without `{name_zone(worst)}`, these nodes lack {join_words(amounts)}." if amounts else ""
 
 
 def _measure_shortage(used: Usage, rows: list[int], free: dict[str, int]) -> dict[str, int]:
