@@ -37,6 +37,8 @@ def _name_failure(outcome: EditOutcome) -> str:
     """The edit itself was saved, so say what comes of it."""
     if outcome.pending:
         return f"{outcome.pending:,} Pending"
+    if outcome.blocked_nodes:
+        return "Drain blocked"
     if outcome.failing:
         return f"{len(outcome.failing):,} harmed"
     return "Problem"
