@@ -1,13 +1,12 @@
 // @ts-check
 // Shows the captions of rows/_guide.html before and during a run's first cycle, if that scores nodes.
 import { setProps } from '../dom.js';
-import { hasForecast } from '../forecast.js';
-import { getShownCycle } from '../shown-cycle.js';
+import { getShownCycle, wantsPicture } from '../shown-cycle.js';
 
 /** Return the scores to which the captions refer, if they are shown. @param {any} state */
 function findFirstScores(state) {
   const { ui, step_rows: stepRows, hidesAnswers } = state;
-  if (ui.selected || ui.picked || hidesAnswers || hasForecast(state)) return null;
+  if (ui.selected || ui.picked || hidesAnswers || wantsPicture(state)) return null;
   const cycle = getShownCycle(state);
   if (!cycle) return stepRows?.next_cycle?.empty_scores;
   const rows = cycle.node_rows;
