@@ -15,17 +15,17 @@ from scheduler.store.cache import LRUCache
 _CACHED_MOMENTS = 6  # of large clusters, as for the board's state
 
 
-class ClusterMoment(NamedTuple):
+class _Moment(NamedTuple):
     nodes: list[PictureNode]
     workloads: WorkloadIndex
     confined: dict[str, WorkloadIndex]
 
 
-def _measure_moment(moment: ClusterMoment) -> int:
+def _measure_moment(moment: _Moment) -> int:
     return sum(1 + len(node.bricks or ()) for node in moment.nodes)
 
 
-_moments: LRUCache[tuple[object, ...], ClusterMoment] = LRUCache(_CACHED_MOMENTS, _measure_moment)
+_moments: LRUCache[tuple[object, ...], _Moment] = LRUCache(_CACHED_MOMENTS, _measure_moment)
 
 
 def read_coloured_nodes(state: SimulationState) -> list[PictureNode]:
@@ -39,10 +39,10 @@ def read_coloured_nodes(state: SimulationState) -> list[PictureNode]:
     return read_nodes(state, get_colour=get_colour)
 
 
-def load_moment(cluster: Cluster, seq: int) -> ClusterMoment:
-    def read_moment() -> ClusterMoment:
+def load_moment(cluster: Cluster, seq: int) -> _Moment:
+    def read_moment() -> _Moment:
         with store.reading(cluster.pk, seq) as state:
             nodes = read_coloured_nodes(state)
-            return ClusterMoment(nodes, build_workload_index(state), index_confined_workloads(state, nodes))
+            return _Moment(nodes, build_workload_index(state), index_confined_workloads(state, nodes))
 
     return _moments.get_or_create((cluster.pk, cluster.created, seq), read_moment)

@@ -89,7 +89,7 @@ def describe_difference(end: NodeEnd) -> str:
 
 
 def _is_lost(end: NodeEnd) -> bool:
-    old, new = (info and info.node for info in (end.without, end.edited))
+    old, new = (info.node if info else None for info in (end.without, end.edited))
     return old is not None and new is not None and is_down(new) and not is_down(old)
 
 

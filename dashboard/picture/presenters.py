@@ -32,7 +32,7 @@ _PLAYED_MEANINGS = {
 }
 
 
-class BoardPicture(Struct):
+class _BoardPicture(Struct):
     """`moment` is "forecast", "running" or "ended" after an edit, and else "". The parts that follow `title` are HTML.
 
     `nodes` is split into lines, each in a list of its own, so that a saved run stores an unchanged node once.
@@ -51,10 +51,10 @@ class BoardPicture(Struct):
     workloads: str = ""
 
 
-def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> BoardPicture:
+def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> _BoardPicture:
     """Return the cluster at event `seq`. With `hides_answers`, it has no verdicts, and nothing of an edit's effect."""
     nodes, workloads, confined = load_moment(cluster, seq)
-    picture = BoardPicture(seq, title=describe_nodes(len(nodes), {node.zone for node in nodes}))
+    picture = _BoardPicture(seq, title=describe_nodes(len(nodes), {node.zone for node in nodes}))
     picture.workloads = _render_workloads(workloads)
     if confined:
         zones = [(zone, name_zone(zone), index) for zone, index in confined.items()]
@@ -72,10 +72,10 @@ def load_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> 
     return picture
 
 
-def present_forecast(cluster: Cluster, pair: RunPair) -> BoardPicture:
+def present_forecast(cluster: Cluster, pair: RunPair) -> _BoardPicture:
     """Return the end of the run after the edit that ends at the cluster's event."""
     end = fork(pair.edited.after)  # requests share the pair
-    picture = BoardPicture(cluster.seq, title="Forecast: when the run ends")
+    picture = _BoardPicture(cluster.seq, title="Forecast: when the run ends")
     _add_harm(picture, Harm("forecast", group_workloads(pair.result.workloads)))
     if not picture.harmed:
         picture.workloads = _render_workloads(build_workload_index(end), is_forecast=True)
@@ -94,7 +94,7 @@ def _mark_last_change(cluster: Cluster, seq: int, nodes: list[PictureNode]) -> l
     return mark_changes(load_moment(cluster, first_seq - 1).nodes, nodes)
 
 
-def _add_nodes(picture: BoardPicture, nodes: Sequence[PictureNode], notes: Notes, meanings: Mapping[str, str]) -> None:
+def _add_nodes(picture: _BoardPicture, nodes: Sequence[PictureNode], notes: Notes, meanings: Mapping[str, str]) -> None:
     if choose_layout(nodes, is_board=True) == "rows":
         notes = notes if notes.by_node else describe_room(nodes)
         nodes = [replace(node, note=notes.by_node.get(node.name, "")) for node in nodes]
@@ -104,7 +104,7 @@ def _add_nodes(picture: BoardPicture, nodes: Sequence[PictureNode], notes: Notes
     picture.legend = drawn.legend.strip()  # a plain str
 
 
-def _add_harm(picture: BoardPicture, harm: Harm) -> None:
+def _add_harm(picture: _BoardPicture, harm: Harm) -> None:
     picture.moment = harm.moment
     picture.is_awaited = harm.is_awaited
     if harm.groups:

@@ -1,0 +1,76 @@
+"""The picture of the cluster on the board: selecting, the keyboard, and its places through an edit."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.board_page import board
+from tests.browser.conftest import elsewhere
+from tests.browser.looks import too_wide, violations_in_both
+from tests.dashboard.dock.builders import WEB, settle
+from tests.scheduler.builders import a_cluster, a_deployment
+
+BOXES = "(parts) => parts.map((part) => Object.values(part.getBoundingClientRect().toJSON()).map(Math.round))"
+
+
+def create_cluster(nodes):
+    cluster = a_cluster(nodes, 0, nodes, "demo", more=[a_deployment(4)])
+    settle(cluster)
+    return cluster
+
+
+def test_a_zone_is_lost_by_keyboard_and_run_ends_on_its_forecast(visit, writer):
+    cluster = elsewhere(create_cluster, 26)
+    page = board(visit(reduced_motion="reduce").log_in())
+    cards, bricks = page.locator(".wall-node"), page.locator(".brick")
+    expect(cards).to_have_count(26)
+    at_rest = cards.evaluate_all(BOXES)
+    page.get_by_role("button", name="Show cycle 4").focus()
+    stops = [("Tab", "zone:zone-0"), ("ArrowDown", "node:node-0"), ("ArrowRight", "pod:"), ("PageDown", "zone:zone-1")]
+    for key, selection in stops:
+        page.keyboard.press(key)
+        expect(page.locator(":focus")).to_have_attribute("data-select", re.compile(selection))
+    page.keyboard.press("Enter")
+    expect(page.locator(".wall-node[data-outlined]")).to_have_count(13)
+    page.get_by_role("button", name="Lose", exact=True).press("Enter")
+    expect(page.locator(".board-picture h2")).to_have_text("Forecast: when the run ends")
+    assert cards.evaluate_all(BOXES) == at_rest
+    forecast = bricks.evaluate_all(BOXES)
+    assert violations_in_both(page) == []
+    elsewhere(settle, cluster)
+    expect(page.locator(".board-picture")).to_have_attribute("data-moment", "ended")
+    assert bricks.evaluate_all(BOXES) == forecast
+    expect(page.locator(".brick[data-mark=arrives]")).to_have_count(2)
+    page.get_by_role("switch", name="Hide answers").check()
+    expect(page.locator(".brick[data-mark=arrives]:visible")).to_have_count(0)
+
+
+@pytest.mark.quick
+def test_a_workload_is_previewed_selected_and_kept_in_the_address(visit):
+    elsewhere(create_cluster, 4)
+    page = board(visit())
+    entry = page.locator(f".workload-index [data-select='{WEB}']")
+    entry.hover()
+    expect(page.locator(".brick[data-previewed]")).to_have_count(4)
+    entry.click()
+    expect(page).to_have_url(re.compile("select=workload"))
+    page.reload()
+    expect(page.locator(".brick[data-highlighted]")).to_have_count(4)
+    expect(page.locator(".wall-replicas")).to_have_text(["2 pods", "2 pods"])
+    assert too_wide(page, (320,)) == []
+    page.keyboard.press("Escape")
+    expect(page.locator(".brick[data-highlighted]")).to_have_count(0)
+    assert "select" not in page.url
+
+
+def test_gauges_are_found_by_name_and_by_workload(visit):
+    elsewhere(create_cluster, 50)
+    page = board(visit())
+    page.locator(f".workload-index [data-select='{WEB}']").click()
+    expect(page.locator(".wall-gauges > [data-highlighted]")).to_have_count(4)
+    page.get_by_label("Find a node").fill("node-4")
+    expect(page.locator("[data-found]")).to_have_count(11)
+    page.keyboard.press("Enter")
+    expect(page.locator("selection-dock h2")).to_contain_text("node-4 has")
+    assert violations_in_both(page) == []
