@@ -167,7 +167,7 @@ def _add_steps(line: StatusLine, cluster: Cluster, past: Position | None, steps:
     line.details["Now"] = steps.progress
     if not steps.outlook.end:
         line.note, line.details["Next"] = _describe_next(steps.outlook), steps.outlook.text
-        if cluster.is_demo and is_start and not line.log.last and _is_on_board(line, cluster):
+        if cluster.is_demo and is_start and not line.log.last and line.page.kind == "lanes":
             introduce_demo(line, cluster, position.seq)
 
 

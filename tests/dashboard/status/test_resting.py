@@ -79,11 +79,11 @@ def test_a_problem_outranks_the_figures(admin_client):
     assert read_line(admin_client) == ("default/held is Pending.", "2 pods request 70% of cpu and no memory.")
 
 
-def test_a_demo_introduces_itself_at_the_start_of_its_board(admin_client):
+def test_a_demo_introduces_itself_at_its_start(admin_client):
     tour = DEMOS["tour"]("test")
     opening = (OPENING, "Press Step to find a node for shop/checkout.")
     assert read_line(admin_client) == opening
-    assert read_line(admin_client, "queue/")[0] == "3 pods are in the queue."
+    assert read_line(admin_client, "queue/") == opening  # a saved run has one line for both pages
     services.take_step(tour.pk)
     assert read_line(admin_client)[0].startswith("shop/checkout goes to")
     assert read_line(admin_client, at=tour.seq) == opening
