@@ -14,7 +14,7 @@ from tests.sampling import sample_cases
 from tests.what_if.manifests import ZONE, deployment
 
 PRODUCTION = PRODUCTION_DUMP
-POOL, NODE, MAX_HEIGHT = "karpenter.sh/nodepool=general", "ip-10-0-45-151.ec2.internal", 1_300
+POOL, NODE, MAX_HEIGHT = "karpenter.sh/nodepool=general", "ip-10-0-45-151.ec2.internal", 1_600
 RELEASE = json.dumps(deployment("large", 2, cpu="6"))
 QUESTIONS = [
     ("Release", {"Manifests": RELEASE}, "default/large"),
