@@ -32,7 +32,7 @@ def build_result_map(result: Result) -> ResultMap | None:
     for node in picture.nodes:
         if tile := tiles.get(node.name):
             tiles[node.name] = replace(tile, label=node.label, note=node.note, detail=node.detail, badge="")
-    states = {group.state for tile in tiles.values() for group in tile.list_groups()}
+    states: set[str] = {group.state for tile in tiles.values() for group in tile.list_groups()}
     legend = [(state, meaning) for state, meaning in _MEANINGS.items() if state in states]
     (layout,) = arrange_maps(list(tiles.values()), folds_pools=len(tiles) > WIDTH)
     return ResultMap(picture.title, picture.changes, legend, layout)

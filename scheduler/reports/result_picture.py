@@ -106,7 +106,7 @@ def _note_obstacles(result: Result, nodes: dict[str, PictureNode], fates: dict[s
             )
             fates[name] = "blocked"
         elif fates[name] == "kept":
-            nodes[name] = replace(nodes[name], state="not-ready" if "NotReady" in node.flags else "")
+            nodes[name] = replace(nodes[name], state="not-ready" if "NotReady" in node.flags else "", note="")
 
 
 def _drop_cordon(node: PictureNode) -> tuple[str, ...]:

@@ -32,7 +32,7 @@ from scheduler.selectors.edits import EditLog
 from scheduler.services.fixes import build_placement_remedy
 
 _BRICK_MEANINGS = {"selected": "of this workload", "arrives": "of this workload, placed in simulation"}
-_GAUGE_MEANINGS = {"selected": "runs this workload", "arrives": "got a pod of it in simulation"}
+_GAUGE_MEANINGS = {"selected": "has a pod of this workload", "arrives": "got a pod of it in simulation"}
 
 
 def draw_placement(
