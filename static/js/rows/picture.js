@@ -101,6 +101,7 @@ export class RowsPicture {
     morphInert(this.headings, ...buildHeadings(scene, buildWeight));
     morphInert(this.body, ...layout.lines.map((line) => buildLine(scene, line)));
     this.placeTint(scene);
+    setProps(this.tones, { 'data-aside': Boolean(view.scores?.tie_break) && layout.lines.at(-1)?.kind === 'reduce' });
     morph(this.tones, ...describeTones(scene).map(({ tone, text }) => h('span', { 'data-swatch': tone }, text)));
     morph(this.summary, ...buildSummary(given));
     morph(this.outcome, ...buildOutcome(scene));
