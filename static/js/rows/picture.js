@@ -30,6 +30,7 @@ const PADDING = 32; // px, as in node-rows.css
 export class RowsPicture {
   /** @type {import('./types.js').Scene | undefined} */ scene;
   mayScroll = false;
+  panelsHeight = 0;
   room = { width: 0, height: 0 };
   plots = [new PlotLayer('rows'), new PlotLayer('all')];
   title = h('div', { class: 'rows-title' });
@@ -65,10 +66,11 @@ export class RowsPicture {
     const scale = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
     const isBounded = getComputedStyle(this.host).contain.includes('size');
     const before = this.room;
-    // Neither lanes that grow nor captions that go move a row.
+    // Neither lanes that grow nor panels that come and go move a row.
     const lanes = /** @type {any} */ (document.querySelector('run-lanes'))?.spareHeight ?? 0;
-    const captions = document.querySelector('cycle-guide')?.clientHeight ?? 0;
-    const height = this.host.clientHeight + captions - lanes;
+    const panels = /** @type {HTMLElement[]} */ ([...document.querySelectorAll('cycle-guide, selection-dock')]);
+    this.panelsHeight = sum(panels.map((panel) => panel.offsetHeight));
+    const height = this.host.clientHeight + this.panelsHeight - lanes;
     this.room = { width: Math.floor(this.root.clientWidth / scale) - PADDING, height: isBounded ? height / scale : 0 };
     return this.room.width !== before.width || this.room.height !== before.height;
   }
@@ -80,7 +82,7 @@ export class RowsPicture {
     const decision = view.scores ? findDecision(view.scores, parts.has(TOTALS) && !hidesAnswers, winner) : { tones: {}, contenders: [], differences: null };
     const hasAllScores = Boolean(getAllScores) && Object.values(decision.tones).some((tone) => tone !== 'equal');
     const layout = computeLayout(view, this.room, { hasAllScores, hasDifference: Boolean(decision.differences) });
-    this.mayScroll = !fitsHeight(layout, this.room.height);
+    this.mayScroll = !fitsHeight(layout, this.room.height - this.panelsHeight);
     const isUndecided = view.scores && (view.scores.leaders || !parts.has(WINNER));
     const chosen = isUndecided ? '' : view.preemption?.nominated || view.attempt?.winner || '';
     const scene = { view, layout, parts, decision, guess, chosen, isOnBoard: this.isOnBoard };
