@@ -222,8 +222,10 @@ def test_a_pod_without_requests_is_a_dot_on_its_node(visit, writer):
 
 def test_a_large_cluster_opens_its_groups_and_finds_a_node(visit, writer):
     cluster = elsewhere(lambda: a_cluster(130, 1, 3, "demo", more=[a_node("a-small", cpu="10m", zone="other")]))
-    elsewhere(services.take_step, cluster.pk)
     page = open_board(visit, "demo")
+    press_and_wait(page, "s")
+    expect(page.locator("#status-note")).to_have_text("The run has ended. 4 pods are on nodes.")
+    expect(page.locator("#status-sentence")).to_contain_text("default/web-0 goes to")
     names, groups = page.locator(".rows-name"), page.locator("[data-group]")
     expect(groups).to_have_text(["94 more pass", "1 rejected: too little cpu", "30 not examined"])
     expect(names).to_have_count(6)
