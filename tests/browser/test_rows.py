@@ -221,7 +221,7 @@ def test_a_pod_without_requests_is_a_dot_on_its_node(visit, writer):
 
 
 def test_a_large_cluster_opens_its_groups_and_finds_a_node(visit, writer):
-    cluster = elsewhere(lambda: a_cluster(130, 1, 3, "demo", more=[a_node("a-small", cpu="10m", zone="other")]))
+    elsewhere(lambda: a_cluster(130, 1, 3, "demo", more=[a_node("a-small", cpu="10m", zone="other")]))
     page = open_board(visit, "demo")
     press_and_wait(page, "s")
     expect(page.locator("#status-note")).to_have_text("The run has ended. 4 pods are on nodes.")
