@@ -1,6 +1,6 @@
 """Lists a cluster's workloads by their cpu requests, and finds those that run in one place only."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -17,6 +17,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU
 
 _MAX_LISTED = 100  # four screens; the Workloads page has the rest
+_LINE_LETTERS = 26  # of the list; a longer line drops its namespace, unless that tells it apart
 _MAX_CONFINED = 9  # names below a zone; its dock has more
 
 
@@ -69,11 +70,15 @@ def build_workload_index(state: SimulationState) -> WorkloadIndex:
     short = {key for key, summary in summaries.items() if summary.health.is_short}
     largest = max(sizes.values(), default=0)
     labels = label_workloads(families)
+    uses = Counter(labels.values())
     entries = []
     for key in sorted(summaries, key=lambda key: (key not in short, -sizes[key], key[1:]))[:_MAX_LISTED]:
         figure = summaries[key].figure if short else f"{len(summaries[key].pods):,}"
         percent = compute_percent(sizes[key], largest)
-        entries.append(_build_entry(key, labels)._replace(figure=figure, percent=percent, is_short=key in short))
+        entry = _build_entry(key, labels)._replace(figure=figure, percent=percent, is_short=key in short)
+        if uses[entry.label] == 1 and len(entry.namespace + entry.label + figure) > _LINE_LETTERS:
+            entry = entry._replace(namespace="")
+        entries.append(entry)
     return WorkloadIndex(entries, len(summaries), bool(short), largest > 0)
 
 

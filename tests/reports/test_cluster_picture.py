@@ -71,6 +71,7 @@ def test_a_row_names_the_workloads_whose_bricks_are_too_small():
     drawn = draw(node([*pods("web", 2000), *pods("metrics-server", 50, 2)]), options=BOARD)["n"]
     assert "metrics-server ×2" in drawn.text
     assert "web" not in drawn.words
+    assert [brick.label for brick in drawn.bricks] == ["web", "", ""]
 
 
 def test_a_card_is_as_high_as_its_node_is_large():

@@ -20,7 +20,8 @@ from scheduler.reports.picture.wording import (
 
 _CARD_PX = 325  # the width of a card's track in a window of 1440 px
 _ROW_PX = 560  # that of the widest row's track
-_LETTER_PX = 6.5  # a generous average for a row's bricks, which also have a letter of padding on each side
+_LETTER_PX = 6.3  # a generous average for a row's bricks, whose padding takes 1.5 letters
+_MIN_CAPTION_PX = 90  # an arrow and a usual name
 _MIN_NAMED_LANES = 0.72  # 11.5 of a lane's 16 px hold a line of text
 _DOT_PX = 10  # as in cluster-picture.css
 _MAX_GPU_SQUARES = 8  # more cannot be counted at a glance
@@ -58,6 +59,7 @@ def render_card(card: Card, style: CardStyle) -> Fragment:
         track = Track(list_equal_blocks(bricks), [], [])
     else:
         track = fill_track(bricks, node.cpu.allocatable, card.lanes, _measure_track(card, style))
+    captioned = _list_captioned(track, card, style)
     context = {
         "card": card,
         "node": node,
@@ -68,11 +70,11 @@ def render_card(card: Card, style: CardStyle) -> Fragment:
         "figures": list_figures(node.cpu, node.memory),
         "gpus": describe_gpus(node.gpus, node.gpu_name) if node.gpus.allocatable else "",
         "gpu_squares": _list_gpu_squares(node.gpus),
-        "blocks": [_present_block(block, card, style) for block in track.blocks],
+        "blocks": [_present_block(block, card, style, is_captioned=block in captioned) for block in track.blocks],
         "dots": [_present_block(block, card, style) for block in track.dots],
         "displaced": ", ".join(block.label for block in group_by_workload(track.displaced)),
         "leaves": dict(style.meanings)["leaves"],
-        "unnamed": _list_unnamed(track, card) if style.is_row else [],
+        "unnamed": _write_caption(captioned),
         "scarcity": describe_scarcity(node),
         **_measure_parts(track, card, style),
     }
@@ -123,13 +125,23 @@ def _list_gpu_squares(gpus: Load) -> list[bool]:
 
 
 def _has_room_for_name(block: Block, card: Card) -> bool:
-    return block.width * card.cpu_width * _ROW_PX >= _LETTER_PX * (len(block.label) + 2)
+    return block.width * card.cpu_width * _ROW_PX >= _LETTER_PX * (len(block.label) + 1.5)
 
 
-def _list_unnamed(track: Track, card: Card) -> list[Block]:
-    """Return the workloads whose bricks may be too small for a name. A row lists them in its free space."""
-    small = [block for block in (*track.blocks, *track.dots) if not _has_room_for_name(block, card)]
-    return group_by_workload(brick for block in small for brick in block.bricks if block.kind != "daemon")
+def _list_captioned(track: Track, card: Card, style: CardStyle) -> list[Block]:
+    """Return the blocks that are too small for their names, if a row's free space has room to list them."""
+    if not style.is_row or style.is_equal:
+        return []
+    if (1 - track.end) * _measure_track(card, style) < _MIN_CAPTION_PX:
+        return []
+    blocks = [block for block in (*track.blocks, *track.dots) if block.kind != "daemon"]
+    return [block for block in blocks if not _has_room_for_name(block, card)]
+
+
+def _write_caption(blocks: list[Block]) -> list[Block]:
+    """Return a block for each workload, in the order in which they are drawn."""
+    bricks = [brick for block in blocks for brick in block.bricks]
+    return sorted(group_by_workload(bricks), key=lambda group: bricks.index(group.first))
 
 
 def _is_named(block: Block, card: Card, style: CardStyle) -> bool:
@@ -140,7 +152,7 @@ def _is_named(block: Block, card: Card, style: CardStyle) -> bool:
     return style.names_every_brick or bool(block.first.mark)
 
 
-def _present_block(block: Block, card: Card, style: CardStyle) -> dict[str, Any]:
+def _present_block(block: Block, card: Card, style: CardStyle, *, is_captioned: bool = False) -> dict[str, Any]:
     first = block.first
     return {
         "x": _format_share(block.x),
@@ -151,7 +163,7 @@ def _present_block(block: Block, card: Card, style: CardStyle) -> dict[str, Any]
         "mark": first.mark,
         "colour": first.colour if all(brick.colour == first.colour for brick in block.bricks) else 0,
         "is_terminating": block.is_terminating and not card.node.is_down,
-        "label": block.label if _is_named(block, card, style) else "",
+        "label": block.label if not is_captioned and _is_named(block, card, style) else "",
         "count": len(block.bricks) if len(block.bricks) > 1 else 0,
         "title": describe_block(block, dict(style.meanings)),
         "workloads": " ".join(block.workloads),

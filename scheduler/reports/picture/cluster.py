@@ -22,7 +22,8 @@ MAX_ROWS = 24
 """Up to so many nodes, the board gives each a row."""
 _COLUMNS = 3
 _MAX_TALL_CARDS = 12  # beside other content, more cards than four lines of them get half the height
-_MAX_TALL_ROWS = 7  # so many rows of two lanes fit above the dock
+_SHARED_ROW_LANES = 14  # so many fit above the dock
+_MAX_ROW_LANES = 4  # a higher row no longer reads as a bar
 _MEDIAN_LANES = 2
 _MIN_ROW_SHARE = 0.08  # the smallest node's track can still be seen and clicked
 _MAX_HUGE_GAUGES = 130  # so many fill the board, seven to a line
@@ -157,7 +158,7 @@ class _Painter:
         self._labels = shorten_hosts([node.name for node in drawn], _ROW_LETTERS if is_row else _CARD_LETTERS)
         is_tall = options.is_board or len(earlier) <= _MAX_TALL_CARDS
         self._median_lanes = _MEDIAN_LANES if is_tall else _MEDIAN_LANES // 2
-        self._row_lanes = 2 if len(earlier) <= _MAX_TALL_ROWS else 1
+        self._row_lanes = max(1, min(_SHARED_ROW_LANES // max(len(earlier), 1), _MAX_ROW_LANES))
         self.style = CardStyle(
             is_row=is_row,
             is_equal=2 * sum(not brick.milli_cpu for brick in self._bricks) > len(self._bricks),
