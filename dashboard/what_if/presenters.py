@@ -15,7 +15,7 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.versions import RECORDED_PATCHES
 from scheduler.models import Cluster
 from scheduler.reports.controls import word_for_page
-from scheduler.reports.what_if_page import arrange_result, unlink_names
+from scheduler.reports.what_if_page import build_result_page, unlink_names
 from scheduler.selectors.edits import load_edits
 from scheduler.what_if.allocation import find_group_labels
 from scheduler.what_if.comparison import describe_fix
@@ -54,7 +54,7 @@ def suggest_answers(simulation: Simulation) -> dict[str, Any]:
 def present_answer(result: Result, cluster: Cluster | None = None) -> dict[str, Any]:
     """Return the context of what_if/result.html. Only the objects that `cluster` has now are links."""
     result = word_for_page(result)
-    page = arrange_result(result, PAGE_ROWS)
+    page = build_result_page(result, PAGE_ROWS)
     if cluster:
         with store.reading(cluster.pk, cluster.seq) as simulation:
             if page.map:

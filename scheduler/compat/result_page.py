@@ -1,9 +1,10 @@
 """The layout of a what-if page and its charts, as earlier releases offered them. No page uses these."""
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from scheduler.compat.answer_tiles import build_result_map
 from scheduler.compat.node_map import MapLayout, arrange_maps
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.values.requests import CPU, MEMORY
@@ -12,7 +13,7 @@ from scheduler.reports.charts.what_if import MAX_WORKLOADS
 from scheduler.reports.controls import word_for_page
 from scheduler.reports.tables import Table
 from scheduler.reports.what_if import build_tables, format_percent, list_facts, name_briefly, name_subject
-from scheduler.reports.what_if_page import Panel, arrange_result, unlink_names
+from scheduler.reports.what_if_page import Panel, ResultPage, build_result_page, unlink_names
 from scheduler.what_if.result import Allocation, Result, WorkloadResult
 
 MAX_GROUPS, _NAMES, _ROW = 8, 46, 26
@@ -55,9 +56,15 @@ def unlink_absent(
         placed.tile.has_page = not is_absent(("Node", "", placed.tile.name))
 
 
+def arrange_result(result: Result, max_rows: int) -> ResultPage:
+    """Return the page with a map of tiles in place of its picture."""
+    tile_map: Any = build_result_map(result)
+    return replace(build_result_page(result, max_rows), map=tile_map)
+
+
 def arrange_answer(result: Result, max_rows: int, *, has_controls: bool) -> dict[str, Any]:
     result = word_for_page(result) if has_controls else result
-    page, tables, pictures = arrange_result(result, max_rows), build_tables(result, max_rows), result.pictures
+    page, tables, pictures = build_result_page(result, max_rows), build_tables(result, max_rows), result.pictures
     groups, maps = page.short.groups, arrange_maps(pictures.before, pictures.after) if pictures.before else []
     by_label = {
         row.label: [other for other in result.allocation if other.label == row.label] for row in result.allocation

@@ -99,7 +99,7 @@ def unlink_names(panels: list[Panel], tables: list[Table], is_absent: Callable[[
             text.key = None
 
 
-def arrange_result(result: Result, max_rows: int) -> ResultPage:
+def build_result_page(result: Result, max_rows: int) -> ResultPage:
     short, shown = build_short_answer(result), result.pictures.domain
     worst = sorted(result.domains, key=lambda domain: (domain.name != shown, VERDICTS.index(domain.verdict)))
     harmed = arrange_groups(group_workloads(result.workloads), "forecast")

@@ -3,7 +3,7 @@
 from django.template.loader import render_to_string
 
 from scheduler.reports.stylesheets import read_stylesheets
-from scheduler.reports.what_if_page import arrange_result
+from scheduler.reports.what_if_page import build_result_page
 from scheduler.what_if.result import Result
 
 MAX_ROWS = 1_000
@@ -20,5 +20,5 @@ def render_report(result: Result) -> str:
         "harmed-workloads",
         "profile-comparison",
     )
-    context = {"result": result, "answer": arrange_result(result, MAX_ROWS), "css": css, "cluster": None}
+    context = {"result": result, "answer": build_result_page(result, MAX_ROWS), "css": css, "cluster": None}
     return render_to_string("what_if/report.html", context)

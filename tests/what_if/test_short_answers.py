@@ -6,7 +6,7 @@ import pytest
 from scheduler.analysis.availability import assess_availability
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.reports.what_if_answer import build_short_answer
-from scheduler.reports.what_if_page import arrange_result
+from scheduler.reports.what_if_page import arrange_result, build_result_page
 from scheduler.reports.what_if_text import format_markdown, format_table
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.comparison import compare_states
@@ -53,7 +53,8 @@ def test_the_folded_line_names_each_fate_once():
         msgspec.structs.replace(find(result, "web"), name=name, reason=name, explanation=name, is_harmed=False)
         for name in "abcde"
     ]
-    assert arrange_result(result, 10).folded_label == "Also: 2 degraded"
+    assert build_result_page(result, 10).folded_label == "Also: 2 degraded"
+    assert arrange_result(result, 10).map.layout.nodes  # as released
 
 
 def test_an_upgrade_that_stops_does_not_count_the_later_nodes_as_blocked():
