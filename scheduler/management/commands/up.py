@@ -98,13 +98,13 @@ class Command(PodiumCommand):
         self.tls_listener = opened.result()
         fds = {"--fd": listener.fileno()} | ({"--tls-fd": self.tls_listener.fileno()} if self.tls_listener else {})
         self.start_child("web", *(f"{option}={fd}" for option, fd in fds.items()), fds=list(fds.values()))
-        if is_new:
-            bootstrap.add_production_demo(self.print_line)  # while the web server loads
         if self.wait_for_web():
             token = self.create_login_token()
             self.print_line("\n".join(welcome(address, password, time.monotonic() - self.began, token)))
             for name in mirrors:
                 self.print_line(f"Mirror (log in to see it): {address.rstrip('/')}{reverse('board', args=(name,))}")
+        if is_new:
+            bootstrap.add_production_demo(self.print_line)  # last, so that nobody waits for it
 
     def create_login_token(self) -> str:
         """Return a token for the login link, or "" if it cannot be stored: the running server can still be read."""
