@@ -7,7 +7,7 @@
 const STORAGE_KEY = 'podium-edited';
 const WATCH_MS = 5000; // scripts draw some parts after the page has loaded
 const FACTS = 'h1, dd, td, ul > li, .chip, .verdict-facts > span';
-const NODE_SHAPE = ':is(:not(tr), .zone tr)';
+const NODE_SHAPE = ':not(tr)';
 const TILE = `[data-node]${NODE_SHAPE}`;
 // A style sheet also reaches tiles that are drawn later.
 const outlines = new CSSStyleSheet();

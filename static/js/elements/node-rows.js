@@ -143,7 +143,7 @@ export class NodeRows extends HTMLElement {
     const hadFocus = this.notes.contains(document.activeElement);
     const tools = [...this.querySelectorAll('#board-edit'), this.search];
     this.toggleAttribute('data-cluster', isCluster);
-    this.cluster.root.hidden = !isCluster;
+    setProps(this.cluster.root, { hidden: !isCluster, 'aria-busy': null });
     if (isCluster) {
       this.cluster.title.after(...tools, this.notes);
     } else {
