@@ -25,7 +25,7 @@ def test_long_queues_and_many_nodes_stay_in_view(visit, site):
     cluster = elsewhere(lambda: a_cluster(nodes=25, pods=15, bound=0, name="demo", more=pods))
     page = visit().open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
-    expect(page.locator(".zone tbody tr")).to_have_count(25)
+    expect(page.locator(".wall-node")).to_have_count(25)
 
     page.evaluate(COUNT_ANIMATIONS)
     for name, motion, animations in (("huge", "reduce", 0), ("vast", "no-preference", 1)):

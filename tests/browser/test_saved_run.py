@@ -1,5 +1,7 @@
 """A saved run in a browser without a network. TEST_FULL=1 compares every phase of all three demos, on both pages."""
 
+import time
+
 import pytest
 from playwright.sync_api import expect
 
@@ -47,7 +49,9 @@ def open_file(visit, tmp_path):
 
 def rest(page):
     page.evaluate("() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+    deadline = time.monotonic() + 60
     while not page.evaluate(AT_REST):  # the file's policy forbids the eval of `wait_for_function`
+        assert time.monotonic() < deadline, "the page never comes to rest"
         expect(page.locator("status-line[aria-busy=false]")).to_be_attached()
     return page
 

@@ -111,11 +111,11 @@ def test_restart_deletes_nothing_and_run_goes_on_from_the_end_of_the_history(vis
     expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
     log = elsewhere(read_log, cluster)
     page.get_by_role("button", name="Restart").click()
-    expect(page.get_by_text("free cpu")).to_be_visible()
+    expect(page.get_by_text("if it goes here")).to_be_visible()
     page.get_by_role("switch", name="By phase").check()
     press_and_wait(page, "s", "s")
     expect(page.locator(".rows-phases")).to_contain_text("3 pass")
-    expect(page.locator(".rows-cell")).to_have_count(0)
+    expect(page.locator(".rows-score:not(:empty)")).to_have_count(0)
     assert settle(page) + violations(page) == []
     assert elsewhere(read_log, cluster) == log
     page.get_by_role("switch", name="By phase").uncheck()

@@ -11,9 +11,8 @@ from playwright.sync_api import expect
 
 from scheduler import services
 from scheduler.engine.cycle.phases import MAIN_PHASES
-from scheduler.manifests.demo.production import PRODUCTION_DUMP
-from scheduler.manifests.sources import Source
-from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.imports import DEMOS
+from scheduler.services.production_demo import create_production
 from scheduler.services.steps import take_step
 from scripts.record_animation import MAX_BYTES, Animation
 from tests.browser.conftest import click_and_load, elsewhere
@@ -186,13 +185,11 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the picture of the README")
 def test_the_outage_of_a_zone_is_drawn_at_real_size(visit, writer):
-    dump = PRODUCTION_DUMP
-    elsewhere(cluster_import, "production", [Source(dump.name, dump)])
-    page = visit().log_in().open("/c/production/what-if/")
+    elsewhere(create_production)
+    page = visit().log_in().open("/c/production/")
     page.set_viewport_size(DESK)
-    page.get_by_role("form", name="Do we survive an outage?").get_by_role("button", name="Run simulation").click()
-    expect(page.get_by_role("region", name="After losing")).to_be_visible(timeout=120_000)
-    click_and_load(page.get_by_role("button", name="Try", exact=True).first)
+    page.locator("[data-select='zone:us-east-1c']").click()
+    page.get_by_role("button", name="Lose", exact=True).click()
     expect(page.get_by_text("on a lost node", exact=True)).to_be_visible(timeout=120_000)
     save_picture(page, "outage")
 
@@ -241,7 +238,7 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
     expect(save).to_be_visible()
     point_and_click(save)
     expect(page.locator("#status-sentence")).to_contain_text("no longer be preempted", timeout=30_000)
-    expect(page.get_by_text("Without the edit", exact=True)).to_be_visible(timeout=30_000)
+    expect(page.get_by_text("what the edit changes", exact=True)).to_be_visible(timeout=30_000)
     hold(5_000)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES
