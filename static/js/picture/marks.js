@@ -5,6 +5,8 @@ import { plural } from '../format.js';
 
 /** @typedef {{selected: string, workload: string, nodes: Record<string, number>}} Details what the dock has loaded */
 
+const FOREIGN = 'selection-dock *, .rows-body [data-action]'; // the dock and the scores mark their own selections
+
 /** @param {string} attribute @param {string} value */
 const match = (attribute, value) => `[data-${attribute}="${CSS.escape(value)}"]`;
 
@@ -26,7 +28,7 @@ function findWorkload(board, selected) {
 function moveMark(board, name, elements, value = '') {
   const wanted = new Set(elements);
   for (const element of board.querySelectorAll(`[${name}]`)) {
-    if (!wanted.delete(element) && !element.closest('selection-dock')) element.removeAttribute(name);
+    if (!wanted.delete(element) && !element.matches(FOREIGN)) element.removeAttribute(name);
   }
   for (const element of wanted) element.setAttribute(name, value);
 }
