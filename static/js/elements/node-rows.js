@@ -85,7 +85,7 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto} ${Boolean(getAskingRows(state))}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, showsPicture(state) && state.picture, wantsPicture(state), canFlip(state), hasFirstFrame(state), state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
+    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, showsPicture(state) && state.picture, state.forecastSeq, wantsPicture(state), canFlip(state), hasFirstFrame(state), state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;

@@ -20,7 +20,7 @@ const locatePresent = ({ cluster, hidesAnswers }) => `bricks.json?at=${cluster.s
 /** @param {any} state */
 const locateForecast = ({ cluster }) => `edits/forecast/bricks.json?at=${cluster.seq}`;
 /** @param {any} state */
-const locatePicture = (state) => (hasForecast(state) ? locateForecast(state) : locatePresent(state));
+export const locatePicture = (state) => (hasForecast(state) ? locateForecast(state) : locatePresent(state));
 
 /** Whether the user has taken one step, and that was a cycle. @param {any} before @param {any} after */
 function isStepToCycle(before, after) {

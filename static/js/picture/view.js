@@ -3,6 +3,7 @@
 import { h, setProps, setText } from '../dom.js';
 import { plural } from '../format.js';
 import { focusItem } from '../roving.js';
+import { locatePicture } from './loader.js';
 import { showHtml } from './server-html.js';
 
 export class PictureView {
@@ -17,12 +18,13 @@ export class PictureView {
   root = h('div', { class: 'board-picture', hidden: true }, this.header, this.body);
 
   /** @param {any} state */
-  draw({ picture, cluster, ui }) {
+  draw(state) {
+    const { picture, cluster, ui } = state;
     setProps(this.root, {
       'data-layout': picture?.layout,
       'data-moment': picture?.moment,
       'data-verdicts': picture?.has_verdicts,
-      'aria-busy': String(picture?.seq !== cluster.seq),
+      'aria-busy': String(picture?.address !== locatePicture(state)),
     });
     setText(this.title, picture?.title ?? plural(cluster.node_count, 'node'));
     showHtml(this.legend, picture?.legend);
