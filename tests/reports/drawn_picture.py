@@ -52,7 +52,8 @@ class _Reader(HTMLParser):
         elif attributes.get("class") == "wall-track":
             self.node.lanes = int(attributes["height"].removesuffix("em"))
         elif tag == "foreignobject" and "y" in attributes:
-            self.box = tuple(float(attributes[name][:-1]) / 100 for name in ("x", "y", "width", "height"))
+            height = float(attributes["height"].removesuffix("em")) / self.node.lanes
+            self.box = (*(float(attributes[name][:-1]) / 100 for name in ("x", "y", "width")), height)
         elif attributes.get("class") == "brick":
             self.brick = DrawnBrick(attributes, self.box)
             self.node.bricks.append(self.brick)

@@ -1,6 +1,7 @@
 """Renders one node with its pods as bricks, as a card or as a wide row.
 
-The content security policy allows no inline style, so each brick's box is a `foreignObject` with percentages.
+The content security policy allows no inline style, so each brick's box is a `foreignObject`. Its height is in
+lanes of 1em, because WebKit gives its content no height from a percentage.
 """
 
 from functools import lru_cache
@@ -158,7 +159,7 @@ def _present_block(block: Block, card: Card, style: CardStyle, *, is_captioned: 
         "x": _format_share(block.x),
         "y": _format_share(block.y),
         "width": _format_share(block.width),
-        "height": _format_share(block.height),
+        "height": f"{round(block.height * card.lanes, 4):g}em",
         "kind": block.kind,
         "mark": first.mark,
         "colour": first.colour if all(brick.colour == first.colour for brick in block.bricks) else 0,
