@@ -29,7 +29,7 @@ export function buildTitle(view) {
 /** @param {string} word of a phase's name */
 function numberStage(word) {
   const stage = STAGES.indexOf(word) + 1;
-  return stage ? h('span', { class: 'rows-stage', 'data-stage': stage }, word) : word;
+  return stage ? h('span', { class: 'rows-stage', 'data-number': stage }, word) : word;
 }
 
 /** @param {string} style its place @param {string} name @param {string} about @param {boolean} isDone @param {string} detail */
