@@ -19,7 +19,7 @@ from dashboard.accounts.forms import LoginForm, TokenForm
 from dashboard.common.views import paginate_rows, show
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.manifests.demo import DEMO_NAME
-from scheduler.manifests.demo.production import PRODUCTION_NAME
+from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.manifests.demo.texts import DEMO_TEXTS
 from scheduler.manifests.demo.tour import TOUR_NAME
 from scheduler.models.access import ApiToken
@@ -62,8 +62,8 @@ def login_link(request: HttpRequest) -> HttpResponse:
     elif not request.user.is_authenticated:
         messages.error(request, INVALID_LINK)
         return redirect("login")
-    production = DEMO_TEXTS[PRODUCTION_NAME].description  # the name alone may be that of an import
-    clusters = get_visible_clusters(request.user).exclude(name=PRODUCTION_NAME, description=production)
+    production = DEMO_TEXTS[OUTAGE_NAME].description  # the name alone may be that of an import
+    clusters = get_visible_clusters(request.user).exclude(name=OUTAGE_NAME, description=production)
     names = set(clusters.values_list("name", flat=True)[: len(DEMOS) + 1])
     if names <= DEMOS.keys():
         for name in (TOUR_NAME, DEMO_NAME):

@@ -22,7 +22,7 @@ from config.private_files import lock_file
 from scheduler.engine.errors import PodiumError
 from scheduler.management.database import refuse_foreign_database
 from scheduler.manifests.demo import DEMO_NAME
-from scheduler.manifests.demo.production import PRODUCTION_NAME
+from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS, demo_create
 from scheduler.services.login_links import create_token
@@ -119,9 +119,9 @@ def create_demo(say: Callable[[str], None]) -> None:
 
 def add_production_demo(say: Callable[[str], None]) -> None:
     """Create the largest demo, unless its name is taken. Podium can start without it."""
-    if Cluster.objects.filter(name=PRODUCTION_NAME).exists():
+    if Cluster.objects.filter(name=OUTAGE_NAME).exists():
         return
     try:
         create_production()
     except PodiumError as error:
-        say(f"warning: The demo {PRODUCTION_NAME} was not created. {error}")
+        say(f"warning: The demo {OUTAGE_NAME} was not created. {error}")

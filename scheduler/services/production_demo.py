@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from scheduler.engine.errors import Refused
-from scheduler.manifests.demo.production import PRODUCTION_DUMP, PRODUCTION_NAME
+from scheduler.manifests.demo.production import PRODUCTION_DUMP, OUTAGE_NAME
 from scheduler.manifests.demo.texts import DEMO_TEXTS
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
@@ -11,7 +11,7 @@ from scheduler.services.imports import Imported, cluster_import
 
 
 def create_production(
-    name: str = PRODUCTION_NAME, *, replace: bool = False, own_schedulers: Collection[str] = ()
+    name: str = OUTAGE_NAME, *, replace: bool = False, own_schedulers: Collection[str] = ()
 ) -> Cluster:
     """Raises as `cluster_import` does, and `Refused` if the installation's dump is damaged."""
     sources = [Source(PRODUCTION_DUMP.name, PRODUCTION_DUMP)]
@@ -26,5 +26,5 @@ def create_production(
 def _mark_as_demo(imported: Imported) -> None:
     cluster = imported.cluster
     assert cluster is not None
-    cluster.is_demo, cluster.description = True, DEMO_TEXTS[PRODUCTION_NAME].description
+    cluster.is_demo, cluster.description = True, DEMO_TEXTS[OUTAGE_NAME].description
     cluster.save(update_fields=["is_demo", "description"])

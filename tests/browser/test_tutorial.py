@@ -186,7 +186,7 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
 @pytest.mark.skipif(not PICTURES, reason="only draws the picture of the README")
 def test_the_outage_of_a_zone_is_drawn_at_real_size(visit, writer):
     elsewhere(create_production)
-    page = visit().log_in().open("/c/production/")
+    page = visit().log_in().open("/c/outage/")
     page.set_viewport_size(DESK)
     page.locator("[data-select='zone:us-east-1c']").click()
     page.get_by_role("button", name="Lose", exact=True).click()

@@ -20,24 +20,24 @@ def read_summaries(client):
 def test_the_menu_describes_only_clusters_that_are_that_demo(admin_client):
     DEMOS["tour"]()
     DEMOS["lab"]("classic")
-    for name in ("demo", "production"):
+    for name in ("demo", "outage"):
         services.cluster_create(name)
     add_production_demo(pytest.fail)
     assert read_summaries(admin_client) == {
         "tour": "Scores, a tie, a preemption",
         "classic": "",
         "demo": "",
-        "production": "",
+        "outage": "",
     }
 
 
 @pytest.mark.slow
-def test_production_is_a_demo_at_rest(admin_client):
+def test_outage_is_a_demo_at_rest(admin_client):
     DEMOS["tour"]()
     add_production_demo(pytest.fail)
-    assert read_summaries(admin_client)["production"] == "A made-up cluster of 30 nodes"
+    assert read_summaries(admin_client)["outage"] == "A made-up cluster of 30 nodes"
     assert admin_client.get(reverse("login-link")).url == "/c/tour/"
-    line = admin_client.get("/c/production/status/wait/").text
+    line = admin_client.get("/c/outage/status/wait/").text
     assert read_sentence(line) == "449 pods request 76% of cpu and 58% of memory."
     # 189.87 cpu is requested, 3.3 of it by this zone's DaemonSet pods. The other zones have 166.18.
     assert read_text(line, r'id="status-note"[^>]*>(.*?)</p>') == "Without us-east-1a, these nodes lack 20 cpu."

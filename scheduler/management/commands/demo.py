@@ -8,7 +8,7 @@ from scheduler.management.output import PodiumCommand
 from scheduler.management.own_scheduler_option import add_own_scheduler_option
 from scheduler.manifests.demo import AUTOSCALED_NAME, CLASSIC_NAME, DEMO_NAME, ROLLOUT_NAME
 from scheduler.manifests.demo.lab import LAB_NAME
-from scheduler.manifests.demo.production import PRODUCTION_NAME
+from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.manifests.demo.tour import TOUR_NAME
 from scheduler.services.imports import DEMOS
 from scheduler.services.production_demo import create_production
@@ -31,14 +31,14 @@ class Command(PodiumCommand):
         which.add_argument("--classic", action="store_true", help="create the small demo of Kubernetes 1.16")
         which.add_argument("--tour", action="store_true", help="create the small demo that a new installation opens on")
         which.add_argument("--lab", action="store_true", help="create the demo of four empty nodes, for kubectl")
-        which.add_argument("--production", action="store_true", help="create the demo of 30 busy nodes at rest")
+        which.add_argument("--outage", action="store_true", help="create the demo of 30 busy nodes at rest")
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         add_own_scheduler_option(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:
         initialize_empty_database()
-        other_demos = (ROLLOUT_NAME, AUTOSCALED_NAME, CLASSIC_NAME, TOUR_NAME, LAB_NAME, PRODUCTION_NAME)
+        other_demos = (ROLLOUT_NAME, AUTOSCALED_NAME, CLASSIC_NAME, TOUR_NAME, LAB_NAME, OUTAGE_NAME)
         demo = next((name for name in other_demos if options.get(name)), DEMO_NAME)
-        create = create_production if demo == PRODUCTION_NAME else DEMOS[demo]
+        create = create_production if demo == OUTAGE_NAME else DEMOS[demo]
         cluster = create(options["name"] or demo, replace=options["replace"], own_schedulers=options["own_scheduler"])
         self.stdout.write(f"Created cluster {cluster.name}.")

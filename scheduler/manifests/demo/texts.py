@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from scheduler.manifests.demo import AUTOSCALED_NAME, CLASSIC_NAME, DEMO_NAME, ROLLOUT_NAME
 from scheduler.manifests.demo.lab import LAB_NAME
-from scheduler.manifests.demo.production import PRODUCTION_NAME
+from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.manifests.demo.tour import TOUR_NAME
 
 
@@ -31,7 +31,7 @@ DEMO_TEXTS = {
         "Step through scoring, a tie, a growing backoff, a preemption and a UnitedDeployment.",
     ),
     LAB_NAME: _DemoText("Empty nodes for kubectl", "Four empty nodes to try kubectl on."),
-    PRODUCTION_NAME: _DemoText(
+    OUTAGE_NAME: _DemoText(
         "A made-up cluster of 30 nodes",
         "A made-up EKS cluster at rest. Select a workload, node or zone to try a change.",
     ),
