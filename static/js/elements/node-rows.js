@@ -143,13 +143,12 @@ export class NodeRows extends HTMLElement {
     const hadFocus = this.notes.contains(document.activeElement);
     const tools = [...this.querySelectorAll('#board-edit'), this.search];
     this.toggleAttribute('data-cluster', isCluster);
-    setProps(this.cluster.root, { hidden: !isCluster, 'aria-busy': null });
+    this.cluster.root.removeAttribute('aria-busy');
     if (isCluster) {
       this.cluster.title.after(...tools, this.notes);
     } else {
       this.picture.tools.append(...tools);
       this.querySelector('.rows-foot')?.prepend(this.notes);
-      this.picture.measure();
     }
     if (hadFocus) queueMicrotask(() => this.notes.querySelector('button')?.focus({ preventScroll: true }));
   }

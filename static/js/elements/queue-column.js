@@ -81,7 +81,7 @@ class QueueColumn extends HTMLElement {
     const byName = Object.fromEntries(lanes.map((/** @type {any} */ lane) => [lane.name, lane]));
     const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked, canPick, showsPriority: lanes.flatMap(listCards).some((/** @type {any} */ card) => card.priority) };
     this.drawCycle(cycle, question, hint);
-    this.style.setProperty('--filled', String(this.boxes.filter(({ name }) => byName[name].count).length || 1));
+    this.pod.parentElement.style.setProperty('--filled', String(this.boxes.filter(({ name }) => byName[name].count).length || 1));
     for (const { name, size, list } of this.boxes) {
       setText(size, count(byName[name].count));
       const entries = listEntries(byName[name], { ...context, lane: name }, ui.openWorkload);

@@ -90,7 +90,9 @@ class RunLanes extends HTMLElement {
     this.lanes.addEventListener('keydown', (event) => this.handleKey(event));
     this.addEventListener('click', ({ target }) => this.toggle(/** @type {Element} */ (target).closest('button')));
     new ResizeObserver(() => {
-      document.documentElement.style.setProperty('--lanes-h', `${Math.max(0, this.offsetHeight - STRIP_PX)}px`);
+      const height = `${Math.max(0, this.offsetHeight - STRIP_PX)}px`;
+      document.documentElement.style.setProperty('--lanes-h', height);
+      this.parentElement?.style.setProperty('--foot-lanes-h', height);
     }).observe(this);
     smallScreen.addEventListener('change', () => this.update());
     askWithStatus(() => [this.locateRun()]);
