@@ -12,6 +12,7 @@ from dashboard.board.schemas import BoardState
 from dashboard.board.steps import read_phase
 from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, show
+from dashboard.picture.moments import has_moment
 from dashboard.picture.presenters import load_picture
 from dashboard.queue.presenters import cards as building
 from dashboard.queue.schemas import LaneName
@@ -39,7 +40,9 @@ def show_board(request: HttpRequest, cluster: Cluster, at: int | None, **context
 def _load_first_picture(cluster: Cluster, state: BoardState) -> object:
     """Return the picture that the page opens on, which spares it a request. A large one must not hold up the page."""
     shown = state["cluster"]
-    if not shown["is_at_rest"] or shown["node_count"] > MAX_CARDS:
+    if not shown["is_at_rest"]:
+        return None
+    if shown["node_count"] > MAX_CARDS and not has_moment(cluster, shown["seq"]):
         return None
     if "next_cycle" in (state["step_rows"] or ()):
         return None

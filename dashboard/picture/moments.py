@@ -39,6 +39,10 @@ def read_coloured_nodes(state: SimulationState) -> list[PictureNode]:
     return read_nodes(state, get_colour=get_colour)
 
 
+def has_moment(cluster: Cluster, seq: int) -> bool:
+    return _moments.get((cluster.pk, cluster.created, seq)) is not None
+
+
 def load_moment(cluster: Cluster, seq: int) -> _Moment:
     def read_moment() -> _Moment:
         with store.reading(cluster.pk, seq) as state:

@@ -4,6 +4,7 @@ Both are compared with the cluster before the edit, so a forecast and its run pu
 """
 
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -114,7 +115,13 @@ def _add_harm(picture: _BoardPicture, harm: Harm) -> None:
 def _render_workloads(index: WorkloadIndex, *, is_forecast: bool = False) -> str:
     if not index.total:
         return ""
-    return _render("board/_workloads.html", {"index": index, "is_forecast": is_forecast})
+    entries = list(map(_render_entry, index.entries))
+    return _render("board/_workloads.html", {"index": index, "entries": entries, "is_forecast": is_forecast})
+
+
+@lru_cache(maxsize=2048)  # some 20 lists; a step changes few entries
+def _render_entry(entry: object) -> str:
+    return render_line("board/_workload.html", {"entry": entry})
 
 
 def _render(template: str, context: Mapping[str, object]) -> str:

@@ -8,6 +8,8 @@ export const morph = (parent, ...children) => morphChildren(parent, children, fa
 // For children without `onclick`: equal parts are skipped whole.
 export const morphInert = (parent, ...children) => morphChildren(parent, children, true);
 
+export const morphElement = (node, wanted) => become(node, wanted, true);
+
 function morphChildren(parent, children, isInert) {
   const standing = [...parent.childNodes];
   children.forEach((child, at) => {

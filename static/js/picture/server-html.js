@@ -6,19 +6,27 @@ import { placeTabStops } from '../roving.js';
 /** @type {WeakMap<Element, string>} */
 const shown = new WeakMap();
 
-/**
- * The focus stays on its item, and an open fold stays open. The board hears `redrawn`.
- * @param {HTMLElement} part @param {string} html in which the server has escaped all names
- */
+/** @param {string} html in which the server has escaped all names */
+export function parseHtml(html) {
+  const template = document.createElement('template');
+  template.innerHTML = html;
+  return template.content;
+}
+
+/** The focus stays on its item, and the board hears `redrawn`. @param {HTMLElement} part @param {() => void} change */
+export function redraw(part, change) {
+  const focused = part.querySelector('[data-select]:focus')?.getAttribute('data-select');
+  change();
+  placeTabStops(part, focused);
+  part.dispatchEvent(new Event('redrawn', { bubbles: true }));
+}
+
+/** An open fold stays open. @param {HTMLElement} part */
 export function showHtml(part, html = '') {
   if ((shown.get(part) ?? '') === html) return;
   shown.set(part, html);
-  const focused = part.querySelector('[data-select]:focus')?.getAttribute('data-select');
-  const template = document.createElement('template');
-  template.innerHTML = html;
+  const content = parseHtml(html);
   const folds = part.querySelectorAll('details');
-  template.content.querySelectorAll('details').forEach((fold, at) => (fold.open = Boolean(folds[at]?.open)));
-  morphInert(part, ...template.content.children);
-  placeTabStops(part, focused);
-  part.dispatchEvent(new Event('redrawn', { bubbles: true }));
+  content.querySelectorAll('details').forEach((fold, at) => (fold.open = Boolean(folds[at]?.open)));
+  redraw(part, () => morphInert(part, ...content.children));
 }

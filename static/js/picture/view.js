@@ -2,12 +2,17 @@
 // The picture of the cluster on the board, with its title, its legend and Find. dashboard/picture/ renders it.
 import { h, setProps, setText } from '../dom.js';
 import { plural } from '../format.js';
+import { morphElement, morphInert } from '../morph.js';
 import { focusItem } from '../roving.js';
 import { locatePicture } from './loader.js';
-import { showHtml } from './server-html.js';
+import { parseHtml, redraw, showHtml } from './server-html.js';
+
+/** @param {string} line */
+const isCard = (line) => line.startsWith('<div class="wall-node');
 
 export class PictureView {
   /** @type {HTMLElement[]} the nodes that Find matches, the shortest name first */ found = [];
+  /** @type {string[]} the HTML that is shown */ lines = [];
   title = h('h2');
   result = h('small', { role: 'status' });
   legend = h('div', { class: 'picture-legend' });
@@ -15,7 +20,7 @@ export class PictureView {
   confined = h('div', { class: 'picture-confined' });
   header = h('header', {}, this.title, this.result, this.legend);
   body = h('div', { class: 'picture-scroll' }, this.nodes, this.confined);
-  root = h('div', { class: 'board-picture', hidden: true }, this.header, this.body);
+  root = h('div', { class: 'board-picture' }, this.header, this.body);
 
   /** @param {any} state */
   draw(state) {
@@ -28,9 +33,26 @@ export class PictureView {
     });
     setText(this.title, picture?.title ?? plural(cluster.node_count, 'node'));
     showHtml(this.legend, picture?.legend);
-    showHtml(this.nodes, picture?.nodes?.join(' '));
+    this.drawNodes(picture?.nodes?.flat() ?? []);
     showHtml(this.confined, picture?.confined);
     this.find(picture?.layout === 'rows' ? '' : ui.find.trim().toLowerCase());
+  }
+
+  /** Each card is one line. If nothing else differs, only the changed cards are parsed. @param {string[]} lines */
+  drawNodes(lines) {
+    const before = this.lines;
+    this.lines = lines;
+    const keepsPlace = (/** @type {string} */ line, /** @type {number} */ at) =>
+      line === before[at] || (isCard(line) && isCard(before[at]));
+    if (lines.length !== before.length || !lines.every(keepsPlace)) {
+      redraw(this.nodes, () => morphInert(this.nodes, ...parseHtml(lines.join(' ')).children));
+      return;
+    }
+    const [oldCards, newCards] = [before.filter(isCard), lines.filter(isCard)];
+    const changed = [...newCards.keys()].filter((at) => newCards[at] !== oldCards[at]);
+    if (!changed.length) return;
+    const cards = this.nodes.querySelectorAll('.wall-node');
+    redraw(this.nodes, () => changed.forEach((at) => morphElement(cards[at], parseHtml(newCards[at]).firstChild)));
   }
 
   /** @param {string} text part of a node's name */
@@ -46,7 +68,7 @@ export class PictureView {
 
   selectFound() {
     const [node] = this.found;
-    if (!node || this.root.hidden) return;
+    if (!node || !node.checkVisibility()) return;
     const item = /** @type {HTMLElement} */ (node.querySelector('[data-select]') ?? node);
     focusItem(item);
     item.click();
