@@ -2,22 +2,18 @@
 
 from typing import cast, get_args
 
-import msgspec
 from django.http import Http404, HttpRequest, HttpResponse
 from django.utils.http import quote_etag
 
 from dashboard.board.presenters.pod_fit import preview_pod_fit
 from dashboard.board.presenters.state import board_state
-from dashboard.board.schemas import BoardState
 from dashboard.board.steps import read_phase
 from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, show
-from dashboard.picture.moments import has_moment
-from dashboard.picture.presenters import load_picture
+from dashboard.picture.embedding import embed_first_picture
 from dashboard.queue.presenters import cards as building
 from dashboard.queue.schemas import LaneName
 from scheduler import store
-from scheduler.analysis.node_bricks import MAX_CARDS
 from scheduler.execution import live_clock
 from scheduler.models import Cluster
 from scheduler.services.access import may_write
@@ -31,22 +27,10 @@ def board(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 def show_board(request: HttpRequest, cluster: Cluster, at: int | None, **context: str) -> HttpResponse:
     state = board_state(cluster, at, can_write=may_write(request.user), phase=read_phase(request))
     seen = format_clock(state["cluster"]["now_us"], cluster.start_us)
-    picture = _load_first_picture(cluster, state)
+    picture = embed_first_picture(cluster, state)
     return show(
         request, "board/board.html", "board", cluster, state=state, picture=picture, at=at, clock=seen, **context
     )
-
-
-def _load_first_picture(cluster: Cluster, state: BoardState) -> object:
-    """Return the picture that the page opens on, which spares it a request. A large one must not hold up the page."""
-    shown = state["cluster"]
-    if not shown["is_at_rest"]:
-        return None
-    if shown["node_count"] > MAX_CARDS and not has_moment(cluster, shown["seq"]):
-        return None
-    if "next_cycle" in (state["step_rows"] or ()):
-        return None
-    return msgspec.to_builtins(load_picture(cluster, shown["seq"]))
 
 
 @cluster_view
