@@ -18,7 +18,7 @@ export class PictureView {
   legend = h('div', { class: 'picture-legend' });
   nodes = h('div');
   confined = h('div', { class: 'picture-confined' });
-  header = h('header', {}, this.title, this.result, this.legend);
+  header = h('header', {}, this.title, this.result, h('small', { class: 'picture-wait' }, 'Updating…'), this.legend);
   body = h('div', { class: 'picture-scroll' }, this.nodes, this.confined);
   root = h('div', { class: 'board-picture' }, this.header, this.body);
 
