@@ -25,6 +25,8 @@ PAGES = {
     "board-cycle": "/c/classic/",
     "board-end": "/c/tour/",
     "board-forecast": "/c/demo/",
+    "board-rows": "/c/rollout/",
+    "board-cards": "/c/outage/?select=workload:Deployment/shop/reviews",
     "compare": "/c/demo/edits/compare/",
     "queue": "/c/tour/queue/",
     "moves": "/c/tour/moves/",
