@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from scheduler.engine.errors import Refused
-from scheduler.manifests.demo.production import PRODUCTION_DUMP, OUTAGE_NAME
+from scheduler.manifests.demo.production import OUTAGE_NAME, PRODUCTION_DUMP
 from scheduler.manifests.demo.texts import DEMO_TEXTS
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
