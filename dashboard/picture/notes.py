@@ -32,8 +32,8 @@ def describe_room(nodes: Sequence[PictureNode]) -> Notes:
     for node in nodes:
         if node.state not in STATE_WORDS:
             memory = format_memory(max(node.memory.free, 0))
-            by_node[node.name] = f"{describe_amount(CPU, max(node.cpu.free, 0))}, {memory}"
-    return Notes("not requested", by_node)
+            by_node[node.name] = f"{describe_amount(CPU, max(node.cpu.free, 0))}, {memory} free"
+    return Notes(by_node=by_node)
 
 
 def judge_pending_pod(state: Simulation) -> Notes:
