@@ -26,7 +26,8 @@ def test_a_zone_is_lost_by_keyboard_and_run_ends_on_its_forecast(visit, writer):
     cards, bricks = page.locator(".wall-node"), page.locator(".brick")
     expect(cards).to_have_count(26)
     at_rest = cards.evaluate_all(BOXES)
-    page.get_by_role("button", name="Show cycle 4").focus()
+    page.get_by_label("Find a node").press("Tab")
+    expect(page.get_by_role("button", name="Show cycle 4")).to_be_focused()
     stops = [("Tab", "zone:zone-0"), ("ArrowDown", "node:node-0"), ("ArrowRight", "pod:"), ("PageDown", "zone:zone-1")]
     for key, selection in stops:
         page.keyboard.press(key)
@@ -69,7 +70,7 @@ def test_gauges_are_found_by_name_and_by_workload(visit):
     page = board(visit())
     page.locator(f".workload-index [data-select='{WEB}']").click()
     expect(page.locator(".wall-gauges > [data-highlighted]")).to_have_count(4)
-    page.get_by_label("Find a node").fill("node-4")
+    page.get_by_label("Find a node").press_sequentially("node-4")
     expect(page.locator("[data-found]")).to_have_count(11)
     page.keyboard.press("Enter")
     expect(page.locator("selection-dock h2")).to_contain_text("node-4 has")

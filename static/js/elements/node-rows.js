@@ -56,7 +56,9 @@ export class NodeRows extends HTMLElement {
     this.picture.root.after(this.cluster.root);
     this.picture.body.addEventListener('click', (/** @type {MouseEvent} */ event) => this.handleClick(event));
     this.search.oninput = () => this.find(this.search.value);
-    this.search.onkeydown = (/** @type {KeyboardEvent} */ { key }) => key === 'Enter' && this.cluster.selectFound();
+    this.search.addEventListener('keydown', (/** @type {KeyboardEvent} */ { key }) => {
+      if (key === 'Enter') this.cluster.selectFound();
+    });
     this.placeTools(false);
   }
 
