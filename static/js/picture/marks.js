@@ -81,8 +81,11 @@ function countOn(node, { nodes }) {
 
 /** Return 0 if the number is not known. @param {Element} zone @param {Element[]} bricks @param {Details | null} details */
 function countInZone(zone, bricks, details) {
-  if (details) return [...zone.querySelectorAll('[data-node]')].reduce((pods, node) => pods + countOn(node, details), 0);
-  if (bricks.some((brick) => brick.matches('[data-workload*=" "]'))) return 0;
+  const isCountable = bricks.length > 0 && !bricks.some((brick) => brick.matches('[data-workload*=" "]'));
+  if (!isCountable) {
+    if (!details) return 0;
+    return [...zone.querySelectorAll('[data-node]')].reduce((pods, node) => pods + countOn(node, details), 0);
+  }
   const inZone = bricks.filter((brick) => zone.contains(brick));
   return inZone.reduce((pods, brick) => pods + Number(brick.getAttribute('data-pods') ?? 1), 0);
 }
