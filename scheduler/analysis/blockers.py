@@ -113,6 +113,15 @@ def find_idle_selectors(state: SimulationState, pod: Pod) -> Iterator[str]:
                 yield f"Its {rule} on `{key}` keeps no pods apart: {which} matches no pod, not even this one."
 
 
+def find_omitted_claim(state: SimulationState, pod: Pod) -> str:
+    """Return a claim of the pod that the input lacks although the cluster may have it, or ""."""
+    for name, _ in claims.iter_claim_names(pod, ephemeral=False):
+        key = "PersistentVolumeClaim", namespace_of(pod), name
+        if state.cluster.get(*key) is None and not is_missing(state, *key):
+            return name
+    return ""
+
+
 def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
     """Return the kinds that the result for this pod depends on, and that the input omits altogether."""
     needed, snapshot, pod = ["Node"], state.cluster.peek_snapshot(), state.adapt_pod(pod)

@@ -6,7 +6,7 @@ from django.db.models import Q, TextField
 from django.db.models.functions import Cast
 
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
-from scheduler.analysis.blockers import describe_absent_nodes
+from scheduler.analysis.blockers import describe_absent_nodes, find_omitted_claim
 from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_outcome, list_unfinished_rollouts
 from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
@@ -158,6 +158,8 @@ def _describe_cause(state: Simulation, pod: Pod) -> str:
     cycle = preview_filters(state, pod.key) if queued and queued.place != GATED else None
     if cycle is None or cycle.error or len(cycle.feasible):
         return ""
+    if claim := find_omitted_claim(state, pod):
+        return f"Its claim `{claim}` is not in the input."
     return describe_overriding_diagnosis(state, pod.key) or describe_pending(cycle)
 
 

@@ -1,6 +1,7 @@
 """Says how many more replicas of a workload fit."""
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
+from scheduler.analysis.blockers import find_omitted_claim
 from scheduler.analysis.more_replicas import count_workload_room, list_newest_makers
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.diagnosis.rollouts import count_outdated
@@ -26,6 +27,8 @@ def describe_room(state: Simulation, workload: WorkloadSummary) -> str:
     except Invalid:
         return ""
     if _is_rolling_out(state, workload):
+        return ""
+    if not more.number and any(find_omitted_claim(state, pod) for pod in workload.pods):
         return ""
     is_open = more.limit == "search"
     is_waiting = workload.missing or len(workload.pending) > len(workload.reserved)

@@ -3,6 +3,8 @@
 import pytest
 
 from scheduler import services
+from scheduler.models import Cluster
+from tests.dashboard.dock.builders import send_edit, settle
 from tests.dashboard.uniteddeployments.united_page import made
 from tests.scheduler.playing import run
 from tests.scheduler.run_stories import finish
@@ -87,3 +89,12 @@ def test_a_united_deployment_is_counted_once_it_has_its_subsets(browser):
     assert browser.get("/c/demo/nodes/?fit=ud").context["room_fault"].endswith("has not created its subsets yet.")
     run(cluster.pk, 12)
     assert " more of `ud` would fit" in browser.get("/c/demo/nodes/?fit=ud").context["room"]
+
+
+def test_a_claim_that_the_dump_omits_is_not_taken_for_missing(admin_client):
+    volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+    create(*running(deployment("web", 1, volumes=volumes), "n0"))
+    assert admin_client.get(f"{WEB}room/").context["text"] == ""
+    assert send_edit(admin_client, "schedule-one-more", "workload:Deployment/default/web", "c")["ok"]
+    settle(Cluster.objects.get())
+    assert admin_client.get("/c/c/status/").context["line"].note == "Its claim `data` is not in the input."
