@@ -15,7 +15,7 @@ from scheduler.reports.harmed_workloads import WorkloadGroup
 
 _Change = tuple[int, str, int]  # event, place, amount
 _NAMES = {
-    "lacking": "short of pods",
+    "lacking": "lacking pods",
     "pending": "with Pending pods",
     "other": "with other causes",
     "down": "down for a while",

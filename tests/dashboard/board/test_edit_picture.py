@@ -64,5 +64,5 @@ def test_an_outage_has_one_picture_before_and_after_run(admin_client):
     assert f"?at={edit_seq}" in past["harmed"]
     assert (past["title"], past["moment"]) == ("30 nodes in 3 zones", "running")
     lanes = admin_client.get(f"{base}run.json").json()["picture"]["lanes"]
-    assert (lanes[0]["name"], lanes[0]["note"]) == ("7 short of pods", "7 on an unready node")
-    assert "short of pods" not in admin_client.get(f"{base}run.json?plain=1").text
+    assert (lanes[0]["name"], lanes[0]["note"]) == ("7 lacking pods", "7 on an unready node")
+    assert "lacking pods" not in admin_client.get(f"{base}run.json?plain=1").text
