@@ -36,7 +36,7 @@ def list_markers(outcome: EditOutcome | None, log: EditLog | None = None, skippe
 def _name_failure(outcome: EditOutcome) -> str:
     """The edit itself was saved, so say what comes of it."""
     if outcome.pending:
-        return f"{outcome.pending:,} Pending"
+        return f"Leaves {outcome.pending:,} Pending"
     if outcome.blocked_nodes:
         return "Drain blocked"
     if outcome.failing:

@@ -27,7 +27,7 @@ def test_a_long_sentence_and_a_refusal_leave_the_marker_in_sight(visit, writer, 
     expect(line.locator("#status")).to_be_hidden()
     elsewhere(services.object_create, cluster.pk, a_pod("huge", cpu="900") | {"metadata": {"name": LONG_NAME}})
     marker, page = line.locator(".marker"), visitor.page
-    expect(marker).to_have_text("1 Pending")
+    expect(marker).to_have_text("Leaves 1 Pending")
     assert line.bounding_box()["height"] == 36
     visitor.open("/c/test/")
     assert line.bounding_box()["height"] == 56
@@ -52,7 +52,7 @@ def test_a_long_sentence_and_a_refusal_leave_the_marker_in_sight(visit, writer, 
         expect(line.locator(".status-actions > :visible")).to_have_count(1 if width == 390 else 2)
 
     run_to_end(page)
-    expect(page.locator(".edit-chip .marker")).to_have_text("1 Pending")
+    expect(page.locator(".edit-chip .marker")).to_have_text("Leaves 1 Pending")
     for name in ("Step", "Run"):
         expect(page.locator(".topbar").get_by_role("button", name=name, exact=True)).to_be_disabled()
 

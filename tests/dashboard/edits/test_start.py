@@ -207,16 +207,18 @@ def test_undo_of_an_edit_before_a_step_names_the_edits_that_it_takes_back(cluste
 def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_button(cluster, browser):
     services.objects_apply(cluster.pk, [a_pod("large", cpu="600")])
     save_forecast(cluster)
-    assert re.match(r"5 edits .* 1 Pending default/large would stay Pending", read_menu(browser))
+    assert re.match(r"5 edits .* Leaves 1 Pending default/large would stay Pending", read_menu(browser))
     middle = services.take_step(cluster.pk)
-    assert re.match(r"5 edits 1 Pending .* 1 Pending default/large would stay Pending", read_menu(browser))
+    assert re.match(
+        r"5 edits Leaves 1 Pending .* Leaves 1 Pending default/large would stay Pending", read_menu(browser)
+    )
     run_to_end(cluster)
     ended = read_menu(browser)
-    assert ended.startswith("5 edits 1 Pending")
+    assert ended.startswith("5 edits Leaves 1 Pending")
     assert "would" not in ended
     assert "would stay Pending" in read_menu(browser, at=middle)
     services.nodes_cordon(cluster.pk, ["a"])
-    assert re.match(r"6 edits .* 1 Pending default/large", read_menu(browser))
+    assert re.match(r"6 edits .* Leaves 1 Pending default/large", read_menu(browser))
     assert "would" not in read_menu(browser)
 
 

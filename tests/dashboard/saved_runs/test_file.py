@@ -123,7 +123,7 @@ def test_an_edit_keeps_its_marker_after_later_steps(client, file):
     client.get(f"/c/{cluster.name}/status/wait/")
     save_run(play(cluster), file)
     lines = read_lines(file)
-    assert [line.startswith("1 Pending") for line in lines] == [False, False, True, True]
+    assert [line.startswith("Leaves 1 Pending") for line in lines] == [False, False, True, True]
     assert "The run has ended. default/huge is Pending." in lines[-1]
 
 

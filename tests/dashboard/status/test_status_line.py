@@ -84,10 +84,10 @@ def reach_states(cluster, client):
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("marker", ["1 Pending", "Unknown", "Cut short", "1 edit skipped"])
+@pytest.mark.parametrize("marker", ["Leaves 1 Pending", "Unknown", "Cut short", "1 edit skipped"])
 def test_no_state_on_any_kind_of_page_loses_a_marker(cluster, admin_client, monkeypatch, marker):
     edits = {
-        "1 Pending": add_huge_pod,
+        "Leaves 1 Pending": add_huge_pod,
         "Unknown": add_foreign_pod,
         "Cut short": partial(add_endless_edit, monkeypatch=monkeypatch),
         "1 edit skipped": skip_an_edit,
@@ -122,7 +122,7 @@ def test_a_reader_sees_the_marker_of_a_forecast_that_nobody_has_saved(cluster, c
     add_huge_pod(cluster)
     finish_run(cluster)
     line = load_line(client)
-    assert list_markers(line, 'class="status-head"', "</p>") == ["1 Pending"]
+    assert list_markers(line, 'class="status-head"', "</p>") == ["Leaves 1 Pending"]
     assert "status-form" not in line
 
 
