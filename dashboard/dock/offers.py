@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 from dashboard.workloads.presenters.scaling import Scaling
 from scheduler.analysis.workloads import SERVING_KINDS, WorkloadSummary, get_workload, is_controllable
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import Pod, Workload, api_kind, get_kind
 from scheduler.engine.objects.pods import is_static
 from scheduler.engine.objects.workloads import AnyWorkload
@@ -45,7 +46,7 @@ def decide_offers(state: SimulationState, workload: WorkloadSummary) -> Offers:
     offers.can_add_replica = not scaling.check_replicas(offers.replicas + 1)
     if scaling.autoscaler and not offers.can_add_replica:
         spec = scaling.autoscaler.read_spec()
-        offers.refusal = f"Its HPA allows only {spec.min_replicas:,} to {spec.max_replicas:,} replicas."
+        offers.refusal = f"Its HPA allows only {spec.min_replicas:,} to {count(spec.max_replicas, 'replica')}."
     return offers
 
 
