@@ -8,6 +8,7 @@ import msgspec
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.what_if_text import list_lines
 from scheduler.services import what_if_tasks
+from scheduler.services.what_if import describe_job
 from scheduler.what_if.result import Result
 from tests.dashboard.roles import ApiClient
 from tests.scheduler.assistant_client import Assistant
@@ -41,4 +42,4 @@ def _check_assistant(cluster, body, expected):
 def _finish_latest_job():
     what_if_tasks.run_waiting_tasks(WhatIfJob.objects.latest("pk").pk)
     wait_until(lambda: WhatIfJob.objects.latest("pk").is_finished)  # after a real commit, a thread may have taken it
-    return WhatIfJob.objects.latest("pk").result
+    return describe_job(WhatIfJob.objects.latest("pk"))["result"]  # as it is served
