@@ -37,7 +37,8 @@ def test_the_pages_are_in_two_groups_and_keep_the_event_that_is_shown(browser, c
 @pytest.mark.parametrize(("path", "landing"), [("pods/", "problems/"), ("profiles/", ""), ("export/", "")])
 def test_the_cluster_menu_leads_to_problems_only_from_a_page_that_diagnoses(browser, cluster, path, landing):
     menu = browser.get(f"/c/{cluster.name}/{path}").text.partition('id="cluster-menu"')[2].partition("</details>")[0]
-    assert f'<a href="/c/{cluster.name}/{landing}" aria-current="true">{cluster.name}</a>' in menu
+    link = f'<a href="/c/{cluster.name}/{landing}" aria-current="true" class="menu-cluster">{cluster.name}</a>'
+    assert link in " ".join(menu.split())
 
 
 def test_the_time_page_and_the_checkpoints_are_unlisted_but_open(admin_client, cluster):
