@@ -7,6 +7,8 @@ from dashboard.dock.schemas import Dock, DockList, DockRow, NodeChoices
 from dashboard.dock.selections import Selected, find_label_selector, list_selected_nodes
 from dashboard.dock.words import ABSENT, describe_request, describe_unreadiness
 from dashboard.picture.workloads import list_confined_workloads
+from dashboard.rows.bars import get_request
+from scheduler.analysis.node_bricks import read_nodes
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import compute_percent, count, format_compared, format_cores, format_memory
 from scheduler.engine.objects import Node, api_kind
@@ -15,7 +17,7 @@ from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.objects.pods import is_daemon
 from scheduler.engine.objects.pool_labels import INSTANCE_TYPE, get_pool_name
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
+from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.values.taints import format_taint
 from scheduler.engine.volumes.zones import get_zone
 
@@ -73,11 +75,11 @@ def _name_balance(free: int) -> str:
 
 
 def _rank_pod(info: PodInfo) -> tuple[bool, int, str]:
-    return is_daemon(info.pod), -info.requests.get(CPU, 0), info.pod.key
+    return is_daemon(info.pod), -get_request(info, CPU), info.pod.key
 
 
 def _present_pod(state: Simulation, info: PodInfo) -> DockRow:
-    pod, requests = info.pod, info.requests
+    pod, requests = info.pod, dict(info.requested)
     cells = tuple(describe_request(name, requests[name]) if requests.get(name) else "" for name in (CPU, MEMORY))
     status = describe_unreadiness(state, pod)
     return DockRow(f"pod:{pod.key}", pod.name, cells, namespace_of(pod), status, is_faint=is_daemon(pod))
@@ -109,7 +111,7 @@ def _list_confined(state: Simulation, nodes: Sequence[Node]) -> list[DockList]:
 def _sum_resources(state: Simulation, nodes: Sequence[Node]) -> tuple[Counter[str], Counter[str]]:
     """Return what the nodes' pods request, and what the nodes offer."""
     requested, allocatable = Counter[str](), Counter[str]()
-    for node in nodes:
-        requested.update(state.cluster.infos[node.name].sum_requests())
-        allocatable.update(node_allocatable(node))
+    for node in read_nodes(state, {node.name for node in nodes}, has_bricks=False):
+        requested.update({CPU: node.cpu.requested, MEMORY: node.memory.requested})
+        allocatable.update({CPU: node.cpu.allocatable, MEMORY: node.memory.allocatable})
     return requested, allocatable

@@ -39,6 +39,17 @@ def test_a_node_lists_every_pod_at_the_shown_step(admin_client):
     assert latest.edits[0] == "uncordon"
 
 
+def test_a_pod_that_has_not_shrunk_yet_counts_with_what_it_holds(admin_client):
+    pod = a_pod("shrinking", "1", nodeName="node-0")
+    container = {"name": pod["spec"]["containers"][0]["name"], "resources": {"requests": {"cpu": "3"}}}
+    pod["status"] = {"phase": "Running", "containerStatuses": [container]}
+    create_settled(pod)
+    node = ShownDock(admin_client, "node:node-0")
+    assert "and 1 cpu free." in node.text
+    assert "default/shrinking 3 cpu" in node.text
+    assert "3 of 8 cpu" in ShownDock(admin_client, "zone:zone-0").text
+
+
 def test_a_zone_and_a_pool_open_what_if_with_their_label(admin_client):
     create_settled(a_pod("one", "2", nodeName="node-0"), a_node("spot", **{"karpenter.sh/nodepool": "cheap"}))
     zone = ShownDock(admin_client, "zone:zone-0")
