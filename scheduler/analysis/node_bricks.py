@@ -13,7 +13,7 @@ from scheduler.engine.formatting import compute_percent, count
 from scheduler.engine.objects import KINDS, Node, ObjectKey, Pod, api_kind
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import is_node_bound, is_static
+from scheduler.engine.objects.pods import is_daemon, is_static
 from scheduler.engine.objects.pool_labels import get_pool_name
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.state.families import get_families
@@ -211,7 +211,7 @@ class _BrickReader:
 
 
 def _classify_pod(pod: Pod) -> _Kind:
-    if is_node_bound(pod) and not is_static(pod):
+    if is_daemon(pod):
         return "daemon"
     if any(volume.persistent_volume_claim for volume in pod.spec.volumes or ()):
         return "volume"
