@@ -46,7 +46,7 @@ class OwnerStyles:
         return self._pinned.get(owner, 0)
 
     def get_colour(self, owner: str) -> int:
-        return (self._get_style(owner) - 1) % COLOURS + 1
+        return get_style_colour(self._get_style(owner))
 
     def on_node(self, pods: Iterable[PodInfo]) -> dict[str, int]:
         """Return the style of each owner of a node's pods, starting with the owner that has the most pods."""
@@ -101,9 +101,14 @@ def get_default_style(name: str) -> int:
     return crc32(name.encode()) % COLOURS + 1
 
 
+def get_style_colour(style: int) -> int:
+    """Return a style's colour without its fill. Style 0 has no colour, and stays 0."""
+    return (style - 1) % COLOURS + 1 if style else 0
+
+
 def _vary_fill(style: int, taken: Container[int]) -> int:
     """Return a style that is not in `taken`, of the same colour if there is one."""
-    fills = range((style - 1) % COLOURS + 1, STYLE_COUNT + 1, COLOURS)
+    fills = range(get_style_colour(style), STYLE_COUNT + 1, COLOURS)
     return next((other for other in fills if other not in taken), None) or _find_free_style(style, taken)
 
 

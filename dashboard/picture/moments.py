@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from dashboard.common.colours import COLOURS, get_owner_key
+from dashboard.common.colours import get_owner_key, get_style_colour
 from dashboard.picture.workloads import WorkloadIndex, build_workload_index, index_confined_workloads
 from dashboard.uniteddeployments.presenters.colours import find_subset_styles
 from scheduler import store
@@ -33,8 +33,7 @@ def read_coloured_nodes(state: SimulationState) -> list[PictureNode]:
     styles = find_subset_styles(state)
 
     def get_colour(pod: Pod) -> int:
-        style = styles.get(get_owner_key(pod))
-        return (style - 1) % COLOURS + 1 if style else 0
+        return get_style_colour(styles.get(get_owner_key(pod), 0))
 
     return read_nodes(state, get_colour=get_colour)
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
-from dashboard.common.colours import COLOURS, OwnerStyles, get_owner_key, get_sibling_key
+from dashboard.common.colours import OwnerStyles, get_owner_key, get_sibling_key, get_style_colour
 from dashboard.rows.schemas import BarPod, PodBar, PodState
 from scheduler.analysis.node_bricks import shorten_key
 from scheduler.engine.cluster.node_info import NodeInfo
@@ -66,7 +66,7 @@ def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 0) -> BarPo
     return {
         "key": pod.key,
         "owner": get_sibling_key(pod.pod),
-        "colour": (style - 1) % COLOURS + 1 if style else 0,
+        "colour": get_style_colour(style),
         "priority": pod.priority,
         "amounts": amounts,
         "requests": ", ".join(map(describe_amount, resources, amounts)),
