@@ -2,18 +2,13 @@
 // A dock from what the page has, without a request: its first moment, and all of it in a saved run.
 // The page may draw only a part of the cluster, so this lists what is drawn and counts nothing.
 import { h } from '../dom.js';
+import { splitSelection } from '../picture/marks.js';
 import { getShownCycle } from '../shown-cycle.js';
 
 /** @typedef {{select: string, name: string, node: string, workload: string, requests: string}} DrawnPod */
 
 const PLACED_BRICK = '.brick[data-select^="pod:"]:not([data-mark=leaves])';
 const MAX_ROWS = 300; // more than a node has pods
-
-/** Return the noun and the name. @param {string} selection */
-function splitSelection(selection) {
-  const colon = selection.indexOf(':');
-  return [selection.slice(0, colon), selection.slice(colon + 1)];
-}
 
 /** @param {string} selection @returns {HTMLElement | null} */
 export const findBrick = (selection) => document.querySelector(`.brick[data-select="${CSS.escape(selection)}"]`);

@@ -10,8 +10,8 @@ const FOREIGN = 'selection-dock *, .rows-body [data-action]'; // the dock and th
 /** @param {string} attribute @param {string} value */
 const match = (attribute, value) => `[data-${attribute}="${CSS.escape(value)}"]`;
 
-/** @param {string} selected */
-function splitSelection(selected) {
+/** Return the kind and the name. @param {string} selected */
+export function splitSelection(selected) {
   const [kind] = selected.split(':');
   return [kind, selected.slice(kind.length + 1)];
 }
