@@ -26,6 +26,9 @@ class Prepared:
         return {"Even": self.values[first:last] * 2, "Odd": self.values[first:last] * 3 + 1}
 
     def reduce(self, algorithm: str, row: np.ndarray) -> np.ndarray:
+        while self.hang and self.hang.exists():  # reached only if `hang_from` is past the last row
+            self.hang.with_name("hangs-reduce").touch()
+            time.sleep(0.01)
         return row * 100 // row.max()
 
 

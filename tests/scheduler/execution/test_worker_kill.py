@@ -8,11 +8,12 @@ import time
 import numpy as np
 import pytest
 
+from config.celery import app
 from scheduler.execution import decide, load_report
 from scheduler.execution.redis import client
 from scheduler.management.embedded import server_command, wait_for_redis
 from tests.scheduler.execution.fake_cycle import FakeCycle
-from tests.services import Worker, using_redis, wait_until
+from tests.services import PATIENCE_SECONDS, Worker, using_redis, wait_until
 
 pytestmark = pytest.mark.services
 ROWS = 20
@@ -31,9 +32,9 @@ def hang(tmp_path):
 class Step(threading.Thread):
     """A cycle under way in another thread, in four ranges or with a task for each node."""
 
-    def __init__(self, hang, per_node=False):
+    def __init__(self, hang, per_node=False, hang_from=ROWS // 2):
         super().__init__()
-        self.cycle = FakeCycle(ROWS, hang=hang, hang_from=ROWS // 2)
+        self.cycle = FakeCycle(ROWS, hang=hang, hang_from=hang_from)
         self.hang, self.mapped = hang, 0
         self.size, self.sent = (None, ROWS) if per_node else (ROWS // 4, 4)
         self.start()
@@ -81,6 +82,17 @@ def test_a_worker_killed_for_good_is_replaced_by_this_process(start_worker, hang
 
 
 @pytest.mark.slow
+def test_a_worker_killed_in_a_reduce_task_loses_nothing(start_worker, hang, settings):
+    settings.PODIUM_STEP_DEADLINE_MS = 1000
+    worker = start_worker()
+    step = Step(hang, hang_from=ROWS)
+    wait_until(hang.with_name("hangs-reduce").exists)
+    worker.send(signal.SIGKILL)
+    step.check()
+    assert load_report(1, 7)["note"] == "1 of 1 reduce task was lost and computed in process."
+
+
+@pytest.mark.slow
 def test_what_a_killed_worker_held_is_sent_again_to_another(start_worker, hang, settings):
     settings.PODIUM_STEP_DEADLINE_MS = 6000
     worker = start_worker()
@@ -118,7 +130,8 @@ def test_results_of_a_worker_that_wakes_too_late_change_nothing(start_worker, ha
     step.check()
     hang.unlink()
     worker.send(signal.SIGCONT)
-    wait_until(lambda: client().hlen("unacked") == 0 and client().llen("podium") == 0)
+    inspect = app.control.inspect(limit=1, timeout=PATIENCE_SECONDS)
+    wait_until(lambda: client().llen("podium") == 0 and not any([*inspect.reserved().values(), *inspect.active().values()]))
     assert client().keys("podium:{cycle*") == []
     again = Step(hang)
     again.check()
