@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import uuid
+from typing import Any
 
 from channels_redis.pubsub import RedisPubSubChannelLayer
 from redis import RedisError
@@ -12,30 +13,41 @@ CONNECTION_ERRORS = (RedisError, OSError, TimeoutError)
 log = logging.getLogger(__name__)
 
 
-class HintLayer(RedisPubSubChannelLayer):  # type: ignore[misc]
-    """A Redis channel layer that logs connection errors instead of raising them.
+class HintLayer:
+    """Wraps a Redis channel layer, and logs a socket's connection errors instead of raising them.
 
     Its messages only announce changes that consumers also poll for, so an outage delays updates by seconds.
     """
 
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        self._layer = RedisPubSubChannelLayer(*args, **kwargs)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._layer, name)
+
     async def new_channel(self, prefix: str = "specific.") -> str:
-        layer = self._get_layer()
         try:
-            name: str = await asyncio.wait_for(layer.new_channel(prefix), TIMEOUT_SECONDS)
+            return await asyncio.wait_for(self._layer.new_channel(prefix), TIMEOUT_SECONDS)
         except CONNECTION_ERRORS as error:
             log.info("A socket opens without the broker: %s", error)
-            name = f"{prefix}deaf.{uuid.uuid4().hex}"
-            layer.channels[name] = asyncio.Queue()
-        return name
+            return f"{prefix}deaf.{uuid.uuid4().hex}"
+
+    async def receive(self, channel: str) -> dict[str, Any]:
+        while True:
+            try:
+                return await self._layer.receive(channel)
+            except CONNECTION_ERRORS as error:
+                log.info("A socket cannot listen: %s", error)
+                await asyncio.sleep(TIMEOUT_SECONDS)
 
     async def group_add(self, group: str, channel: str) -> None:
         try:
-            await asyncio.wait_for(self._get_layer().group_add(group, channel), TIMEOUT_SECONDS)
+            await asyncio.wait_for(self._layer.group_add(group, channel), TIMEOUT_SECONDS)
         except CONNECTION_ERRORS as error:
             log.info("A socket cannot join %s: %s", group, error)
 
     async def group_discard(self, group: str, channel: str) -> None:
         try:
-            await asyncio.wait_for(self._get_layer().group_discard(group, channel), TIMEOUT_SECONDS)
+            await asyncio.wait_for(self._layer.group_discard(group, channel), TIMEOUT_SECONDS)
         except CONNECTION_ERRORS as error:
             log.info("A socket cannot leave %s: %s", group, error)
