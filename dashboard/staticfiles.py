@@ -55,11 +55,10 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
     """
 
     max_post_process_passes = 20  # a pass settles one level of imports; a file that imports in a circle would never end
-
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        super().__init__(*args, **kwargs)
-        del self._patterns["*.js"]
-        self._patterns.update(dict.fromkeys(SCRIPTS, MODULE_PATTERNS))
+    patterns = (
+        ("*.css", dict(CompressedManifestStaticFilesStorage.patterns)["*.css"]),
+        *((glob, [(regex.pattern, template) for regex, template in MODULE_PATTERNS]) for glob in SCRIPTS),
+    )
 
     def post_process(self, paths: dict[str, tuple[Storage, str]], dry_run: bool = False, **options: Any) -> Any:
         """Before hashing, trim plotly.js and inline the main stylesheet's imports, which saves fifty requests."""

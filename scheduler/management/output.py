@@ -1,7 +1,8 @@
 """The base class of every command, whose streams pass all text through one filter before it is coloured."""
 
+import sys
 from collections.abc import Callable
-from typing import Any, TextIO, cast
+from typing import Any, TextIO
 
 import msgspec
 from django.core.management.base import BaseCommand, CommandError, OutputWrapper
@@ -23,8 +24,11 @@ def format_json(value: object) -> str:
 
 
 class _CleanStream(OutputWrapper):
+    """`file` is the stream without the filter, for text that was filtered and then coloured, or is escaped data."""
+
     def __init__(self, out: TextIO, clean: Callable[[str], str]) -> None:
         super().__init__(out)
+        self.file = out
         self._clean = clean
 
     def write(  # type: ignore[override]
@@ -33,19 +37,32 @@ class _CleanStream(OutputWrapper):
         super().write(self._clean(msg), style_func, ending)
 
 
-def get_raw_stream(stream: Any) -> TextIO:
-    """Return the file behind a command's stream, for text that was filtered and then coloured, or is escaped data."""
-    return cast(TextIO, getattr(stream, "_out", stream))
-
-
 class PodiumCommand(BaseCommand):
     """A command that cannot print a terminal escape or a text-direction control by accident."""
 
-    def execute(self, *args: Any, **options: Any) -> Any:
+    stdout: _CleanStream
+    stderr: _CleanStream
+
+    def __init__(
+        self,
+        stdout: TextIO | None = None,
+        stderr: TextIO | None = None,
+        no_color: bool = False,
+        force_color: bool = False,
+    ) -> None:
+        super().__init__(stdout, stderr, no_color, force_color)
+        self._set_streams(stdout or sys.stdout, stderr or sys.stderr)
+
+    def _set_streams(self, stdout: TextIO, stderr: TextIO) -> None:
         style = self.stderr.style_func
-        self.stdout = _CleanStream(options.pop("stdout", None) or get_raw_stream(self.stdout), escape_controls)
-        self.stderr = _CleanStream(options.pop("stderr", None) or get_raw_stream(self.stderr), clean_error)
+        self.stdout = _CleanStream(stdout, escape_controls)
+        self.stderr = _CleanStream(stderr, clean_error)
         self.stderr.style_func = style
+
+    def execute(self, *args: Any, **options: Any) -> Any:
+        stdout = options.pop("stdout", None) or getattr(self.stdout, "file", self.stdout)  # a caller may assign one
+        stderr = options.pop("stderr", None) or getattr(self.stderr, "file", self.stderr)
+        self._set_streams(stdout, stderr)
         try:
             return super().execute(*args, **options)
         except PodiumError as error:  # its message is meant for the user

@@ -7,7 +7,6 @@ from contextlib import contextmanager
 from typing import Any
 
 from scheduler.engine.formatting import strip_controls
-from scheduler.management.output import get_raw_stream
 
 EVERY_SECONDS = 0.1
 CLEAR = "\r\x1b[K"
@@ -40,7 +39,7 @@ def show_progress(stream: Any, *, quiet: bool = False) -> Iterator[Callable[[str
 def clear_progress(stream: Any, text: str = "") -> None:
     """Replace the progress line with `text`. Call this before writing anything else to the terminal."""
     if stream.isatty():
-        get_raw_stream(stream).write(CLEAR + text)
+        stream.writelines([CLEAR + text])  # a command's `write` would escape it and end the line
         stream.flush()
 
 

@@ -8,7 +8,7 @@ from scheduler.analysis.coverage import describe_unread_custom
 from scheduler.engine.formatting import count
 from scheduler.management.offline import add_context_arguments
 from scheduler.management.offline_command import INTERRUPTED
-from scheduler.management.output import PodiumCommand, get_raw_stream
+from scheduler.management.output import PodiumCommand
 from scheduler.management.progress import show_progress
 from scheduler.management.redact_options import add_redact_options, read_kept_annotations
 from scheduler.manifests.list_writer import write_json
@@ -31,7 +31,7 @@ class Command(PodiumCommand):
             context = find_context(options["kubeconfig"], options["context"])
             with show_progress(self.stderr) as progress:
                 record, objects = fetch_dump(context, progress, redact=options["redact"], keep=keep)
-            number = write_json(objects, get_raw_stream(self.stdout), record, indent=None)
+            number = write_json(objects, self.stdout.file, record, indent=None)
             self.stdout.flush()
         except BrokenPipeError:  # the reader has seen enough
             return

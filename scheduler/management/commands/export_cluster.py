@@ -8,7 +8,7 @@ from typing import Any
 
 from django.core.management.base import CommandError
 
-from scheduler.management.output import PodiumCommand, get_raw_stream
+from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.list_writer import write_json, write_yaml
@@ -34,7 +34,7 @@ class Command(PodiumCommand):
             self.stderr.write(f"warning: {warning}")
         write = write_json if options["output"] == "json" else write_yaml
         try:
-            write(objects, get_raw_stream(self.stdout), record)
+            write(objects, self.stdout.file, record)
             self.stdout.flush()
         except BrokenPipeError:  # the reader has seen enough
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())

@@ -2,7 +2,8 @@
 
 import gc
 import sys
-from argparse import SUPPRESS, ArgumentParser, _ActionsContainer
+from argparse import SUPPRESS, ArgumentParser
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -92,7 +93,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             add_operators_option(one)
             for name in COMMON_OPTIONS:
                 if name not in AUTOSCALER_OPTIONS:
-                    _add_option(one, OPTIONS[name])
+                    _add_option(one.add_argument, OPTIONS[name])
             add_autoscaler_options(one)
             one.add_argument(
                 "--jobs", type=int, default=0, metavar="N",
@@ -225,12 +226,12 @@ def _add_question_options(parser: ArgumentParser, usage: Usage) -> None:
         group = parser.add_mutually_exclusive_group()
     for name in usage.options:
         if name in exclusive:
-            _add_option(group, OPTIONS[name])
+            _add_option(group.add_argument, OPTIONS[name])
         else:
-            _add_option(parser, OPTIONS[name], required=usage.required == (name,))
+            _add_option(parser.add_argument, OPTIONS[name], required=usage.required == (name,))
 
 
-def _add_option(parser: _ActionsContainer, option: Option, *, required: bool = False) -> None:
+def _add_option(add_argument: Callable[..., object], option: Option, *, required: bool = False) -> None:
     settings: dict[str, Any] = {"dest": option.name, "help": option.help, "required": required}
     settings |= (
         {"action": "store_true"}
@@ -245,7 +246,7 @@ def _add_option(parser: _ActionsContainer, option: Option, *, required: bool = F
         settings["help"] += ", as files or directories; - reads standard input"
     elif option.is_document or option.type is int:
         settings["type"] = Path if option.is_document else int
-    parser.add_argument(*filter(None, (option.short, option.flag)), **settings)
+    add_argument(*filter(None, (option.short, option.flag)), **settings)
 
 
 def _build_question(

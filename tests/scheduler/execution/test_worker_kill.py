@@ -131,7 +131,9 @@ def test_results_of_a_worker_that_wakes_too_late_change_nothing(start_worker, ha
     hang.unlink()
     worker.send(signal.SIGCONT)
     inspect = app.control.inspect(limit=1, timeout=PATIENCE_SECONDS)
-    wait_until(lambda: client().llen("podium") == 0 and not any([*inspect.reserved().values(), *inspect.active().values()]))
+    wait_until(
+        lambda: client().llen("podium") == 0 and not any([*inspect.reserved().values(), *inspect.active().values()])
+    )
     assert client().keys("podium:{cycle*") == []
     again = Step(hang)
     again.check()
