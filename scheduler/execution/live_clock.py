@@ -6,15 +6,12 @@ clock advances only with the runner's own events.
 
 import time
 from contextlib import suppress
-from typing import cast
 
 import msgspec
 
-from scheduler.execution.redis import Unavailable, client
+from scheduler.execution.redis import Unavailable, client, try_command
 
 TTL_SECONDS = 15
-PAUSE_SECONDS = 5.0  # after a failure: a broker that hangs must not slow every command down
-_silent_until = 0.0
 
 
 class ClockReading(msgspec.Struct, array_like=True, frozen=True):
@@ -54,14 +51,7 @@ def present_us(cluster_id: int) -> int | None:
 
 def read_clock(cluster_id: int) -> ClockReading | None:
     """Return the runner's latest clock reading, or None unless the cluster is running at a set speed."""
-    global _silent_until
-    if time.monotonic() < _silent_until:
-        return None
-    try:
-        packed = cast("bytes | None", client().get(_key(cluster_id)))
-    except Unavailable:
-        _silent_until = time.monotonic() + PAUSE_SECONDS
-        return None
+    packed = try_command(lambda: client().get(_key(cluster_id)))
     if packed is None:
         return None
     return msgspec.json.decode(packed, type=ClockReading)

@@ -6,18 +6,16 @@ This is best effort. Without Redis, the writer retries until it finds a gap betw
 import math
 import secrets
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from types import TracebackType
 from typing import Any
 
-from scheduler.execution.redis import Unavailable, client
+from scheduler.execution.redis import client, try_command
 
 ASK_SECONDS = 20.0  # a request expires after this, in case its process died
-PAUSE_SECONDS = 5.0  # after a failure: a broker that hangs must not slow a run or a writer down
 _SLICE_SECONDS = 5  # likewise for a runner that died in a slice
 _POLL_SECONDS = 0.01
-_silent_until = 0.0
 
 
 class Precedence:
@@ -34,7 +32,7 @@ class Precedence:
         self, kind: type[BaseException] | None, fault: BaseException | None, traceback: TracebackType | None
     ) -> None:
         if self._asks:
-            _send(lambda: client().zrem(self._key, self._name), is_needed=True)
+            try_command(lambda: client().zrem(self._key, self._name), is_needed=True)
 
     def ask(self) -> None:
         """Ask the runner to begin no slice. The request expires unless it is repeated within `ASK_SECONDS`."""
@@ -45,40 +43,28 @@ class Precedence:
                 pipe.expire(self._key, int(ASK_SECONDS) + 1)
                 return pipe.execute()
 
-        self._asks |= bool(_send(add_request))
+        self._asks |= bool(try_command(add_request))
 
     def await_slice(self) -> None:
         """Wait for a slice that began before `ask`. Its commit would make the writer start again."""
         deadline = time.monotonic() + _SLICE_SECONDS
-        while _send(lambda: client().exists(self._slice_key)) and time.monotonic() < deadline:
+        while try_command(lambda: client().exists(self._slice_key)) and time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
 
 
 @contextmanager
 def announce_slice(cluster_id: int) -> Iterator[None]:
     """Tell writers of a slice. Look for their requests inside the block, so that one side always sees the other."""
-    _send(lambda: client().set(_slice_key(cluster_id), 1, ex=_SLICE_SECONDS))
+    try_command(lambda: client().set(_slice_key(cluster_id), 1, ex=_SLICE_SECONDS))
     try:
         yield
     finally:
-        _send(lambda: client().delete(_slice_key(cluster_id)))
+        try_command(lambda: client().delete(_slice_key(cluster_id)))
 
 
 def is_wait_requested(cluster_id: int, asked_by: float = math.inf) -> bool:
     """Return whether a writer that asked no later than the time `asked_by` still wants the runner to wait."""
-    return bool(_send(lambda: client().zcount(_key(cluster_id), time.time(), asked_by + ASK_SECONDS)))
-
-
-def _send(command: Callable[[], Any], *, is_needed: bool = False) -> Any:
-    """Return the answer of Redis, or None if it fails or, unless the command `is_needed`, has just failed."""
-    global _silent_until
-    if time.monotonic() < _silent_until and not is_needed:
-        return None
-    try:
-        return command()
-    except Unavailable:
-        _silent_until = time.monotonic() + PAUSE_SECONDS
-        return None
+    return bool(try_command(lambda: client().zcount(_key(cluster_id), time.time(), asked_by + ASK_SECONDS)))
 
 
 def _key(cluster_id: int) -> str:

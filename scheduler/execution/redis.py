@@ -1,6 +1,9 @@
 """The Redis client of this process, and the exceptions that mean that Redis is unavailable."""
 
+import time
+from collections.abc import Callable
 from functools import cache
+from typing import Any
 
 import redis
 from django.conf import settings
@@ -12,6 +15,8 @@ CONNECT_SECONDS = 2
 # Blocking calls wait at most BLOCK_SECONDS, so a server that hangs shows as a timeout and never holds a step for ever.
 BLOCK_SECONDS = 1
 SOCKET_SECONDS = 3
+PAUSE_SECONDS = 5.0  # after a failure: a broker that hangs must not slow a run or a writer down
+_silent_until = 0.0
 
 
 @cache
@@ -30,3 +35,15 @@ def is_reachable() -> bool:
         return bool(client().ping())
     except Unavailable:
         return False
+
+
+def try_command(command: Callable[[], Any], *, is_needed: bool = False) -> Any:
+    """Return the answer of Redis, or None if it fails or, unless the command `is_needed`, has just failed."""
+    global _silent_until
+    if time.monotonic() < _silent_until and not is_needed:
+        return None
+    try:
+        return command()
+    except Unavailable:
+        _silent_until = time.monotonic() + PAUSE_SECONDS
+        return None

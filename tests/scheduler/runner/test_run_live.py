@@ -28,7 +28,6 @@ def clock(monkeypatch, redis_url):
     monkeypatch.setattr(run, "SLICE_SECONDS", math.inf)
     initialize = pace.Pace.__init__
     monkeypatch.setattr(pace.Pace, "__init__", lambda *args: initialize(*args, began=clock.seconds))
-    monkeypatch.setattr(live_clock, "_silent_until", 0.0)
     return clock
 
 
