@@ -83,8 +83,7 @@ _SETTINGS = {
         "PODIUM_OPERATORS": "A file that extends the [operator table](formats.md#operator-table). "
         "All processes need it",
         "PODIUM_KEEP_ANNOTATIONS": "Annotation keys whose values [redaction](../operate/security.md#redaction) keeps",
-        "PODIUM_MAP_RANGES": "Map tasks per cycle. By default there is one per feasible node, or four above 100 nodes "
-        "or one cycle a second",
+        "PODIUM_MAP_RANGES": "Map tasks per cycle, in place of [the default](../guides/scheduler.md#map-and-reduce)",
         "PODIUM_RANGE_SIZE": "Nodes per Map task, for at most 200 tasks. With 10, a cycle on 60 nodes has six tasks. "
         "With 0, it has `PODIUM_MAP_RANGES` tasks, or four if that is unset",
         "PODIUM_STEP_DEADLINE_MS": "How long a step waits for a task before sending it again",

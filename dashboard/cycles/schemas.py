@@ -312,6 +312,7 @@ class MapReduceView(TypedDict):
     feasible: int
     ranges: list[MapRange]
     execution: str  # sentences on where Map ran
+    map_heading: str  # the same in a few words
     skipped: list[str]
     constant: list[ConstantScore]  # plugins without a column, because they give every node the same score
     examples: list[ExplainedCell | FailedCell]  # by column, for the best node; [] before Map, and with every column

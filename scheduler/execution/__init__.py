@@ -2,6 +2,6 @@
 
 from scheduler.execution.coordinator import decide, preview_phase
 from scheduler.execution.presence import alive, executor_now
-from scheduler.execution.report import Report, load_report
+from scheduler.execution.report import Report, find_report, load_report
 
-__all__ = ["Report", "alive", "decide", "executor_now", "load_report", "preview_phase"]
+__all__ = ["Report", "alive", "decide", "executor_now", "find_report", "load_report", "preview_phase"]

@@ -2,13 +2,13 @@
 
 import time
 from collections import OrderedDict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from typing import Literal, TypedDict, cast
 
 import msgspec
 
-from scheduler.execution.redis import Unavailable, client
+from scheduler.execution.redis import Unavailable, client, try_command
 
 TTL_SECONDS = 3600
 MAX_CACHED_REPORTS = 200
@@ -103,6 +103,34 @@ def load_report(cluster_id: int, number: int) -> Report | None:
     except Unavailable:
         packed = None
     return msgspec.json.decode(packed, type=Report) if packed else _recent.get(key)
+
+
+def mark_in_process(cluster_id: int, numbers: Collection[int]) -> None:
+    """Record that a run decided these cycles without tasks. A report for each would slow it down."""
+
+    def set_bits() -> None:
+        with client().pipeline(transaction=False) as pipe:
+            bits = pipe.bitfield(_bits_key(cluster_id))
+            for number in numbers:
+                bits.set("u1", number, 1)
+            bits.execute()
+            pipe.expire(_bits_key(cluster_id), TTL_SECONDS)
+            pipe.execute()
+
+    if numbers:
+        try_command(set_bits)
+
+
+def find_report(cluster_id: int, number: int) -> Report | None:
+    """Like `load_report`, but a cycle that a run decided in process has a report without tasks."""
+    if report := load_report(cluster_id, number):
+        return report
+    is_marked = try_command(lambda: client().getbit(_bits_key(cluster_id), number))
+    return Report(executor="in_process", tasks=[], phases={}, note="") if is_marked else None
+
+
+def _bits_key(cluster_id: int) -> str:
+    return f"podium:in-process:{cluster_id}"
 
 
 def _key(cluster_id: int, number: int) -> str:

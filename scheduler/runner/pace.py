@@ -24,11 +24,6 @@ def is_run_watchable(speed: float, steps_per_second: int | None, cycle_us: int) 
     return 0 < steps_per_second <= MAX_WATCHABLE_CYCLES_PER_SECOND
 
 
-def is_stepwise(speed: float, cycle_us: int) -> bool:
-    """Return whether a run makes at most one cycle a second, so that its cycles are split into tasks as steps are."""
-    return 0 < speed * 1_000_000 <= cycle_us
-
-
 def is_slow_motion(speed: float) -> bool:
     return 0 < speed < 1
 

@@ -188,7 +188,7 @@ def _compute_clock_rate(cluster: Cluster, seen: BoardSnapshot, until: list[Until
 
 def _find_executor(cluster: Cluster, seen: BoardSnapshot) -> Literal["celery", "in_process"]:
     """Return whether the last cycle was scored by Celery or in-process or, if unknown, how the next would be."""
-    if seen.cycle and (report := execution.load_report(cluster.pk, seen.cycle["number"])):
+    if seen.cycle and (report := execution.find_report(cluster.pk, seen.cycle["number"])):
         return report["executor"]
     is_finished = seen.cycle is not None and seen.cycle["finished_seq"] is not None
     is_watchable = is_run_watchable(cluster.current_speed, cluster.current_steps_per_second, seen.settings.cycle_us)

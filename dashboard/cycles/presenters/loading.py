@@ -97,5 +97,5 @@ def load_latest_cycle(cluster: Cluster, seq: int, phase: str = "") -> PresentedC
 def _build_attempt(simulation: Simulation, cluster_id: int, record: CycleRecord) -> Attempt:
     if simulation.open_cycle is None:
         raise FaultyCycle(f"Cycle {record.number} is of a pod that was in no queue. Run `{PROGRAM} rebuild --check`.")
-    report = execution.load_report(cluster_id, record.number)
+    report = execution.find_report(cluster_id, record.number)
     return recompute_attempt(simulation.cycle_for_open(), record, dict(report) if report else None)

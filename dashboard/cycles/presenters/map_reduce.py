@@ -16,7 +16,7 @@ from scheduler.execution.report import CORE
 from scheduler.selectors.attempts import Attempt
 
 SAMPLED_ROWS = 16
-NOT_RECORDED = "No tasks were recorded: fast runs score in process, and records are kept for an hour at most."
+NOT_RECORDED = "No tasks are on record for this cycle. Records are kept for an hour at most."
 _LISTED_TIES = 4
 
 
@@ -65,6 +65,7 @@ def build_map_reduce(
         "feasible": len(scores.names),
         "ranges": ranges,
         "execution": _describe_execution(made, maps, unrecorded),
+        "map_heading": _summarize_execution(made, maps, unrecorded),
         "skipped": [column["name"] for column in columns if column["state"] == "skip"],
         "constant": [
             {"name": columns[at]["name"], "points": None if (row := scores.weighted[at]) is None else int(row[0])}
@@ -171,12 +172,35 @@ def _sample_rows(scores: ScoreMatrix, columns: list[int], ranges: list[MapRange]
     return sorted(picked)
 
 
+def _explain_no_tasks(made: Attempt, unrecorded: str) -> str:
+    if made.record.observation:
+        return "Podium recomputed the real scheduler's cycle in process."
+    if made.report.get("executor") == "in_process":
+        return "This cycle was scored in process."
+    return unrecorded
+
+
+def _summarize_execution(made: Attempt, tasks: list[Task], unrecorded: str) -> str:
+    if not made.shows("Map"):
+        return "scores each node"
+    if not tasks and _explain_no_tasks(made, unrecorded) == NOT_RECORDED:
+        return "not on record"
+    workers = {task["worker"] for task in tasks}
+    if workers <= {CORE}:
+        return "in process"
+    if CORE in workers:
+        return "partly in process"
+    ranges = [task for task in tasks if parse_range(task["label"])]
+    if len(ranges) == len(made.feasible_names):
+        return "one task per node"
+    return f"in {count(len(ranges or tasks), 'task')}"
+
+
 def _describe_execution(made: Attempt, tasks: list[Task], unrecorded: str) -> str:
     if not made.shows("Map"):
         return "Map has not run yet."
     if not tasks:
-        reason = "Podium recomputed the real scheduler's cycle in process." if made.record.observation else unrecorded
-        return f"{reason} Dashed tasks are those that a step would send."
+        return f"{_explain_no_tasks(made, unrecorded)} Dashed tasks are those that a step would send."
     workers = {task["worker"] for task in tasks} - {CORE}
     where = f"on {count(len(workers), 'Celery worker')}" if workers else "in process"
     lists = sum(parse_range(task["label"]) is None for task in tasks)

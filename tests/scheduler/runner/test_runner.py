@@ -62,7 +62,7 @@ def test_the_log_is_the_same_with_a_task_per_node_with_ranges_and_in_process(run
     start_worker()
     logs, executors, maps = [], [], []
     for speed in (0.01, 0.1, 0.2):
-        cluster = a_cluster(nodes=6, pods=2)
+        cluster = a_cluster(nodes=11, pods=2)
         run_start(cluster.pk, speed=speed, until="cycle=2")
         turns(runner, cluster, limit=10_000)
         logs.append(list(store.events_between(cluster.pk, 1, cluster.seq)))
@@ -70,7 +70,7 @@ def test_the_log_is_the_same_with_a_task_per_node_with_ranges_and_in_process(run
         report = load_report(cluster.pk, 2)
         maps.append(report and sum(task["kind"] == "map" for task in report["tasks"]))
     assert executors == ["celery", "celery", "in_process"]
-    assert maps == [6, 4, None]
+    assert maps == [11, 4, None]
     assert logs[0] == logs[1] == logs[2]
 
 
