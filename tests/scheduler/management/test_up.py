@@ -1,5 +1,6 @@
 """`manage.py up` as a user runs it: what it starts, how it ends, and one clear line for everything that prevents it."""
 
+import io
 import json
 import os
 import shlex
@@ -15,11 +16,15 @@ from contextlib import closing
 from http.client import HTTPSConnection
 from http.cookiejar import CookieJar
 from pathlib import Path
+from unittest.mock import Mock
 from urllib.parse import urlencode
 
 import pytest
 
+from scheduler.management import supervisor
+from scheduler.management.commands import up as up_command
 from scheduler.management.embedded import find_server
+from scheduler.management.errors import StartError
 from tests.services import ROOT, wait_until
 
 PATIENCE_SECONDS = 90
@@ -252,6 +257,40 @@ def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(prepared
     assert "First start" not in again.text
     assert "Collecting" not in again.text
     assert again.stop(signal.SIGTERM) == 0
+
+
+@pytest.fixture
+def starting(monkeypatch):
+    """The command with no patience at all, before it has started a child."""
+    monkeypatch.setattr(up_command, "WEB_SECONDS", 0)
+    monkeypatch.setattr(up_command, "REDIS_SECONDS", 0)
+    monkeypatch.setattr(supervisor, "FIRST_PAUSE", 0.01)
+    command = up_command.Command(stdout=io.StringIO())
+    command.stopping, command.supervisor = threading.Event(), supervisor.Supervisor(command.print_line)
+    yield command
+    command.supervisor.stop()
+
+
+def test_a_slow_web_server_is_waited_for(starting, monkeypatch):
+    monkeypatch.setattr(up_command, "status_of", Mock(side_effect=[None, None, 200]))
+    starting.supervisor.start(supervisor.Child("web", ["sleep", "60"]))
+    assert starting.wait_for_web()
+    assert starting.stdout.getvalue() == "Still waiting for the web server. Press Ctrl-C to stop.\n" * 2
+
+
+def test_a_slow_broker_is_waited_for(starting, monkeypatch, settings, tmp_path):
+    settings.REDIS_EMBEDDED, settings.REDIS_SOCKET = True, tmp_path / "s.sock"
+    monkeypatch.setattr(up_command, "server_command", lambda path: ["sleep", "60"])
+    monkeypatch.setattr(up_command, "probe_redis", Mock(side_effect=["no socket", ""]))
+    starting.start_redis()
+    assert starting.stdout.getvalue().startswith("Still waiting for the embedded broker.")
+
+
+def test_a_web_server_that_keeps_crashing_ends_the_start(starting, monkeypatch):
+    monkeypatch.setattr(up_command, "status_of", lambda host, port: None)
+    starting.supervisor.start(supervisor.Child("web", ["false"]))
+    with pytest.raises(StartError, match="Cannot start the web server"):
+        starting.wait_for_web()
 
 
 @pytest.mark.slow
