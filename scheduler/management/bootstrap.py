@@ -36,13 +36,17 @@ FINGERPRINT = "podium-fingerprint"
 def migrate() -> bool:
     """Apply missing migrations and return whether there were any. Raises `StartError` for a foreign database."""
     refuse_foreign_database()
-    if _migrations_on_disk() <= {(app, name) for app, name in MigrationRecorder(connection).applied_migrations()}:
+    if not has_unapplied_migrations():
         return False
     executor = MigrationExecutor(connection)
     if not executor.migration_plan(executor.loader.graph.leaf_nodes()):
         return False
     call_command("migrate", interactive=False, verbosity=0)
     return True
+
+
+def has_unapplied_migrations() -> bool:
+    return not _migrations_on_disk() <= set(MigrationRecorder(connection).applied_migrations())
 
 
 def _migrations_on_disk() -> set[tuple[str, str]]:

@@ -1,4 +1,4 @@
-"""`manage.py up` as a user runs it: what it starts, how it ends, and one clear line for everything that prevents it."""
+"""`up` and `runserver` as a user runs them: what they start, how they end, and one line for what prevents a start."""
 
 import io
 import json
@@ -20,6 +20,7 @@ from unittest.mock import Mock
 from urllib.parse import urlencode
 
 import pytest
+from websockets.sync.client import connect
 
 from scheduler.management import supervisor
 from scheduler.management.commands import up as up_command
@@ -44,12 +45,12 @@ def environment(home: Path, **changes: str) -> dict[str, str]:
 class Up:
     """A started `manage.py up` and what it has printed."""
 
-    def __init__(self, home: Path, *arguments: str, **changes: str) -> None:
+    def __init__(self, home: Path, *arguments: str, command: str = "up", checkout: Path = ROOT, **changes: str) -> None:
         self.env = environment(home, **changes)
         self.lines: list[str] = []
         self.process = subprocess.Popen(
-            [sys.executable, "manage.py", "up", *arguments],
-            cwd=ROOT,
+            [sys.executable, "manage.py", command, *arguments],
+            cwd=checkout,
             env=self.env,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -257,6 +258,44 @@ def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(prepared
     assert "First start" not in again.text
     assert "Collecting" not in again.text
     assert again.stop(signal.SIGTERM) == 0
+
+
+@pytest.mark.slow
+@pytest.mark.services
+def test_runserver_serves_the_whole_product_and_reloads_it(prepared, up, tmp_path):
+    checkout, port = tmp_path / "checkout", str(free_port())
+    for name in ("config", "scheduler", "dashboard", "templates", "static"):
+        shutil.copytree(ROOT / name, checkout / name)
+    shutil.copy(ROOT / "manage.py", checkout)
+    running = up(f"127.0.0.1:{port}", command="runserver", checkout=checkout, PODIUM_ADMIN_PASSWORD="correct horse")
+    running.wait_until_ready().env["PORT"] = port
+    assert " on Django 5." in running.text
+    browser = Browser(running, "correct horse")
+    with connect(f"ws://127.0.0.1:{port}/ws/c/demo/", origin=browser.root, proxy=None) as websocket:
+        assert json.loads(websocket.recv(PATIENCE_SECONDS))
+    wait_until(lambda: browser.cluster()["executor"] == "celery")
+    broker, worker = running.child(SERVER), running.child("worker")
+
+    def edit(name, old, new):
+        web, path = running.child("web"), checkout / name
+        path.write_text(path.read_text().replace(old, new))
+        wait_until(lambda: running.child("web") not in (None, web), PATIENCE_SECONDS)
+
+    def read(path):
+        return browser.opener.open(browser.root + path, timeout=PATIENCE_SECONDS).read().decode()
+
+    (checkout / "config/.settings.py.swp").touch()
+    edit("templates/base.html", "</body>", "edited</body>")
+    assert "edited</body>" in read("/c/demo/nodes/")
+    assert running.child("worker") == worker
+
+    edit("config/asgi.py", "import django\n", "import django(\n")
+    wait_until(lambda: "SyntaxError" in running.text, PATIENCE_SECONDS)
+    edit("config/asgi.py", "import django(\n", "import django; print('mended')\n")
+    assert read("/livez") == "ok\n"
+    wait_until(lambda: "mended" in running.text)
+    assert running.child("worker") != worker
+    assert running.child(SERVER) == broker
 
 
 @pytest.fixture
