@@ -7,7 +7,8 @@ from packaging.utils import canonicalize_name
 
 from tests.services import ROOT
 
-RANGES = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
+PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+RANGES = PROJECT["dependencies"]
 
 
 def select(lines, system, machine, python):

@@ -1,10 +1,12 @@
 """The dependencies that the package declares, on each supported platform. scripts/check_wheels.py asks the index."""
 
+from importlib.metadata import distributions
+
 import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from tests.requirements import RANGES, select
+from tests.requirements import PROJECT, RANGES, select
 from tests.services import ROOT
 
 PINS = [line for line in (ROOT / "requirements.txt").read_text().splitlines() if line[0] != "#"]
@@ -18,6 +20,18 @@ def test_every_dependency_is_pinned_within_its_range(platform, python):
     assert set(pins) == {canonicalize_name(Requirement(line).name) for line in PINS}
     for name, allowed in select(RANGES, *platform, python).items():
         assert str(pins[name]).removeprefix("==") in allowed, name
+
+
+def test_the_dev_extra_brings_every_pinned_tool():
+    lines = [line for line in (ROOT / "requirements-dev.txt").read_text().splitlines() if line[0] not in "#-"]
+    extras = PROJECT["optional-dependencies"]
+    pins, ranges = (select(one, "linux", "x86_64", "3.11") for one in (lines, extras["dev"] + extras["mcp"]))
+    del ranges["podium"]
+    for name, allowed in ranges.items():
+        assert str(pins[name]).removeprefix("==") in allowed, name
+    needs = (line for package in distributions() for line in package.requires or () if "extra" not in line)
+    indirect = {canonicalize_name(Requirement(line).name) for line in needs}
+    assert pins.keys() - ranges.keys() - indirect == set()
 
 
 def test_a_pin_is_left_out_where_its_dependency_is():
