@@ -17,6 +17,7 @@ from django.http import HttpHeaders, HttpRequest, HttpResponse
 from whitenoise.middleware import WhiteNoiseMiddleware
 from whitenoise.storage import CompressedManifestStaticFilesStorage
 
+from config.installation import PROGRAM
 from dashboard.plotly_bundle import trim_bundle
 from dashboard.uploads import Application, Message, Receive, Send
 
@@ -48,6 +49,10 @@ STYLES = "css/podium.css"
 IMPORT = re.compile(rb'@import url\("(.+)"\);')
 
 
+class NotCollectedError(ValueError):
+    """Raised for a static file that `collectstatic` had not seen when this process started."""
+
+
 class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore[misc]
     """Static file storage that also hashes the names in JavaScript imports, and compresses files at collectstatic.
 
@@ -59,6 +64,13 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
         ("*.css", dict(CompressedManifestStaticFilesStorage.patterns)["*.css"]),
         *((glob, [(regex.pattern, template) for regex, template in MODULE_PATTERNS]) for glob in SCRIPTS),
     )
+
+    def stored_name(self, name: str) -> str:
+        try:
+            return super().stored_name(name)
+        except ValueError:
+            advice = f"Run `{PROGRAM} collectstatic`, and restart the server."
+            raise NotCollectedError(f"The static file {name} has not been collected. {advice}") from None
 
     def post_process(self, paths: dict[str, tuple[Storage, str]], dry_run: bool = False, **options: Any) -> Any:
         """Before hashing, trim plotly.js and inline the main stylesheet's imports, which saves fifty requests."""

@@ -17,6 +17,7 @@ from django.views import defaults
 from config.write_tracking import SavedWrites, get_saved_writes, is_disk_error, track_writes
 from dashboard.access import may_read, wants_json
 from dashboard.common.views import read_at_seq, refuse, show
+from dashboard.staticfiles import NotCollectedError
 from scheduler.admin.drawer import is_in_drawer
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
@@ -119,6 +120,8 @@ def server_error(request: HttpRequest) -> HttpResponse:
         return _answer_database_error(request)
     if isinstance(error, OSError) and is_disk_error(error):
         return _answer_storage_error(request, report_disk_failure(error), "503-disk.html")
+    if isinstance(error, NotCollectedError):  # as text, because a page would have no styles
+        return refuse(str(error), 503) if wants_json(request) else HttpResponse(f"{error}\n", "text/plain", 503)
     return refuse("Internal error. See the server log.", 500) if wants_json(request) else defaults.server_error(request)
 
 
