@@ -14,10 +14,10 @@ from scheduler.services import run_start, take_step
 from scheduler.services.runs import run_live
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.runner.running import runner, turns
-from tests.services import PATIENCE_SECONDS, no_redis, shared_worker, wait_until, worker_and_url
+from tests.services import PATIENCE_SECONDS, wait_until
 
-__all__ = ["no_redis", "runner", "shared_worker", "worker_and_url"]
-pytestmark = [pytest.mark.django_db, pytest.mark.services]
+__all__ = ["runner"]
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.services]
 PER_NODE, IN_PROCESS = "one task per node", "in process"
 
 

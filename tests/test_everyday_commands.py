@@ -1,0 +1,102 @@
+"""The first commands of a Django developer. `runserver` is tested with `up`."""
+
+import os
+import socket
+import subprocess
+import sys
+from contextlib import closing, contextmanager
+from http.client import HTTPConnection
+from pathlib import Path
+from unittest.mock import patch
+
+import pytest
+from django.core.management import CommandError, call_command
+
+from scheduler.execution import alive, decide
+from tests.scheduler.execution.fake_cycle import FakeCycle
+from tests.services import PATIENCE_SECONDS, ROOT, redis_socket, redis_url, wait_until
+
+__all__ = ["redis_socket", "redis_url"]
+PROGRAMS = Path(sys.executable).parent
+
+
+@pytest.fixture
+def shell(tmp_path, settings):
+    """The options of a command that is typed in the checkout, without the variables of this test run."""
+    variables = {"PATH": os.environ["PATH"], "PODIUM_HOME": str(tmp_path), "SECRET_KEY": settings.SECRET_KEY}
+    return {"cwd": ROOT, "env": variables, "text": True}
+
+
+@contextmanager
+def serve(*command, **options):
+    with subprocess.Popen(command, **options) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+
+
+@pytest.mark.slow
+@pytest.mark.services
+def test_a_plain_celery_worker_scores_a_cycle(shell, redis_url, settings):
+    settings.PODIUM_STEP_DEADLINE_MS = PATIENCE_SECONDS * 1_000
+    shell["env"]["REDIS_URL"] = redis_url
+    with serve(PROGRAMS / "celery", "-A", "config", "worker", "--concurrency=1", **shell) as worker:
+        wait_until(lambda: alive("worker") or worker.poll() is not None, 3 * PATIENCE_SECONDS)
+        _, tasks = decide(FakeCycle(3), cluster_id=1)
+    assert [task["worker"] for task in tasks if task["kind"] != "phase"] == ["celery1"] * 4
+
+
+@pytest.mark.slow
+def test_a_plain_uvicorn_asks_for_collectstatic(shell):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        fd, client = listener.fileno(), HTTPConnection(*listener.getsockname(), timeout=3 * PATIENCE_SECONDS)
+        with (
+            serve(PROGRAMS / "uvicorn", "config.asgi:application", f"--fd={fd}", pass_fds=[fd], **shell),
+            closing(client),
+        ):
+            client.request("GET", "/login/")
+            response = client.getresponse()
+            assert response.status == 503
+            assert b"Run `podium collectstatic`" in response.read()
+
+
+@pytest.mark.slow
+def test_manage_py_test_runs_a_test(shell):
+    label = "tests.test_dependencies.test_a_pin_is_left_out_where_its_dependency_is"
+    assert " 1 passed " in subprocess.check_output([sys.executable, "manage.py", "test", label], **shell)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [
+        ("", "tests -m not slow --verbosity=0"),
+        ("tests", "tests --verbosity=0"),
+        ("dashboard.nodes --failfast", "tests/dashboard/nodes --verbosity=0 --exitfirst"),
+        ("tests.test_cli -k a -k b", "tests/test_cli.py --verbosity=0 -k a or b"),
+        ("tests/test_cli.py::test_a --parallel 2 -v 2", "tests/test_cli.py::test_a --verbosity=1 --numprocesses=2"),
+    ],
+)
+def test_manage_py_test_passes_its_arguments_on_and_fails_with_pytest(arguments, expected):
+    with patch("subprocess.call", return_value=pytest.ExitCode.NO_TESTS_COLLECTED) as call, pytest.raises(SystemExit):
+        call_command("test", *arguments.split())
+    assert " ".join(call.call_args.args[0][3:]) == f"{ROOT}/{expected}"
+
+
+def test_an_unknown_label_is_an_error():
+    with pytest.raises(CommandError, match="No folder or module"):
+        call_command("test", "dashbord")
+
+
+def test_the_examples_hide_no_package(shell):
+    shell["cwd"], shell["env"]["PYTHONPATH"] = ROOT / "docs/examples", str(ROOT)
+    code = "import scheduler.engine; print(scheduler.__file__)"
+    assert subprocess.check_output([sys.executable, "-B", "-c", code], **shell) == f"{ROOT}/scheduler/__init__.py\n"
+
+
+@pytest.mark.slow
+def test_the_old_path_runs_the_example_scheduler(shell, tmp_path):
+    command = [sys.executable, "docs/examples/scheduler.py", tmp_path / "absent.json"]
+    error = subprocess.run(command, capture_output=True, **shell).stderr
+    assert "most_free_cpu.py" in error
+    assert "Invalid kube-config file" in error
