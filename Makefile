@@ -11,13 +11,7 @@ PYTEST := $(BIN)/python -m pytest --numprocesses=auto --maxprocesses=4 --maxsche
 # Many container images set this; each of the dozens of processes that tests start would compile Podium anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-# mypy takes longer than all other checks and the rest of the set-up, so they run beside it. The make of macOS would
-# mix their output, and runs them in turn.
-ifneq ($(filter output-sync,$(.FEATURES)),)
-BESIDE_CHECK := --jobs=2 --output-sync=target $(VENV)/.compiled
-endif
-
-.PHONY: help run setup prepare test test-all test-cluster dist docs check lint types imports fmt plugin clean
+.PHONY: help run setup prepare test test-all test-rest test-cluster dist docs check lint types imports fmt plugin clean
 
 help: ## what one can make
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -27,15 +21,16 @@ run: $(VENV)/.runtime ## start the dashboard with a demo cluster
 
 setup: $(VENV)/.runtime ## only the set-up
 
-prepare: $(VENV)/.dev
-	@$(MAKE) --no-print-directory --assume-old=$< check $(VENV)/.browser $(BESIDE_CHECK)
+prepare: $(VENV)/.dev $(VENV)/.browser
 
-test: prepare ## set-up, all checks and the quick tests
+test: prepare ## set-up and the quick tests
 	$(PYTEST) -m "not slow"
 
-# Most tests that need a database run on only one: on PostgreSQL if there is one, or else on SQLite.
-test-all: prepare ## the same, and the slow tests
-	$(PYTEST) $(if $(TEST_POSTGRES_URL),-m "not either_database")
+test-all: check test test-rest ## the checks, the quick tests and the slow ones
+
+# Most slow tests that need a database run on only one: on PostgreSQL if there is one, or else on SQLite.
+test-rest: prepare ## the tests that `make test` leaves out
+	$(PYTEST) -m "slow$(if $(TEST_POSTGRES_URL), and not either_database)"
 	@if [ -n "$$TEST_POSTGRES_URL" ]; then \
 	    echo "On PostgreSQL: what needs a database"; \
 	    PODIUM_DATABASE_URL="$$TEST_POSTGRES_URL" $(PYTEST) -m "database and not browser" --skip-without-database; \
@@ -54,7 +49,7 @@ docs: $(VENV)/.dev ## build the manual in build/docs; a broken link is an error
 	@echo '<!doctype html><meta http-equiv="refresh" content="0; url=docs/index.html">' > build/docs/index.html
 	@echo "Open build/docs/index.html"
 
-check: $(VENV)/.dev types lint imports docs ## the checks without the tests
+check: $(VENV)/.dev types lint imports docs ## types, linters, import contracts and the manual
 
 lint: $(VENV)/.dev
 	$(BIN)/ruff format --check .
@@ -98,11 +93,6 @@ $(VENV)/.dev: requirements-dev.txt requirements.txt $(BIN)/python | $(COMMANDS)
 
 $(VENV)/.browser: $(VENV)/.dev scripts/browser.sh
 	sh scripts/browser.sh $(BIN)
-	@touch $@
-
-# Each process of pytest would compile the same modules at the same time. The tests report any error of this step.
-$(VENV)/.compiled: $(VENV)/.dev
-	@$(BIN)/python -m pytest --collect-only -qq >/dev/null 2>&1 || true
 	@touch $@
 
 $(KUBE)/.installed: | $(BIN)/python
