@@ -23,7 +23,9 @@ export function locateLink(address) {
 }
 
 /** Return what this tab has chosen, or null. @param {string} name */
-export const recallChoice = (name) => (isSaved ? getAddress().searchParams.get(name) : sessionStorage.getItem(`podium-${name}`));
+export const recallChoice = (
+  name,
+) => (isSaved ? getAddress().searchParams.get(name) : sessionStorage.getItem(`podium-${name}`));
 
 /** @param {string} name @param {string | number | boolean} choice */
 export function rememberChoice(name, choice) {

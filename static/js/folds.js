@@ -13,6 +13,10 @@ export function startFolds() {
     const names = document.querySelector('.fold[data-tab][open]')?.getAttribute('data-tab') ?? '';
     setQuery({ tab: names.split(' ')[0] });
   };
-  document.addEventListener('toggle', ({ target }) => target instanceof Element && target.matches('.fold[data-tab]') && recordOpenFold(), true);
+  document.addEventListener(
+    'toggle',
+    ({ target }) => target instanceof Element && target.matches('.fold[data-tab]') && recordOpenFold(),
+    true,
+  );
   openFold(asked().get('tab') ?? '');
 }

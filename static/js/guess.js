@@ -26,7 +26,10 @@ export function describeQuestion(state) {
   const question = getAskingRows(state)?.question;
   if (!question) return null;
   const guess = getGuess(state, question);
-  return [`Where will \`${question.pod.key}\` go?`, guess === null ? 'Guess, then Step to see.' : `Your guess is ${nameGuess(guess)}. Step to see.`];
+  return [
+    `Where will \`${question.pod.key}\` go?`,
+    guess === null ? 'Guess, then Step to see.' : `Your guess is ${nameGuess(guess)}. Step to see.`,
+  ];
 }
 
 /** Say how the guess for a cycle stands, or return "" if there is none. @param {any} state @param {any} cycle */
@@ -45,7 +48,9 @@ function chooseVerdict(guess, { outcome, node_rows: { attempt, preemption } }, m
     if (preemption.tied.includes(guess)) return 'is right: it tied';
     return `is wrong: the pod is nominated for \`${answer}\``;
   }
-  /** @type {{name: string, tie?: boolean, verdict?: string}[]} */ const tiles = map.groups.flatMap((/** @type {any} */ zone) => zone.tiles);
+  /** @type {{name: string, tie?: boolean, verdict?: string}[]} */ const tiles = map.groups.flatMap((
+    /** @type {any} */ zone,
+  ) => zone.tiles);
   const [guessed, chosen] = [guess, answer].map((node) => tiles.find(({ name }) => name === node));
   if (!guessed || chosen?.verdict === undefined) return 'is wrong';
   if (guessed.tie) return 'is right: it tied for the best score';

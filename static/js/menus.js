@@ -16,7 +16,9 @@ export function startMenus() {
     if (menu && next instanceof Node && !menu.contains(next)) menu.open = false;
   });
   document.addEventListener('keydown', ({ key }) => {
-    if (key === 'Escape') /** @type {HTMLDialogElement | null} */ (document.querySelector('dialog[open]:not(:modal)'))?.close();
+    if (key === 'Escape') {
+      /** @type {HTMLDialogElement | null} */ (document.querySelector('dialog[open]:not(:modal)'))?.close();
+    }
   });
   document.addEventListener('click', (event) => {
     const target = /** @type {Element} */ (event.target);

@@ -2,7 +2,7 @@
 // Keeps a page that the server renders at the moment that the top bar shows.
 import { ServerNode } from './patch.js';
 import { fetchWithRetry } from './retry.js';
-import { IN_BACKGROUND, follow, isPlaying, swap } from './swap.js';
+import { follow, IN_BACKGROUND, isPlaying, swap } from './swap.js';
 
 const CONTENT = 'main > .doc';
 const BADGE_LINKS = 'a[data-label=Problems]';
@@ -72,8 +72,9 @@ export function showPage(page) {
   const parts = swap(page);
   showBadge(page.querySelector('.rail-badge'));
   document.dispatchEvent(new Event('swapped'));
-  if (focused instanceof HTMLElement && focused !== document.body && document.activeElement === document.body)
+  if (focused instanceof HTMLElement && focused !== document.body && document.activeElement === document.body) {
     (focused.isConnected ? focused : document.getElementById('page'))?.focus({ preventScroll: true });
+  }
   if (scrollY !== position.top) scrollTo({ ...position, behavior: 'instant' });
   return parts;
 }
@@ -118,7 +119,9 @@ export function startPageRefresh(store, isScripted) {
     await follower.refresh();
     content.ariaBusy = null;
     store.dispatch({ type: 'part', part: { isPageWaiting: false } });
-    if (hasFailed || store.state.command.error === FAILED) store.dispatch({ type: 'command', command: { error: hasFailed ? FAILED : '' } });
+    if (hasFailed || store.state.command.error === FAILED) {
+      store.dispatch({ type: 'command', command: { error: hasFailed ? FAILED : '' } });
+    }
   };
   follow(store, refresh, ({ seq }) => `${seq} ${store.state.past} ${isPlaying(store.state)}`);
 }

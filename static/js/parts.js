@@ -13,7 +13,8 @@ const askers = [];
 const getBase = () => document.documentElement.dataset.base ?? '';
 
 /** @param {any} state */
-const sharesRequest = (state) => !isSaved && !isStreaming(state) && state.cluster.node_count <= MAX_NODES && state.cluster.pod_count <= MAX_PODS;
+const sharesRequest = (state) =>
+  !isSaved && !isStreaming(state) && state.cluster.node_count <= MAX_NODES && state.cluster.pod_count <= MAX_PODS;
 
 /** @param {() => string[]} listAddresses returns those that a panel may read for the shown moment */
 export function askWithStatus(listAddresses) {

@@ -17,6 +17,9 @@ export function startPastEdits(store, stepper) {
   });
   document.addEventListener('submit', ({ target: form }) => {
     if (!(form instanceof HTMLFormElement) || !form.elements.namedItem('rewind')) return;
-    form.setAttribute('action', locateMoment(Number(dataset.at) || null, '', form.getAttribute('action') || location.href));
+    form.setAttribute(
+      'action',
+      locateMoment(Number(dataset.at) || null, '', form.getAttribute('action') || location.href),
+    );
   });
 }

@@ -6,12 +6,15 @@ const OWN_ATTRIBUTES = ['data-swap', 'data-key']; // see swap.js
 /** @param {Node} node */
 function identifyNode(node) {
   if (!(node instanceof Element)) return node.nodeName;
-  const choice = node.matches('option, [type=radio], [type=checkbox]') ? (node.getAttribute('value') ?? node.textContent) : '';
+  const choice = node.matches('option, [type=radio], [type=checkbox]')
+    ? (node.getAttribute('value') ?? node.textContent)
+    : '';
   return [node.nodeName, node.getAttribute('id') ?? node.classList[0], node.getAttribute('name'), choice].join(' ');
 }
 
 /** @param {Node} node */
-const readAttributes = (node) => new Map(node instanceof Element ? [...node.attributes].map(({ name, value }) => [name, value]) : []);
+const readAttributes = (node) =>
+  new Map(node instanceof Element ? [...node.attributes].map(({ name, value }) => [name, value]) : []);
 
 /** A node of the page, and what the server last said of it. Make it before any script changes the node. */
 export class ServerNode {
@@ -59,10 +62,13 @@ export class ServerNode {
       child.patch(fresh);
       return child;
     });
-    const isSameOrder = children.length === this.children.length && children.every((child, index) => child === this.children[index]);
+    const isSameOrder = children.length === this.children.length &&
+      children.every((child, index) => child === this.children[index]);
     if (isSameOrder) return;
     for (const { node } of unmatched) node.remove();
-    this.removed = unmatched.filter(({ node }) => node instanceof Element && node.querySelector('input, select, textarea'));
+    this.removed = unmatched.filter(({ node }) =>
+      node instanceof Element && node.querySelector('input, select, textarea')
+    );
     this.children = children;
     arrangeNodes(parent, children.map(({ node }) => node));
   }

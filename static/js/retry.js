@@ -11,7 +11,7 @@ const MAX_ATTEMPTS = 6;
  * @returns {Promise<Response>}
  */
 export async function fetchWithRetry(url, options) {
-  for (let attempt = 1; ; attempt += 1) {
+  for (let attempt = 1;; attempt += 1) {
     const response = await read(url, options);
     if (response.status !== 429 || attempt === MAX_ATTEMPTS) return response;
     const seconds = Number(response.headers.get('retry-after')) || 1;

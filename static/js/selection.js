@@ -25,7 +25,8 @@ function writeSelection(selected) {
 function findItem(target) {
   if (!(target instanceof Element) || target.closest('a[href]:not([data-select])')) return null;
   if (target.matches('.wall-gauges')) return null;
-  return target.closest('[data-select]') ?? target.closest('.wall-node')?.querySelector('.wall-head[data-select]') ?? null;
+  return target.closest('[data-select]') ?? target.closest('.wall-node')?.querySelector('.wall-head[data-select]') ??
+    null;
 }
 
 class BoardSelection extends HTMLElement {
@@ -39,7 +40,10 @@ class BoardSelection extends HTMLElement {
     this.store = store;
     this.addEventListener('click', ({ target }) => this.choose(findItem(target)));
     this.addEventListener('keydown', (event) => this.handleKey(event));
-    this.addEventListener('pointerover', (event) => event.pointerType === 'mouse' && this.preview(findItem(event.target)));
+    this.addEventListener(
+      'pointerover',
+      (event) => event.pointerType === 'mouse' && this.preview(findItem(event.target)),
+    );
     this.addEventListener('pointerleave', () => this.preview(null));
     this.addEventListener('redrawn', () => store.state.ui.selected && this.mark(store.state));
     document.addEventListener('keydown', (event) => this.handleEscape(event), { capture: true });

@@ -50,7 +50,8 @@ function restsOnCycle({ cycle, cluster, picture }) {
 }
 
 /** Whether the rows can show the next pod in the empty frame of the first cycle. @param {any} state */
-export const hasFirstFrame = (state) => Boolean(state.step_rows?.next_cycle) && !state.hidesAnswers && !hasForecast(state);
+export const hasFirstFrame = (state) =>
+  Boolean(state.step_rows?.next_cycle) && !state.hidesAnswers && !hasForecast(state);
 
 /** Whether this moment is drawn as the picture of the cluster. Between steps, only cards are. @param {any} state */
 export function wantsPicture(state) {

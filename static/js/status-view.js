@@ -95,14 +95,19 @@ export class StatusView extends HTMLElement {
     if (!this.line.hasAttribute('aria-busy')) return;
     const fresh = (await this.#fetch('', query))?.getElementById('status');
     const progress = fresh?.matches('[aria-busy]') && fresh.querySelector('#status-sentence');
-    if (progress && this.line.hasAttribute('aria-busy') && !this.sentence.hasAttribute('data-current')) this.sentence.replaceChildren(...progress.childNodes);
+    if (progress && this.line.hasAttribute('aria-busy') && !this.sentence.hasAttribute('data-current')) {
+      this.sentence.replaceChildren(...progress.childNodes);
+    }
   }
 
   /** @param {string} path @param {URLSearchParams} position */
   async #fetchWithParts(path, position) {
     const { addresses, receive } = this.orderParts();
     const load = this.#loads;
-    const answer = await this.#fetch(path, new URLSearchParams([...position, ...addresses.map((address) => ['with', address])]));
+    const answer = await this.#fetch(
+      path,
+      new URLSearchParams([...position, ...addresses.map((address) => ['with', address])]),
+    );
     if (load === this.#loads) receive(answer);
     return answer?.getElementById('status') ?? null;
   }
@@ -131,7 +136,9 @@ export class StatusView extends HTMLElement {
   /** Return the markers and the sentence, for a screen reader. */
   readHead() {
     const hidesAnswers = document.documentElement.hasAttribute('data-hides-answers');
-    const parts = this.querySelectorAll(`.status-head > ${hidesAnswers ? ':is(:not([data-answer]), [data-current])' : '*'}`);
+    const parts = this.querySelectorAll(
+      `.status-head > ${hidesAnswers ? ':is(:not([data-answer]), [data-current])' : '*'}`,
+    );
     return [...parts].map((part) => part.textContent).join(' ').trim();
   }
 
@@ -140,7 +147,9 @@ export class StatusView extends HTMLElement {
     const refusal = /** @type {HTMLElement} */ (this.querySelector('.status-refusal'));
     const words = /** @type {HTMLElement} */ (refusal.querySelector('p'));
     if (text === words.textContent) return;
-    if (!text && refusal.contains(document.activeElement)) document.querySelector('main')?.focus({ preventScroll: true });
+    if (!text && refusal.contains(document.activeElement)) {
+      document.querySelector('main')?.focus({ preventScroll: true });
+    }
     this.toggleAttribute('data-refused', Boolean(text));
     refusal.hidden = !text;
     const login = `${ROOT}login/?next=${encodeURIComponent(location.pathname + location.search)}`;

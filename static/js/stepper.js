@@ -6,7 +6,7 @@ import { getAskingRows } from './guess.js';
 import { showPosition } from './past.js';
 import { fetchWithRetry } from './retry.js';
 import { getShownCycle } from './shown-cycle.js';
-import { AT_ONCE, REAL_TIME, encodePace, savePace } from './speeds.js';
+import { AT_ONCE, encodePace, REAL_TIME, savePace } from './speeds.js';
 
 /** @typedef {{at: number | null, upto?: string, has_moved?: boolean}} Position */
 
@@ -18,10 +18,17 @@ const UNREACHABLE = 'The history could not be loaded. Try again.';
 
 /** Return the query that names the position on screen. @param {any} state */
 export function describePosition({ past, upto, byPhase, cluster }) {
-  return new URLSearchParams({ ...(past && { at: cluster.seq }), ...(upto && { upto }), ...(byPhase && { by: 'phase' }) });
+  return new URLSearchParams({
+    ...(past && { at: cluster.seq }),
+    ...(upto && { upto }),
+    ...(byPhase && { by: 'phase' }),
+  });
 }
 
-export const recallSwitches = () => ({ byPhase: recallChoice(BY_PHASE) === 'true', hidesAnswers: recallChoice(HIDE_ANSWERS) === 'true' });
+export const recallSwitches = () => ({
+  byPhase: recallChoice(BY_PHASE) === 'true',
+  hidesAnswers: recallChoice(HIDE_ANSWERS) === 'true',
+});
 
 export class Stepper {
   /** @type {Promise<unknown>} */
@@ -180,9 +187,14 @@ export class Stepper {
     const wanted = command === 'run' ? 'running' : 'paused';
     const heard = new Promise((resolve) => {
       signal.addEventListener('abort', resolve);
-      this.store.addEventListener('change', () => this.store.state.cluster.wanted === wanted && resolve(null), { signal });
+      this.store.addEventListener('change', () => this.store.state.cluster.wanted === wanted && resolve(null), {
+        signal,
+      });
     });
-    const answer = await send(this.store, this.live.base, { command, ...(command === 'run' && encodePace(this.store.state.pace)) });
+    const answer = await send(this.store, this.live.base, {
+      command,
+      ...(command === 'run' && encodePace(this.store.state.pace)),
+    });
     if (answer?.ok) await heard;
   }
 
@@ -232,7 +244,10 @@ export class Stepper {
     if (!past && !store.state.past) return;
     const server = await this.fetchJson('state.json', past ? { at: String(at), upto } : {});
     showPosition(at, upto);
-    store.dispatch({ type: 'loaded', server: { ...(live.whole ? server : live.part(server)), past, upto, askingRows: null } });
+    store.dispatch({
+      type: 'loaded',
+      server: { ...(live.whole ? server : live.part(server)), past, upto, askingRows: null },
+    });
     store.dispatch({ type: 'command', command: { error: '' } });
     if (past) live.close();
     else live.open();

@@ -21,12 +21,20 @@ export function startTieChoices(store, stepper) {
     awaitedNode = '';
     /** @type {HTMLElement | null} */ (row.querySelector('.rows-total'))?.focus({ preventScroll: true });
   };
-  store.addEventListener('change', () => awaitedNode && requestAnimationFrame(() => requestAnimationFrame(focusWinner)));
+  store.addEventListener(
+    'change',
+    () => awaitedNode && requestAnimationFrame(() => requestAnimationFrame(focusWinner)),
+  );
   document.addEventListener('click', async ({ target }) => {
     const button = target instanceof Element && target.closest('[data-lets-win]');
     if (!(button instanceof HTMLElement) || isSaving) return;
     isSaving = true;
-    const command = { command: 'let-win', node: button.dataset.letsWin ?? '', cycle: Number(button.dataset.tieCycle), head: Number(dataset.head) };
+    const command = {
+      command: 'let-win',
+      node: button.dataset.letsWin ?? '',
+      cycle: Number(button.dataset.tieCycle),
+      head: Number(dataset.head),
+    };
     const { ok, error = '', head, address, at } = await postCommand(dataset.base, command);
     isSaving = false;
     if (head) dataset.head = head;

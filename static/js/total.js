@@ -12,5 +12,13 @@ export function totalOf(scores, node) {
     return { name, title, weight, normalized, weighted: normalized * weight };
   });
   const tied = totals.filter((total) => total === best).length > 1;
-  return { node, total: totals[row], rank: rows.rank?.[row], behind: best - totals[row], tied, isPreview: Boolean(leaders), parts };
+  return {
+    node,
+    total: totals[row],
+    rank: rows.rank?.[row],
+    behind: best - totals[row],
+    tied,
+    isPreview: Boolean(leaders),
+    parts,
+  };
 }

@@ -4,9 +4,17 @@ import { tell } from './keys.js';
 import { setQuery } from './query.js';
 
 const sheet = /** @type {HTMLElement} */ (document.querySelector('[data-flow]'));
-const MOVES = /** @type {Record<string, number[]>} */ ({ ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1] });
+const MOVES = /** @type {Record<string, number[]>} */ ({
+  ArrowUp: [-1, 0],
+  ArrowDown: [1, 0],
+  ArrowLeft: [0, -1],
+  ArrowRight: [0, 1],
+});
 
-const listLanes = () => [...sheet.querySelectorAll('.ud-lanes > li')].map((lane) => /** @type {HTMLElement[]} */ ([...lane.querySelectorAll('a.ud-box')])).filter((links) => links.length);
+const listLanes = () =>
+  [...sheet.querySelectorAll('.ud-lanes > li')].map((
+    lane,
+  ) => /** @type {HTMLElement[]} */ ([...lane.querySelectorAll('a.ud-box')])).filter((links) => links.length);
 const findSelected = () => listLanes().flat().find((link) => link.hasAttribute('aria-current'));
 
 /** Make the flow one Tab stop. Call it after the flow was rendered. */

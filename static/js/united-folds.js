@@ -26,7 +26,8 @@ export function startUnitedFolds() {
 export function showNow(now) {
   for (const svg of /** @type {NodeListOf<SVGSVGElement>} */ (document.querySelectorAll('.ud-time svg[data-first]'))) {
     const { first, scale, left } = svg.dataset;
-    const x = Math.min(Number(left) + Math.max(0, now - Number(first)) * Number(scale), svg.viewBox.baseVal.width).toFixed(1);
+    const x = Math.min(Number(left) + Math.max(0, now - Number(first)) * Number(scale), svg.viewBox.baseVal.width)
+      .toFixed(1);
     for (const end of ['x1', 'x2']) svg.querySelector('.now')?.setAttribute(end, x);
     svg.querySelector('.future')?.setAttribute('x', x);
   }

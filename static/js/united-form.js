@@ -8,7 +8,8 @@ const VIEW_PARAMETERS = ['subset', 'open', 'tab', 'phase', 'sums', 'find', 'page
 const form = /** @type {HTMLFormElement} */ (document.querySelector('[data-plan]'));
 const slider = /** @type {HTMLInputElement} */ (form.querySelector('[data-slider]'));
 const replicas = /** @type {HTMLInputElement} */ (form.elements.namedItem('replicas'));
-const listFields = () => /** @type {HTMLInputElement[]} */ ([...form.elements].filter((field) => field.hasAttribute('data-stored')));
+const listFields =
+  () => /** @type {HTMLInputElement[]} */ ([...form.elements].filter((field) => field.hasAttribute('data-stored')));
 let fields = listFields(); // as of the last render, so that a swapped field can hand over what was typed
 let typingTimer = 0;
 
@@ -20,8 +21,9 @@ export const getSliderLimit = () => slider.max;
 export function buildAddress() {
   const url = new URL(location.pathname, location.href);
   for (const field of listEdited()) url.searchParams.set(field.name, field.value.trim());
-  for (const [name, value] of new URLSearchParams(location.search))
+  for (const [name, value] of new URLSearchParams(location.search)) {
     if (VIEW_PARAMETERS.includes(name)) url.searchParams.set(name, value);
+  }
   const { at } = document.documentElement.dataset;
   if (at) url.searchParams.set('at', at);
   return url;
@@ -41,7 +43,9 @@ export function refreshForm(page) {
     const value = edited.includes(before) ? before.value : stored;
     field.dataset.stored = stored;
     if (field.value.trim() !== value.trim()) field.value = value;
-    if (field !== before && field === document.activeElement) field.setSelectionRange(before.selectionStart, before.selectionEnd);
+    if (field !== before && field === document.activeElement) {
+      field.setSelectionRange(before.selectionStart, before.selectionEnd);
+    }
   }
   slider.max = page.querySelector('[data-slider]')?.getAttribute('max') ?? slider.max;
   showState();
@@ -54,8 +58,13 @@ function showState() {
   const isEdited = listEdited().length > 0;
   if (/^\d+$/.test(replicas.value.trim())) slider.value = replicas.value.trim();
   setProp(slider, 'aria-valuetext', form.querySelector(`[data-replicas="${slider.value}"] title`)?.textContent);
-  for (const field of fields) field.ariaInvalid = document.getElementById(`e-${field.name}`)?.textContent ? 'true' : null;
-  if (listEdited().some(({ name }) => name === 'image') || fields.some(({ name, value }) => name.startsWith('partition.') && value)) showPartitions();
+  for (const field of fields) {
+    field.ariaInvalid = document.getElementById(`e-${field.name}`)?.textContent ? 'true' : null;
+  }
+  if (
+    listEdited().some(({ name }) => name === 'image') ||
+    fields.some(({ name, value }) => name.startsWith('partition.') && value)
+  ) showPartitions();
   form.querySelector('.ud-go')?.toggleAttribute('data-unchanged', !isEdited);
   const apply = form.querySelector('[data-apply]');
   if (!(apply instanceof HTMLButtonElement)) return;

@@ -1,7 +1,7 @@
 // @ts-check
 // What the page says about a cycle's weights. Names are in backticks. Pure.
 import { count, plural } from './format.js';
-import { MAX_WEIGHT, findOvertakingWeight, listScored } from './weights.js';
+import { findOvertakingWeight, listScored, MAX_WEIGHT } from './weights.js';
 
 /** @typedef {import('./weights.js').Cycle} Cycle */
 /** @typedef {import('./weights.js').Weights} Weights */
@@ -10,14 +10,19 @@ const LIST = new Intl.ListFormat('en-GB');
 const NAMED_LEADERS = 3;
 
 /** The plugins that are enabled in `weights`, but have no scores in the cycle. @param {Cycle} cycle @param {Weights} weights */
-const listAdded = ({ algorithms }, weights) => Object.keys(weights).filter((name) => !algorithms.some((column) => column.name === name));
+const listAdded = ({ algorithms }, weights) =>
+  Object.keys(weights).filter((name) => !algorithms.some((column) => column.name === name));
 
 /** @param {import('./weights.js').Preview} preview */
 export function describePreview({ cycle, weights, leaders, totals, order }) {
   const best = count(totals[order[0]]);
-  const names = leaders.length > NAMED_LEADERS ? plural(leaders.length, 'node') : LIST.format(leaders.map((name) => `\`${name}\``));
+  const names = leaders.length > NAMED_LEADERS
+    ? plural(leaders.length, 'node')
+    : LIST.format(leaders.map((name) => `\`${name}\``));
   const isSame = leaders.length === 1 && leaders[0] === cycle.winner;
-  const sentences = [leaders.length > 1 ? `${names} would tie at ${best}.` : `${names} would ${isSame ? 'still ' : ''}win with ${best}.`];
+  const sentences = [
+    leaders.length > 1 ? `${names} would tie at ${best}.` : `${names} would ${isSame ? 'still ' : ''}win with ${best}.`,
+  ];
   if (cycle.winner && !isSame) sentences.push(`The cycle chose \`${cycle.winner}\`.`);
   const disabled = listScored(cycle).filter(({ name }) => weights[name] === 0);
   if (disabled.length) sentences.push(`0 disables scoring by ${LIST.format(disabled.map(({ title }) => title))}.`);
@@ -49,7 +54,9 @@ export function suggestWeight(cycle) {
   if (cycle.is_own) return "The scores and weights are Podium's.";
   const isWinnerFirst = totals?.[names.indexOf(cycle.winner)] === Math.max(...(totals ?? [])); // on a mirror it may not be
   if (names.length < cycle.feasible || !isWinnerFirst) return invitation;
-  if (normalized.every((scores) => new Set(scores).size <= 1)) return 'No weight breaks this tie: all nodes have the same scores.';
+  if (normalized.every((scores) => new Set(scores).size <= 1)) {
+    return 'No weight breaks this tie: all nodes have the same scores.';
+  }
   const column = findOvertakingWeight(cycle);
   if (!column) return `No weight puts another node ahead: none beats \`${cycle.winner}\` in any column.`;
   return column.weight > MAX_WEIGHT ? invitation : `With ${column.title} ×${column.weight}, another node would win.`;

@@ -50,10 +50,13 @@ export function readDraft(state) {
   const cycle = getScoredCycle(state);
   if (!cycle || state.draft?.key !== getCycleKey(cycle)) return null;
   const { texts } = state.draft;
-  const saved = getProfileWeights(state, cycle) ?? Object.fromEntries(cycle.algorithms.map(({ name, weight }) => [name, weight]));
+  const saved = getProfileWeights(state, cycle) ??
+    Object.fromEntries(cycle.algorithms.map(({ name, weight }) => [name, weight]));
   const edited = Object.keys(texts).filter((name) => texts[name] !== String(saved[name]));
   const invalid = edited.filter((name) => !isValidWeight(texts[name]));
-  const changes = Object.fromEntries(edited.filter((name) => !invalid.includes(name)).map((name) => [name, Number(texts[name])]));
+  const changes = Object.fromEntries(
+    edited.filter((name) => !invalid.includes(name)).map((name) => [name, Number(texts[name])]),
+  );
   const weights = { ...saved, ...changes };
   if (!edited.length && listScored(cycle).every(({ name, weight }) => weights[name] === weight)) return null;
   return { cycle, texts, weights, changes, invalid };
@@ -80,7 +83,9 @@ export function getPreview(state) {
 /** @param {Cycle} cycle @param {Rows} rows @param {Weights} weights @returns {Preview} */
 function computePreview(cycle, rows, weights) {
   const totals = rows.names.map(() => 0);
-  cycle.algorithms.forEach(({ name }, at) => rows.normalized[at]?.forEach((score, row) => (totals[row] += score * weights[name])));
+  cycle.algorithms.forEach(({ name }, at) =>
+    rows.normalized[at]?.forEach((score, row) => (totals[row] += score * weights[name]))
+  );
   const rank = computeRanks(totals);
   const order = totals.map((_, row) => row).sort((a, b) => totals[b] - totals[a]);
   return { cycle, weights, rows, totals, rank, order, leaders: rows.names.filter((_, row) => rank[row] === 1) };
@@ -105,7 +110,15 @@ export function applyPreview(view, { cycle, weights, rows, totals, rank, order, 
   const algorithms = view.algorithms.map((column) => ({ ...column, weight: weights[column.name] }));
   const layers = { raw: pickLayer(rows.raw), normalized: pickLayer(rows.normalized), weighted: [] };
   const labels = { names: pick(rows.names), zones: pick(rows.zones), bins: pick(rows.bins) };
-  return { ...view, algorithms, rows: { ...labels, ...layers, totals: pick(totals), rank: pick(rank) }, leaders, winner: '', tie: null, tie_break: null };
+  return {
+    ...view,
+    algorithms,
+    rows: { ...labels, ...layers, totals: pick(totals), rank: pick(rank) },
+    leaders,
+    winner: '',
+    tie: null,
+    tie_break: null,
+  };
 }
 
 /** The cycle as the page shows it: under the draft's weights, if there are any. @param {State} state */
@@ -122,7 +135,7 @@ export function findOvertakingWeight({ algorithms, winner, rows: { names, normal
     (normalized[at] ?? []).flatMap((score, row, scores) => {
       if (score <= scores[first]) return [];
       return [{ column, increase: Math.floor((totals[first] - totals[row]) / (score - scores[first])) + 1 }];
-    }),
+    })
   );
   const [smallest] = options.sort((a, b) => a.increase - b.increase);
   return smallest ? { ...smallest.column, weight: smallest.column.weight + smallest.increase } : null;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findSharedRejection } from '../../static/js/rows/agreement.js';
-import { LAST, getWidth, span } from '../../static/js/rows/columns.js';
+import { getWidth, LAST, span } from '../../static/js/rows/columns.js';
 import { findDecision } from '../../static/js/rows/decision.js';
 import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
 import { computeLayout } from '../../static/js/rows/layout.js';
@@ -16,11 +16,31 @@ const VIEW = {
   phase: 'Bind',
   feasible: 2,
   max_score: 10,
-  rows: { names: ['a', 'c'], raw: [[7, 0], [5, 1], [2, 2]], normalized: [[10, 0], [5, 1], [2, 2]], totals: [27, 3], rank: [1, 2] },
+  rows: {
+    names: ['a', 'c'],
+    raw: [[7, 0], [5, 1], [2, 2]],
+    normalized: [[10, 0], [5, 1], [2, 2]],
+    totals: [27, 3],
+    rank: [1, 2],
+  },
   ranges: [{ first: 0, last: 1, shown: 1 }, { first: 1, last: 2, shown: 1 }],
-  algorithms: [{ name: 'A', weight: 2, normalizes: true }, { name: 'B', weight: 1 }, { name: 'C', weight: 1, whole_list: true }],
-  tasks: [buildTask('map', 'node 1', 3), buildTask('map', 'node 2', 1), buildTask('map', 'C: whole list', 2), buildTask('reduce', 'A', 4)],
-  tie_break: { draws_at_each_tie: true, nodes: [{ ordinal: 1 }, { ordinal: 2 }], earlier_draws: 2, has_equal_chances: true },
+  algorithms: [{ name: 'A', weight: 2, normalizes: true }, { name: 'B', weight: 1 }, {
+    name: 'C',
+    weight: 1,
+    whole_list: true,
+  }],
+  tasks: [
+    buildTask('map', 'node 1', 3),
+    buildTask('map', 'node 2', 1),
+    buildTask('map', 'C: whole list', 2),
+    buildTask('reduce', 'A', 4),
+  ],
+  tie_break: {
+    draws_at_each_tie: true,
+    nodes: [{ ordinal: 1 }, { ordinal: 2 }],
+    earlier_draws: 2,
+    has_equal_chances: true,
+  },
 };
 const MAPS = ['map node 2', 'map C: whole list', 'map node 1'];
 
@@ -33,30 +53,57 @@ test('parts appear in the order in which their tasks ended, up to the phase', ()
 test('only tasks that workers ran are called Celery tasks', () => {
   assert.equal(describeTasks(VIEW), '4 tasks ran on 1 Celery worker.');
   assert.equal(describeTasks({ tasks: [buildTask('map', 'node 1', 1, 'core')] }), '1 task ran in process.');
-  assert.equal(describeTasks({ tasks: [...VIEW.tasks, buildTask('map', 'node 3', 1, 'core')] }), '5 tasks ran in process and on 1 Celery worker.');
+  assert.equal(
+    describeTasks({ tasks: [...VIEW.tasks, buildTask('map', 'node 3', 1, 'core')] }),
+    '5 tasks ran in process and on 1 Celery worker.',
+  );
   assert.equal(describeTasks({ tasks: [] }), '');
 });
 
 test('the tie-break says what its cards leave out', () => {
   assert.match(describeTieBreak(VIEW.tie_break, 2), /Not shown: 2 earlier draws at lower totals/);
-  assert.equal(describeTieBreak({ earlier_draws: 0, has_equal_chances: false }, 3), 'Podium draws one of the 3 tied nodes. The real chances are unequal in this version.');
+  assert.equal(
+    describeTieBreak({ earlier_draws: 0, has_equal_chances: false }, 3),
+    'Podium draws one of the 3 tied nodes. The real chances are unequal in this version.',
+  );
 });
 
-const ROWS = { prefix: '', suffix: '', groups: [], attempt: {}, scores: VIEW, nodes: [{ name: 'a', place: 0 }, { name: 'b' }, { name: 'c', place: 1 }] };
+const ROWS = {
+  prefix: '',
+  suffix: '',
+  groups: [],
+  attempt: {},
+  scores: VIEW,
+  nodes: [{ name: 'a', place: 0 }, { name: 'b' }, { name: 'c', place: 1 }],
+};
 const ROOM = { width: 1000, height: 0 };
 
 test('a span is asked for by key, and an unknown key is an error', () => {
   const layout = computeLayout(ROWS, ROOM);
-  assert.deepEqual(layout.columns.map(({ key }) => key), ['name', 'bar', 'filter', 'map', 'score A', 'score B', 'score C', 'total']);
+  assert.deepEqual(layout.columns.map(({ key }) => key), [
+    'name',
+    'bar',
+    'filter',
+    'map',
+    'score A',
+    'score B',
+    'score C',
+    'total',
+  ]);
   assert.deepEqual(span(layout, 'map', LAST), { style: 'grid-column: 4 / 9;', 'aria-colspan': 5 });
   assert.throws(() => span(layout, 'victims'), /no column "victims"/);
 });
 
 test('names and bars keep their place in every mode', () => {
   const between = { ...ROWS, attempt: undefined, scores: undefined };
-  const crowded = { ...ROWS, scores: { ...VIEW, algorithms: [...'ABCDEFGHIJ'].map((name) => ({ name, weight: 1, normalizes: true })) } };
+  const crowded = {
+    ...ROWS,
+    scores: { ...VIEW, algorithms: [...'ABCDEFGHIJ'].map((name) => ({ name, weight: 1, normalizes: true })) },
+  };
   const views = [ROWS, crowded, between, { ...between, question: {} }, { ...between, attempt: { passed: 0 } }];
-  const places = views.map((view) => computeLayout(view, ROOM)).map((layout) => [getWidth(layout, 'name'), getWidth(layout, 'bar'), layout.lines[2].top]);
+  const places = views.map((view) => computeLayout(view, ROOM)).map((
+    layout,
+  ) => [getWidth(layout, 'name'), getWidth(layout, 'bar'), layout.lines[2].top]);
   assert.deepEqual(places, views.map(() => [140, 220, 72]));
 });
 
@@ -68,13 +115,21 @@ test('tracks share a scale, between a least width and the whole', () => {
 
 test('a heading speaks for the cells only if every node has a row and all agree', () => {
   const reject = (...texts) => ({ nodes: texts.map((text) => ({ verdict: { state: 'rejected', text } })) });
-  const views = [reject('cordoned', 'cordoned'), reject('cordoned', 'lacks 1 cpu'), reject('cordoned'), { ...reject('cordoned', 'cordoned'), is_grouped: true }];
+  const views = [reject('cordoned', 'cordoned'), reject('cordoned', 'lacks 1 cpu'), reject('cordoned'), {
+    ...reject('cordoned', 'cordoned'),
+    is_grouped: true,
+  }];
   assert.deepEqual(views.map(findSharedRejection), ['cordoned', '', '', '']);
 });
 
 test('the heatmap leaves out rejected nodes, unfinished tasks and equal columns, and has a ramp for each tone', () => {
   const readShades = (parts, tones) => {
-    const { data: [{ y, z }] } = buildRowsFigure({ view: ROWS, layout: computeLayout(ROWS, ROOM), parts: new Set(parts), decision: { tones } }, { token: String });
+    const { data: [{ y, z }] } = buildRowsFigure({
+      view: ROWS,
+      layout: computeLayout(ROWS, ROOM),
+      parts: new Set(parts),
+      decision: { tones },
+    }, { token: String });
     assert.deepEqual(y, [0, 36, 72, 108]);
     return z.map((row) => row.filter((shade) => shade !== null));
   };
@@ -85,7 +140,11 @@ test('the heatmap leaves out rejected nodes, unfinished tasks and equal columns,
 /** Score the nodes a, b and so on in the columns A (weight 2), B and C. */
 function decide(normalized, { isShown = true, winner = '' } = {}) {
   const totals = normalized[0].map((score, row) => 2 * score + normalized[1][row] + normalized[2][row]);
-  const { tones, contenders, differences } = findDecision({ ...VIEW, rows: { names: [...'abcd'], raw: normalized, normalized, totals } }, isShown, winner);
+  const { tones, contenders, differences } = findDecision(
+    { ...VIEW, rows: { names: [...'abcd'], raw: normalized, normalized, totals } },
+    isShown,
+    winner,
+  );
   return [Object.values(tones).join(' '), contenders.join(''), differences];
 }
 

@@ -1,7 +1,12 @@
 // @ts-check
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
-import { describeInvalid, describePreview, describeProfileChange, suggestWeight } from '../../static/js/weight-sentences.js';
+import {
+  describeInvalid,
+  describePreview,
+  describeProfileChange,
+  suggestWeight,
+} from '../../static/js/weight-sentences.js';
 import { getCycleKey, getPreview, readDraft } from '../../static/js/weights.js';
 import { openCycle } from './fixture.mjs';
 
@@ -17,7 +22,11 @@ function buildCycle(fit = [0, 100, 50], taint = [60, 20, 40]) {
 /** @param {Record<string, string>} texts @param {Record<string, number>} saved */
 function buildState(texts, saved = USED) {
   const cycle = buildCycle();
-  return { cycle, draft: { key: getCycleKey(cycle), texts }, cluster: { seq: 1, wanted: 'paused', can_write: true, weights: { main: saved } } };
+  return {
+    cycle,
+    draft: { key: getCycleKey(cycle), texts },
+    cluster: { seq: 1, wanted: 'paused', can_write: true, weights: { main: saved } },
+  };
 }
 
 /** @param {Record<string, string>} texts @param {Record<string, number>} [saved] */
@@ -47,7 +56,8 @@ test('an edit starts from the current profile, and can return it to the weights 
 });
 
 test('a weight is a whole number within int32, and one must be above 0', () => {
-  const check = (/** @type {string} */ text) => describeInvalid(readDraft(buildState({ Fit: text, Taint: '0' })) ?? assert.fail('no draft'));
+  const check = (/** @type {string} */ text) =>
+    describeInvalid(readDraft(buildState({ Fit: text, Taint: '0' })) ?? assert.fail('no draft'));
   for (const text of ['', '-1', '1.5', '1e3', '2147483648']) assert.match(check(text), /^Fit: enter a whole number/);
   assert.equal(check('2147483647'), '');
   assert.equal(check('0'), 'Keep at least one weight above 0.');

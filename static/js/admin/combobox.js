@@ -11,7 +11,13 @@ import { listCompletions } from './completion.js';
  * @returns {() => void} a function to call when the suggestions have changed
  */
 export function startComboboxes(form, getSuggestions) {
-  const list = h('div', { class: 'label-options', id: 'label-options', role: 'listbox', 'aria-label': 'In this cluster', tabindex: '-1' });
+  const list = h('div', {
+    class: 'label-options',
+    id: 'label-options',
+    role: 'listbox',
+    'aria-label': 'In this cluster',
+    tabindex: '-1',
+  });
   let field = /** @type {HTMLInputElement | null} */ (null);
   let options = /** @type {ReturnType<typeof listCompletions>} */ ([]);
   let rest = '';
@@ -30,7 +36,9 @@ export function startComboboxes(form, getSuggestions) {
     field = target;
     const [source, mode] = target.dataset.suggests.split(' ');
     const row = target.closest('[data-row]');
-    rest = ['key', 'value'].includes(mode) ? '' : target.value.slice(target.selectionEnd ?? 0).replace(/^[^\s,=!()]*/, '');
+    rest = ['key', 'value'].includes(mode)
+      ? ''
+      : target.value.slice(target.selectionEnd ?? 0).replace(/^[^\s,=!()]*/, '');
     const text = target.value.slice(0, target.value.length - rest.length);
     options = listCompletions(getSuggestions()[source] ?? [], mode, text, row?.querySelector('input')?.value.trim());
     // Once a value is typed in full, the list gives way to the count of matches under it.
@@ -38,9 +46,21 @@ export function startComboboxes(form, getSuggestions) {
     if (rivals.length === 1 && rivals[0].text === text) options = [];
     setProps(target, { role: 'combobox', 'aria-autocomplete': 'list', 'aria-expanded': String(options.length > 0) });
     if (!options.length) return;
-    list.replaceChildren(...options.map(({ label, note }, index) =>
-      h('div', { role: 'option', id: `label-option-${index}`, onclick: () => choose(index) }, h('code', {}, label), ' ', h('span', {}, note))
-    ));
+    list.replaceChildren(
+      ...options.map(({ label, note }, index) =>
+        h(
+          'div',
+          {
+            role: 'option',
+            id: `label-option-${index}`,
+            onclick: () => choose(index),
+          },
+          h('code', {}, label),
+          ' ',
+          h('span', {}, note),
+        )
+      ),
+    );
     (row ?? target.parentElement)?.append(list);
     list.style.top = `${target.offsetTop + target.offsetHeight}px`;
     target.setAttribute('aria-controls', list.id);

@@ -10,10 +10,18 @@ import { postForm, readFields, serializeInput } from './requests.js';
 const PAUSE_MS = 200;
 
 /** @param {Element} row */
-const isFilled = (row) => [...row.querySelectorAll('input[type=text], select')].some((cell) => 'value' in cell && String(cell.value).trim());
+const isFilled = (row) =>
+  [...row.querySelectorAll('input[type=text], select')].some((cell) => 'value' in cell && String(cell.value).trim());
 
 /** @param {Match} match */
-const drawMatch = (match) => h('p', { class: 'label-match', 'data-warning': match.is_warning }, h('b', {}, match.text), ' ', h('span', {}, match.note));
+const drawMatch = (match) =>
+  h(
+    'p',
+    { class: 'label-match', 'data-warning': match.is_warning },
+    h('b', {}, match.text),
+    ' ',
+    h('span', {}, match.note),
+  );
 
 /** @param {HTMLFormElement} form */
 export function startHints(form) {
@@ -48,7 +56,9 @@ export function startHints(form) {
       }
     }
     const after = findCurrent();
-    if (after && after.text !== before?.text && current?.contains(document.activeElement)) announce(`${after.text}. ${after.note}`);
+    if (after && after.text !== before?.text && current?.contains(document.activeElement)) {
+      announce(`${after.text}. ${after.note}`);
+    }
     outline();
   }
 
@@ -64,7 +74,9 @@ export function startHints(form) {
       refreshOptions();
     }
     // Without an answer, nothing is better than the figures of earlier input.
-    for (const summary of form.querySelectorAll('[data-summary]')) summary.textContent = hints?.summaries[summary.getAttribute('data-summary') ?? ''] ?? '';
+    for (const summary of form.querySelectorAll('[data-summary]')) {
+      summary.textContent = hints?.summaries[summary.getAttribute('data-summary') ?? ''] ?? '';
+    }
     showMatches(hints?.matches ?? {});
   }
 

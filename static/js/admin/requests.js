@@ -18,7 +18,8 @@ const REFUSALS = {
 };
 
 /** @param {HTMLFormElement} form */
-export const readFields = (form) => new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+export const readFields = (form) =>
+  new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]));
 
 /**
  * Fetch a response, or throw an error whose message is a sentence for the user.

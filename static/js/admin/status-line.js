@@ -15,7 +15,9 @@ class AdminStatusLine extends StatusView {
   async start() {
     const pressed = sessionStorage.getItem(PRESSED);
     sessionStorage.removeItem(PRESSED);
-    const since = document.querySelector(`[data-edits-of="${CSS.escape(this.dataset.cluster ?? '')}"]`)?.getAttribute('data-since');
+    const since = document.querySelector(`[data-edits-of="${CSS.escape(this.dataset.cluster ?? '')}"]`)?.getAttribute(
+      'data-since',
+    );
     if (since) this.query.set('since', since);
     if (pressed) document.getElementById(pressed)?.focus();
     if (this.line.dataset.state === 'running') return this.followRun();

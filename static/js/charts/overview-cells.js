@@ -16,13 +16,30 @@ export function describeResults(tiles, { names, totals, bins }) {
   const passed = totals ? 'ranks lower' : 'passes';
   const cells = tiles.map(({ name, verdict }) => {
     const total = known.get(name);
-    if (total !== undefined) return { name, look: 'total', share: highest > lowest ? (total - lowest) / (highest - lowest) : 1, marks: [], text: `total ${count(total)}` };
+    if (total !== undefined) {
+      return {
+        name,
+        look: 'total',
+        share: highest > lowest ? (total - lowest) / (highest - lowest) : 1,
+        marks: [],
+        text: `total ${count(total)}`,
+      };
+    }
     if (verdict) return { name, look: 'rejected', marks: [], text: `rejected (${verdict})` };
     if (verdict === '') return { name, look: 'passed', marks: [], text: passed };
     return { name, look: 'unexamined', marks: [], text: 'not examined' };
   });
   const legend = known.size ? [['total', `total ${count(lowest)} to ${count(highest)}`]] : [];
-  return { cells, legend: [...legend, ...countLooks(cells, [['passed', totals ? 'ranked lower' : 'passed'], ['rejected', 'rejected'], ['unexamined', 'not examined']])] };
+  return {
+    cells,
+    legend: [
+      ...legend,
+      ...countLooks(cells, [['passed', totals ? 'ranked lower' : 'passed'], ['rejected', 'rejected'], [
+        'unexamined',
+        'not examined',
+      ]]),
+    ],
+  };
 }
 
 /** @param {Cell[]} cells @param {string[][]} looks each with its words */
@@ -44,7 +61,9 @@ export function describeUsage(tiles) {
 
 /** Mark the nodes of a workload that is changing. @param {Picture} picture @param {{name: string, new: string[], old: string[]}} workload */
 export function markWorkload({ cells, legend }, workload) {
-  const words = workload.old.length ? { new: `new ${workload.name}`, old: `only old ${workload.name}` } : { new: workload.name, old: '' };
+  const words = workload.old.length
+    ? { new: `new ${workload.name}`, old: `only old ${workload.name}` }
+    : { new: workload.name, old: '' };
   for (const version of /** @type {const} */ (['new', 'old'])) {
     const nodes = new Set(workload[version]);
     for (const cell of cells.filter(({ name }) => nodes.has(name))) {

@@ -60,7 +60,7 @@ function listPodsInRows(state) {
   /** @type {import('../rows/types.js').RowsView | null} */
   const view = getShownCycle(state)?.node_rows ?? state.step_rows;
   return (view?.nodes ?? []).flatMap(({ name: node, bar }) =>
-    bar.pods.map(({ key, owner, requests }) => ({ select: `pod:${key}`, name: key, node, workload: owner, requests })),
+    bar.pods.map(({ key, owner, requests }) => ({ select: `pod:${key}`, name: key, node, workload: owner, requests }))
   );
 }
 

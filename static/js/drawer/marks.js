@@ -16,13 +16,22 @@ document.adoptedStyleSheets.push(outlines);
 /** @param {string[]} names */
 export function outlineNodes(names) {
   const selectors = names.map((name) => `[data-node="${CSS.escape(name)}"]${NODE_SHAPE}:not(:focus-visible)`);
-  outlines.replaceSync(selectors.map((selector) => `${selector} { outline: 1.5px solid var(--accent); outline-offset: -1px; }`).join(''));
+  outlines.replaceSync(
+    selectors.map((selector) => `${selector} { outline: 1.5px solid var(--accent); outline-offset: -1px; }`).join(''),
+  );
 }
 
-const listFacts = () => [...document.querySelectorAll(`main :is(${FACTS})`)].filter((fact) => !fact.querySelector(`${FACTS}, ${TILE}`) && !fact.closest(`${TILE}, [data-message]`));
+const listFacts = () =>
+  [...document.querySelectorAll(`main :is(${FACTS})`)].filter((fact) =>
+    !fact.querySelector(`${FACTS}, ${TILE}`) && !fact.closest(`${TILE}, [data-message]`)
+  );
 
 /** Return a fact's text without ages, which change by themselves. @param {Element} fact */
-const readFact = (fact) => (fact.textContent ?? '').replace(/\b(\d+[ydhms])+ ago\b|\bAge:?\s+\w+|^\s*(\d+[ydhm])*\d+[ydhs]\s*$/g, '').replace(/\s+/g, ' ').trim();
+const readFact = (fact) =>
+  (fact.textContent ?? '').replace(/\b(\d+[ydhms])+ ago\b|\bAge:?\s+\w+|^\s*(\d+[ydhm])*\d+[ydhs]\s*$/g, '').replace(
+    /\s+/g,
+    ' ',
+  ).trim();
 
 export const readFacts = () => listFacts().map(readFact);
 
@@ -63,9 +72,13 @@ export function watchPage(edit) {
   let isRevealed = edit.page === location.pathname;
   const mark = () => {
     const opener = document.querySelector(edit.opener);
-    if (opener instanceof HTMLElement && document.activeElement === document.body) opener.focus({ preventScroll: true });
+    if (opener instanceof HTMLElement && document.activeElement === document.body) {
+      opener.focus({ preventScroll: true });
+    }
     const changes = new Set(findChanges(edit));
-    for (const element of [...document.querySelectorAll('[data-edited]'), ...changes]) element.toggleAttribute('data-edited', changes.has(element));
+    for (const element of [...document.querySelectorAll('[data-edited]'), ...changes]) {
+      element.toggleAttribute('data-edited', changes.has(element));
+    }
     const visible = isRevealed ? [] : [...changes].filter((element) => element.checkVisibility());
     (visible.find((element) => element.matches(TILE)) ?? visible[0])?.scrollIntoView({ block: 'center' });
     isRevealed ||= visible.length > 0;

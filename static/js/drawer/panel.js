@@ -1,7 +1,15 @@
 // @ts-check
 // The drawer: loads an admin form beside the page, saves it, and guards unsaved input.
 import { focusForm, start as startForm } from '../admin/main.js';
-import { Conflict, DatabaseFailure, LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
+import {
+  Conflict,
+  DatabaseFailure,
+  LoginRequired,
+  postForm,
+  Refusal,
+  request,
+  serializeInput,
+} from '../admin/requests.js';
 import { announce, h } from '../dom.js';
 import { canRefresh, refreshPage } from '../page-refresh.js';
 import { showPosition } from '../past.js';
@@ -103,7 +111,9 @@ function showForm(html) {
  * @param {string | Node} advice
  */
 function showError(error, advice) {
-  const login = error instanceof LoginRequired ? [' ', h('a', { href: `${ROOT}login/`, target: '_blank' }, 'Log in in a new tab')] : [];
+  const login = error instanceof LoginRequired
+    ? [' ', h('a', { href: `${ROOT}login/`, target: '_blank' }, 'Log in in a new tab')]
+    : [];
   notice.replaceChildren(error instanceof Error ? error.message : String(error), ' ', advice, ...login);
 }
 
@@ -123,7 +133,10 @@ async function save(form) {
   } catch (error) {
     if (error instanceof DatabaseFailure) showError(error, 'Your input is kept.');
     else if (error instanceof Conflict) showError(error, 'Your input is kept for another try.');
-    else showError(error, `${error instanceof Refusal ? 'Nothing was saved.' : 'The edit may not have been saved.'} Your input is kept.`);
+    else {showError(
+        error,
+        `${error instanceof Refusal ? 'Nothing was saved.' : 'The edit may not have been saved.'} Your input is kept.`,
+      );}
   } finally {
     isSaving = form.inert = false;
     button.textContent = label;
@@ -178,7 +191,10 @@ drawer.addEventListener('keydown', (event) => {
 // On the page, Escape is first for whatever else is open.
 document.addEventListener('keydown', ({ key, target }) => {
   if (key !== 'Escape' || drawer.hidden || !(target instanceof Element) || drawer.contains(target)) return;
-  if (!target.closest('input, [data-message]') && !document.querySelector('dialog[open], details.menu[open]') && mayDiscard()) closeDrawer();
+  if (
+    !target.closest('input, [data-message]') && !document.querySelector('dialog[open], details.menu[open]') &&
+    mayDiscard()
+  ) closeDrawer();
 }, true);
 
 drawer.addEventListener('input', (event) => {

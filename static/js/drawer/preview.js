@@ -18,8 +18,14 @@ export function schedulePreview(form) {
     if (!isCurrent()) return;
     line.textContent = 'Simulating…';
     // With `wait`, the request waits its turn among the server's simulations.
-    const fit = await postForm(form, { _preview: '1' }, `${form.dataset.url}&wait=1`).then((response) => response.json()).catch(() => null);
-    if (isCurrent()) line.replaceChildren(...fit?.text ? [h('b', { class: fit.is_warning ? 'no' : null }, fit.text), ' ', fit.note] : []);
+    const fit = await postForm(form, { _preview: '1' }, `${form.dataset.url}&wait=1`).then((response) =>
+      response.json()
+    ).catch(() => null);
+    if (isCurrent()) {
+      line.replaceChildren(
+        ...fit?.text ? [h('b', { class: fit.is_warning ? 'no' : null }, fit.text), ' ', fit.note] : [],
+      );
+    }
   };
   line.replaceChildren();
   timer = setTimeout(() => (running = running.then(load)), PAUSE_MS);

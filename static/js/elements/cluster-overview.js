@@ -5,7 +5,7 @@ import { describeResults, describeUsage, markWorkload } from '../charts/overview
 import { h, setText } from '../dom.js';
 import { percent, plural } from '../format.js';
 import { getAskingRows } from '../guess.js';
-import { MAX_ROWS, getShownCycle, showsPicture } from '../shown-cycle.js';
+import { getShownCycle, MAX_ROWS, showsPicture } from '../shown-cycle.js';
 import { read } from '../source.js';
 import { isPlaying } from '../swap.js';
 import './node-field.js';
@@ -20,7 +20,10 @@ const RUN_INTERVAL_MS = 1000;
 /** @param {string[]} entry of a picture's legend */
 function buildSign([name, words]) {
   if (name === '' || name === 'total') return scale(name, words);
-  return sign([['new', 'old', 'chosen'].includes(name) ? { look: 'unexamined', marks: [name] } : { look: name }], words);
+  return sign(
+    [['new', 'old', 'chosen'].includes(name) ? { look: 'unexamined', marks: [name] } : { look: name }],
+    words,
+  );
 }
 
 /** A row of the map. @param {Zone} zone */
@@ -64,7 +67,14 @@ class ClusterOverview extends HTMLElement {
     if (isBeingScored && !isRunning && this.field.picture) return; // the tiles may still be those of an earlier step
     const shown = isRunning || state.ui.picked ? null : getShownCycle(state);
     const cycle = shown?.evaluated ? shown : null;
-    const inputs = [cycle?.number, cycle?.rows.totals, cycle?.winner, state.map, state.ui.find, !cycle && state.progress_line];
+    const inputs = [
+      cycle?.number,
+      cycle?.rows.totals,
+      cycle?.winner,
+      state.map,
+      state.ui.find,
+      !cycle && state.progress_line,
+    ];
     if (inputs.every((input, index) => input === this.drawn[index])) return;
     this.drawn = inputs;
     this.isResting = isRunning;
@@ -100,8 +110,13 @@ class ClusterOverview extends HTMLElement {
     setText(this.heading, `${plural(map.node_count, 'node')} with ${plural(map.pods_bound, 'pod')}`);
     this.legend.replaceChildren(...legend.map(buildSign));
     this.zones.replaceChildren(...zones.map(buildZone));
-    const label = `All nodes by ${cycle ? 'their result in this cycle' : 'requested cpu'}. Use the arrow keys to move and Enter to ${isSaved ? 'select a node' : "show a node's row"}.`;
-    this.field.update({ names: cells.map(({ name }) => name), cells, label, height: MAX_HEIGHT }, this.store.state.ui.find);
+    const label = `All nodes by ${
+      cycle ? 'their result in this cycle' : 'requested cpu'
+    }. Use the arrow keys to move and Enter to ${isSaved ? 'select a node' : "show a node's row"}.`;
+    this.field.update(
+      { names: cells.map(({ name }) => name), cells, label, height: MAX_HEIGHT },
+      this.store.state.ui.find,
+    );
   }
 }
 

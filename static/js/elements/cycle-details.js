@@ -41,7 +41,9 @@ class CycleDetails extends HTMLElement {
     if (!cycle) this.dialog.close();
     if (!this.dialog.open) return;
     this.querySelector('h2')?.replaceChildren(`Cycle ${cycle.run_number}: ${cycle.pod}`);
-    for (const link of this.querySelectorAll('a')) if (link.dataset.format) link.href = `${this.base}cycles/${cycle.number}.${link.dataset.format}`;
+    for (const link of this.querySelectorAll('a')) {
+      if (link.dataset.format) link.href = `${this.base}cycles/${cycle.number}.${link.dataset.format}`;
+    }
     for (const button of this.querySelectorAll('[data-picture]')) button.toggleAttribute('hidden', !cycle.rows.totals);
     for (const section of this.querySelectorAll(SECTIONS)) /** @type {any} */ (section).update(state);
   }

@@ -1,7 +1,7 @@
 // @ts-check
 // Says which nodes an autoscaler has asked for, and when each arrives on the virtual clock.
 import { h, icon } from '../dom.js';
-import { SECOND, age, count, plural } from '../format.js';
+import { age, count, plural, SECOND } from '../format.js';
 import { morph } from '../morph.js';
 
 /** @typedef {{name: string, machine: string, due_us: number, has_joined: boolean}} IncomingNode */
@@ -14,7 +14,15 @@ class IncomingNodes extends HTMLElement {
     const more = incoming.count - incoming.nodes.length;
     const heading = h('b', {}, plural(incoming.count, 'node is on its way', 'nodes are on their way'));
     const nodes = incoming.nodes.flatMap((node) => describeNode(node, now));
-    morph(this, h('div', { class: 'banner' }, icon('node'), h('p', {}, heading, '.', nodes, more ? ` And ${count(more)} more.` : '')));
+    morph(
+      this,
+      h(
+        'div',
+        { class: 'banner' },
+        icon('node'),
+        h('p', {}, heading, '.', nodes, more ? ` And ${count(more)} more.` : ''),
+      ),
+    );
   }
 }
 

@@ -1,7 +1,7 @@
 // @ts-check
 // Says which pods will be evicted for a NoExecute taint, and when on the virtual clock.
 import { h, icon } from '../dom.js';
-import { SECOND, age, plural } from '../format.js';
+import { age, plural, SECOND } from '../format.js';
 import { morph } from '../morph.js';
 
 /** @typedef {{pod: string, node: string, due_us: number}} LeavingPod */
@@ -23,6 +23,15 @@ class LeavingPods extends HTMLElement {
 const formatWait = ({ due_us: due }, nowUs) => age(Math.ceil((due - nowUs) / SECOND) * SECOND);
 
 /** @param {LeavingPod} leaving @param {number} nowUs */
-const describePod = (leaving, nowUs) => [' ', h('code', {}, leaving.pod), ' on ', h('code', {}, leaving.node), ` is evicted in ${formatWait(leaving, nowUs)}.`];
+const describePod = (
+  leaving,
+  nowUs,
+) => [
+  ' ',
+  h('code', {}, leaving.pod),
+  ' on ',
+  h('code', {}, leaving.node),
+  ` is evicted in ${formatWait(leaving, nowUs)}.`,
+];
 
 customElements.define('leaving-pods', LeavingPods);

@@ -2,7 +2,7 @@
 // The number of moves between the queues, with a row for each event and hint. Each count links to its moves.
 import { h, redraw } from '../dom.js';
 import { count } from '../format.js';
-import { WORDS, placeHref } from './queue-words.js';
+import { placeHref, WORDS } from './queue-words.js';
 
 /** @typedef {{cause: string, means: string, hint: string, count: number}} Cause */
 /** @typedef {{places: {name: string, count: number}[], edges: {source: string, target: string, causes: Cause[]}[]}} Flow */
@@ -24,17 +24,30 @@ class MoveTable extends HTMLElement {
     if (ui.view === 'diagram' || flow === this.flow) return;
     this.flow = flow;
     const places = flow.places.map(({ name, count: pods }) =>
-      h('div', {}, h('dt', {}, h('a', { href: placeHref(this.base, name) }, PLACES[name])), h('dd', {}, count(pods))));
-    const heads = ['from', 'to', 'event', 'deciding hint', 'moves'].map((text) => h('th', { scope: 'col', class: text === 'moves' ? 'n' : null }, text));
-    const rows = flow.edges.flatMap(({ source, target, causes }) => causes.map((cause) => this.createRow(source, target, cause)));
+      h('div', {}, h('dt', {}, h('a', { href: placeHref(this.base, name) }, PLACES[name])), h('dd', {}, count(pods)))
+    );
+    const heads = ['from', 'to', 'event', 'deciding hint', 'moves'].map((text) =>
+      h('th', { scope: 'col', class: text === 'moves' ? 'n' : null }, text)
+    );
+    const rows = flow.edges.flatMap(({ source, target, causes }) =>
+      causes.map((cause) => this.createRow(source, target, cause))
+    );
     const table = h(
       'table',
       { class: 'data-table flow-table' },
       h('caption', { class: 'vh' }, 'Moves between the queues, by event and hint'),
       h('thead', {}, h('tr', {}, heads)),
-      h('tbody', {}, rows.length ? rows : h('tr', {}, h('td', { colspan: heads.length, class: 'dim' }, 'No queue moves yet.'))),
+      h(
+        'tbody',
+        {},
+        rows.length ? rows : h('tr', {}, h('td', { colspan: heads.length, class: 'dim' }, 'No queue moves yet.')),
+      ),
     );
-    const scroller = h('div', { class: 'data-table-wrap', tabindex: 0, role: 'region', 'aria-label': 'Table of moves' }, table);
+    const scroller = h(
+      'div',
+      { class: 'data-table-wrap', tabindex: 0, role: 'region', 'aria-label': 'Table of moves' },
+      table,
+    );
     redraw(this, h('dl', { class: 'flow-places', 'aria-label': 'Current pods' }, places), scroller);
   }
 

@@ -33,7 +33,13 @@ class NodeBar extends HTMLElement {
   draw() {
     if (!this.width || !this.dataset.bar) return;
     const { bar, ...options } = JSON.parse(this.dataset.bar);
-    this.replaceChildren(buildPodBar(bar, { ...options, width: this.width, overflow: options.incoming && parseFloat(getComputedStyle(this).marginRight) }));
+    this.replaceChildren(
+      buildPodBar(bar, {
+        ...options,
+        width: this.width,
+        overflow: options.incoming && parseFloat(getComputedStyle(this).marginRight),
+      }),
+    );
   }
 }
 

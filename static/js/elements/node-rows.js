@@ -14,12 +14,12 @@ import { describeSelection } from '../rows/head.js';
 import { PAGE_ROWS } from '../rows/lines.js';
 import { RowsLoader } from '../rows/loader.js';
 import { listLeading, listNodes, overlayPreview, overlayProgress } from '../rows/overlays.js';
-import { WINNER, getTaskKey, listParts } from '../rows/parts.js';
+import { getTaskKey, listParts, WINNER } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
 import { canFlip, getFlipKey, getShownCycle, hasFirstFrame, showsPicture, wantsPicture } from '../shown-cycle.js';
 import { getDisplayedCycle, getPreview } from '../weights.js';
-import { WeightFields, buildFixedWeight, setDraft } from './weight-fields.js';
+import { buildFixedWeight, setDraft, WeightFields } from './weight-fields.js';
 
 /** @typedef {import('../rows/types.js').RowsView} RowsView */
 
@@ -47,7 +47,13 @@ export class NodeRows extends HTMLElement {
   dock = /** @type {ScoreDock} */ ({});
   cluster = new PictureView();
   notes = h('p', { class: 'rows-notes' });
-  search = h('input', { class: 'input rows-find', type: 'search', placeholder: 'Find a node', 'aria-label': 'Find a node', hidden: true });
+  search = h('input', {
+    class: 'input rows-find',
+    type: 'search',
+    placeholder: 'Find a node',
+    'aria-label': 'Find a node',
+    hidden: true,
+  });
 
   connectedCallback() {
     this.picture = new RowsPicture(this, () => this.render());
@@ -74,7 +80,13 @@ export class NodeRows extends HTMLElement {
    */
   show(view, base = '', seq) {
     Object.assign(this, { base, position: '' });
-    this.update({ cycle: { node_rows: view }, cluster: { seq }, past: Boolean(seq), ui: this.state?.ui ?? {}, upto: view.attempt?.phase });
+    this.update({
+      cycle: { node_rows: view },
+      cluster: { seq },
+      past: Boolean(seq),
+      ui: this.state?.ui ?? {},
+      upto: view.attempt?.phase,
+    });
   }
 
   /** @param {string} find part of a node's name */
@@ -87,7 +99,25 @@ export class NodeRows extends HTMLElement {
   update(state) {
     const { cycle, step_rows: stepRows, cluster, ui, upto, progress } = state;
     const position = `${cluster.seq} ${upto} ${Boolean(getAskingRows(state))}`;
-    const inputs = [cycle, stepRows, position, progress, ui.find, ui.picked, getShownCycle(state), state.isReplaying, showsPicture(state) && state.picture, state.forecastSeq, wantsPicture(state), canFlip(state), hasFirstFrame(state), state.hidesAnswers, getAskingRows(state), state.guess, this.fields?.version];
+    const inputs = [
+      cycle,
+      stepRows,
+      position,
+      progress,
+      ui.find,
+      ui.picked,
+      getShownCycle(state),
+      state.isReplaying,
+      showsPicture(state) && state.picture,
+      state.forecastSeq,
+      wantsPicture(state),
+      canFlip(state),
+      hasFirstFrame(state),
+      state.hidesAnswers,
+      getAskingRows(state),
+      state.guess,
+      this.fields?.version,
+    ];
     const previous = this.state?.cycle;
     this.state = state;
     if (inputs.every((input, at) => input === this.inputs[at])) return;
@@ -95,7 +125,8 @@ export class NodeRows extends HTMLElement {
     if (position !== this.position) {
       this.position = position;
       this.opened = isMirror() ? { ...this.opened, isToday: false } : CLOSED;
-      this.isGradual = state.byPhase && Boolean(this.scene?.view.attempt) && cycle?.number === previous?.number && !reducedMotion();
+      this.isGradual = state.byPhase && Boolean(this.scene?.view.attempt) && cycle?.number === previous?.number &&
+        !reducedMotion();
       if (cycle !== previous || getAskingRows(state)) this.dock.dialog.close();
       if (cluster.wanted !== 'running') requestAnimationFrame(() => this.picture.revealResult());
     }
@@ -130,13 +161,27 @@ export class NodeRows extends HTMLElement {
     const own = asking ?? (of === 'cycle' ? cycle.node_rows : stepRows);
     if (isSaved && !isToday) return own;
     const preview = own.is_grouped && this.store && !asking && getPreview(this.state);
-    const asked = Object.entries({ pod: ui.picked, q: own.is_grouped && ui.find?.trim(), group, version: isToday && 'today' }).filter(([, value]) => value);
-    if (preview) asked.push(...listLeading(preview, own.nodes.length + (group ? PAGE_ROWS : 0)).map((name) => /** @type {[string, string]} */ (['node', name])));
+    const asked = Object.entries({
+      pod: ui.picked,
+      q: own.is_grouped && ui.find?.trim(),
+      group,
+      version: isToday && 'today',
+    }).filter(([, value]) => value);
+    if (preview) {
+      asked.push(
+        ...listLeading(preview, own.nodes.length + (group ? PAGE_ROWS : 0)).map((
+          name,
+        ) => /** @type {[string, string]} */ (['node', name])),
+      );
+    }
     if (!asked.length || !this.base) {
       this.loader.answer = null;
       return own;
     }
-    const query = new URLSearchParams([...asked, ...Object.entries({ of, limit, at: cluster.seq, upto }).filter(([, value]) => value)]);
+    const query = new URLSearchParams([
+      ...asked,
+      ...Object.entries({ of, limit, at: cluster.seq, upto }).filter(([, value]) => value),
+    ]);
     return this.loader.get(`${this.base}node-rows.json?${query}`, `${of} ${ui.picked} ${isToday}`) ?? own;
   }
 
@@ -190,20 +235,29 @@ export class NodeRows extends HTMLElement {
     const isScoring = isOwn && progress?.cycle === cycle.number && cycle.outcome === 'open';
     if (preview) view = overlayPreview(view, preview, view.is_grouped && !ui.find);
     else if (isScoring) view = overlayProgress(view, cycle);
-    const parts = view.scores ? [...listParts(view.scores), ...(isScoring ? view.scores.tasks.map(getTaskKey) : [])] : [];
+    const parts = view.scores
+      ? [...listParts(view.scores), ...(isScoring ? view.scores.tasks.map(getTaskKey) : [])]
+      : [];
     const isPassing = cluster.wanted === 'running' || Boolean(isReplaying);
     this.scene = this.picture.draw(view, this.replay.advance([...new Set(parts)], this.isGradual && !isPassing), {
       isPassing,
       hidesAnswers: this.state.hidesAnswers,
       guess: getGuess(this.state, view.question ?? view.attempt),
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
-      getAllScores: isOwn && this.opened.group === 'passed' ? () => /** @type {any} */ (getDisplayedCycle(this.state)) : null,
+      getAllScores: isOwn && this.opened.group === 'passed'
+        ? () => /** @type {any} */ (getDisplayedCycle(this.state))
+        : null,
     });
     this.dock.markCell();
     this.fields?.syncValues();
     setProps(this.search, { hidden: !view.is_grouped || isSaved || !(this.store || view.is_pod_page) });
     const hasWeights = isOwn && this.scene.layout.mode === 'scores' && this.scene.parts.has(WINNER);
-    setProps(this, { 'data-cycle': isOwn && cycle.number, 'data-phase': view.attempt?.phase, 'data-weights': hasWeights, 'data-loading': this.loader.isLoading || wantsPicture(this.state) });
+    setProps(this, {
+      'data-cycle': isOwn && cycle.number,
+      'data-phase': view.attempt?.phase,
+      'data-weights': hasWeights,
+      'data-loading': this.loader.isLoading || wantsPicture(this.state),
+    });
     morph(this.notes, ...this.buildNotes(this.scene));
     this.dispatchEvent(new Event('redrawn', { bubbles: true }));
   }
@@ -212,7 +266,12 @@ export class NodeRows extends HTMLElement {
   buildNotes({ view, parts }) {
     const { cycle, step_rows: stepRows, ui } = this.state;
     const { isToday } = this.opened;
-    if (this.loader.answer?.hasFailed) return ['These rows could not be loaded. ', buildLink('Retry', () => this.retry())];
+    if (this.loader.answer?.hasFailed) {
+      return [
+        'These rows could not be loaded. ',
+        buildLink('Retry', () => this.retry()),
+      ];
+    }
     if (view.is_pod_page) return [describeSelection(view)];
     const limits = isSaved && view.is_grouped ? ['This file has only these rows. '] : [];
     if (ui.picked || view.question) return limits;
@@ -220,11 +279,22 @@ export class NodeRows extends HTMLElement {
     if (hasFirstFrame(this.state)) return toCluster;
     if (!cycle || !view.attempt) return [...limits, ...this.buildFlip()];
     const notes = stepRows ? [`The nodes as cycle ${count(cycle.run_number)} found them. `, ...toCluster] : toCluster;
-    if (view.attempt.passed === 0 && !cycle.is_own && !view.preemption?.nominated && this.store && !isSaved && !this.state.hidesAnswers) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
+    if (
+      view.attempt.passed === 0 && !cycle.is_own && !view.preemption?.nominated && this.store && !isSaved &&
+      !this.state.hidesAnswers
+    ) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
     const { today, version } = cycle.node_rows.scores ?? {};
     if (today && parts.has(WINNER) && !view.scores?.leaders) {
       notes.push(...sentence(today.sentence), ' ');
-      if (today.has_scores && this.base) notes.push(buildLink(isToday ? `Back to ${version}` : `See this cycle in ${today.version}`, () => this.open({ isToday: !isToday })), ' ');
+      if (today.has_scores && this.base) {
+        notes.push(
+          buildLink(
+            isToday ? `Back to ${version}` : `See this cycle in ${today.version}`,
+            () => this.open({ isToday: !isToday }),
+          ),
+          ' ',
+        );
+      }
     }
     return [...limits, ...notes, lostTasks(cycle)].filter(Boolean);
   }

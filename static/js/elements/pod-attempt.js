@@ -25,13 +25,21 @@ class PodAttempt extends HTMLElement {
     if (`${base} ${key}` === this.askedKey) return;
     const asked = (this.askedKey = `${base} ${key}`);
     this.ariaBusy = 'true';
-    const [view, forecast] = await Promise.all([loadView(`${base}node-rows.json?at=${seq}`), again && fetched(`${again}?at=${seq}`)]);
+    const [view, forecast] = await Promise.all([
+      loadView(`${base}node-rows.json?at=${seq}`),
+      again && fetched(`${again}?at=${seq}`),
+    ]);
     if (asked !== this.askedKey) return;
     this.ariaBusy = null;
     this.rows.hidden = !view;
     const words = forecast ? [...forecast.querySelectorAll('[data-seq]')] : [];
     this.note.replaceChildren(...words);
-    if (!view && !words.length) this.note.append('The rows could not be loaded. ', h('button', { class: 'rows-link', type: 'button', onclick: () => this.retry() }, 'Retry'));
+    if (!view && !words.length) {
+      this.note.append(
+        'The rows could not be loaded. ',
+        h('button', { class: 'rows-link', type: 'button', onclick: () => this.retry() }, 'Retry'),
+      );
+    }
     if (!view) return;
     this.rows.show(view, base, Number(seq));
     const rival = readQuery().get('vs');
@@ -57,7 +65,9 @@ class PodAttempt extends HTMLElement {
   /** Under a total, compare its node with the chosen one, and that with the runner-up. */
   addComparison() {
     const { dock: { selection }, scene } = this.rows;
-    if (selection?.action === 'score' && !selection.plugin) this.loadComparison(selection.node === scene?.chosen ? '' : selection.node);
+    if (selection?.action === 'score' && !selection.plugin) {
+      this.loadComparison(selection.node === scene?.chosen ? '' : selection.node);
+    }
   }
 
   /** @param {string} vs */
@@ -65,11 +75,18 @@ class PodAttempt extends HTMLElement {
     const { base, state, dock } = this.rows;
     const { selection } = dock;
     const page = await fetched(`${base}comparison/?${new URLSearchParams({ at: state.cluster.seq, vs })}`);
-    if (dock.selection === selection) dock.extra.replaceChildren(...(page ? page.querySelectorAll('.versus') : ['The comparison could not be loaded.']));
+    if (dock.selection === selection) {
+      dock.extra.replaceChildren(
+        ...(page ? page.querySelectorAll('.versus') : ['The comparison could not be loaded.']),
+      );
+    }
   }
 }
 
 /** @param {string} url @returns {Promise<import('../rows/types.js').RowsView | null>} */
-const loadView = (url) => fetchWithRetry(url).then((/** @type {Response} */ response) => (response.ok ? response.json() : null)).catch(() => null);
+const loadView = (url) =>
+  fetchWithRetry(url).then((/** @type {Response} */ response) => (response.ok ? response.json() : null)).catch(() =>
+    null
+  );
 
 customElements.define('pod-attempt', PodAttempt);

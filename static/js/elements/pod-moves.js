@@ -22,7 +22,13 @@ export class PodMoves extends HTMLElement {
   start(_store, { base }) {
     this.base = base;
     const close = () => this.dispatchEvent(new Event('close'));
-    const button = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Close the history', title: 'Close  Esc', onclick: close }, icon('cross'));
+    const button = h('button', {
+      class: 'button button-quiet button-icon',
+      type: 'button',
+      'aria-label': 'Close the history',
+      title: 'Close  Esc',
+      onclick: close,
+    }, icon('cross'));
     setProps(this, { role: 'region', 'aria-label': 'History of the selected pod', tabindex: -1 });
     this.replaceChildren(h('header', { class: 'sheet-head' }, this.heading, button), this.list, this.links);
   }
@@ -60,8 +66,11 @@ export class PodMoves extends HTMLElement {
         h('b', {}, `${PLACES[source]} → ${PLACES[target]}`),
         h('span', { class: 'mono dim' }, clock(atUs, startUs)),
         h('p', {}, means && `${means} `, h('span', { class: 'mono dim' }, [cause, hint].filter(Boolean).join(' · '))),
-      ));
-    this.list.replaceChildren(...(items.length ? items : [h('li', { class: 'dim' }, page ? 'No moves.' : 'The history could not be loaded.')]));
+      )
+    );
+    this.list.replaceChildren(
+      ...(items.length ? items : [h('li', { class: 'dim' }, page ? 'No moves.' : 'The history could not be loaded.')]),
+    );
   }
 }
 

@@ -35,7 +35,13 @@ function createBox(name, base) {
   const size = h('span', { class: 'queue-lane-count' });
   const list = h('ul');
   const heading = h('h2', {}, h('a', { href: `${base}queue/#lane-${name}` }, WORDS[name]), ' ', size);
-  return { name, size, list, exit: createArrow(EXITS[name]), root: h('div', { class: 'queue-box', 'data-lane': name }, heading, list) };
+  return {
+    name,
+    size,
+    list,
+    exit: createArrow(EXITS[name]),
+    root: h('div', { class: 'queue-box', 'data-lane': name }, heading, list),
+  };
 }
 
 class QueueColumn extends HTMLElement {
@@ -59,7 +65,11 @@ class QueueColumn extends HTMLElement {
   start(store, { base }) {
     Object.assign(this, { store, base });
     this.boxes = [createBox('active', base), createBox('backoff', base), createBox('unschedulable', base)];
-    this.append(h('div', { class: 'queue-loop' }, this.pod, this.boxes.flatMap((box) => [box.exit, box.root]), this.failure), this.notes, this.index.root);
+    this.append(
+      h('div', { class: 'queue-loop' }, this.pod, this.boxes.flatMap((box) => [box.exit, box.root]), this.failure),
+      this.notes,
+      this.index.root,
+    );
     this.addEventListener('click', (event) => this.handleClick(event));
     this.addEventListener('keydown', (event) => walkCards(this, event));
   }
@@ -79,13 +89,29 @@ class QueueColumn extends HTMLElement {
     const places = Math.abs(cluster.seq - this.seq) > MAX_ANIMATED_EVENTS ? null : measure(this, moved);
     [this.drawn, this.seq] = [inputs, cluster.seq];
     const byName = Object.fromEntries(lanes.map((/** @type {any} */ lane) => [lane.name, lane]));
-    const context = { base: this.base, lane: '', nowUs: cluster.now_us, picked: ui.picked, canPick, showsPriority: lanes.flatMap(listCards).some((/** @type {any} */ card) => card.priority) };
+    const context = {
+      base: this.base,
+      lane: '',
+      nowUs: cluster.now_us,
+      picked: ui.picked,
+      canPick,
+      showsPriority: lanes.flatMap(listCards).some((/** @type {any} */ card) => card.priority),
+    };
     this.drawCycle(cycle, question, hint);
-    this.pod.parentElement.style.setProperty('--filled', String(this.boxes.filter(({ name }) => byName[name].count).length || 1));
+    this.pod.parentElement.style.setProperty(
+      '--filled',
+      String(this.boxes.filter(({ name }) => byName[name].count).length || 1),
+    );
     for (const { name, size, list } of this.boxes) {
       setText(size, count(byName[name].count));
       const entries = listEntries(byName[name], { ...context, lane: name }, ui.openWorkload);
-      keyed(list, entries, (/** @type {Entry} */ entry) => entry.key, () => h('li'), (/** @type {Element} */ item, /** @type {Entry} */ entry) => morph(item, ...entry.parts));
+      keyed(
+        list,
+        entries,
+        (/** @type {Entry} */ entry) => entry.key,
+        () => h('li'),
+        (/** @type {Element} */ item, /** @type {Entry} */ entry) => morph(item, ...entry.parts),
+      );
     }
     morph(this.notes, ...listNotes(byName.gated.count, cluster.pods_foreign, context));
     if (moved.length && !isPlaying(state)) this.reveal(moved[0]);
@@ -104,7 +130,11 @@ class QueueColumn extends HTMLElement {
     const hasFailed = cycle?.outcome === 'unschedulable' && cycle.evaluated > 0 && !cycle.feasible;
     const shown = question ? { number: 0, attempt: 0, pod: question.pod.key, needs: question.needs } : cycle;
     morph(this.pod, ...(shown ? drawCyclePod(shown, this.base) : [hint]));
-    setProps(this.pod, { 'data-empty': !shown, 'data-next': Boolean(question), 'aria-label': question ? 'Pod of the next cycle' : 'Pod of this cycle' });
+    setProps(this.pod, {
+      'data-empty': !shown,
+      'data-next': Boolean(question),
+      'aria-label': question ? 'Pod of the next cycle' : 'Pod of this cycle',
+    });
     setProps(this.boxes[0].exit, { 'data-taken': Boolean(cycle) && !hasFailed });
     setProps(this.failure, { 'data-taken': hasFailed });
   }
@@ -151,7 +181,9 @@ function listEntries(lane, context, openWorkload) {
   const caption = chooseCaption(lane, context);
   if (caption) return [{ key: 'caption', parts: [h('p', { class: 'queue-caption' }, caption)] }, ...entries];
   if (!said.length) return entries;
-  const lines = said.toReversed().map((line, at) => h('span', { class: 'pod-card-why', title: line }, at ? line : `All: ${line}`));
+  const lines = said.toReversed().map((line, at) =>
+    h('span', { class: 'pod-card-why', title: line }, at ? line : `All: ${line}`)
+  );
   return [{ key: 'shared', parts: [h('p', { class: 'queue-shared' }, lines)] }, ...entries];
 }
 

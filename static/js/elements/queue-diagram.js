@@ -6,7 +6,7 @@ import { ActiveBox } from '../queue/active-box.js';
 import { BackoffBox } from '../queue/backoff-box.js';
 import { Cursor } from '../queue/cursor.js';
 import { BoundBox, CycleRing } from '../queue/cycle-boxes.js';
-import { Motion, locatePods, measureRect } from '../queue/motion.js';
+import { locatePods, measureRect, Motion } from '../queue/motion.js';
 import { setOptionalText } from '../queue/parts.js';
 import { UnschedulableBox } from '../queue/unschedulable-box.js';
 import { findCentre, routeWires, tracePath } from '../queue/wires.js';
@@ -32,7 +32,9 @@ export class QueueDiagram extends HTMLElement {
   eventSubject = h('code');
   event = h('p', { class: 'qd-event', hidden: true }, icon('bolt'), this.eventTitle, this.eventSubject);
   /** @type {Record<string, HTMLElement>} the labels of the arrows that leave each box */
-  exits = Object.fromEntries(['new', 'active', 'in_flight', 'unschedulable', 'backoff'].map((name) => [name, h('div', { class: 'qd-exits' })]));
+  exits = Object.fromEntries(
+    ['new', 'active', 'in_flight', 'unschedulable', 'backoff'].map((name) => [name, h('div', { class: 'qd-exits' })]),
+  );
 
   /** Without `base`, as in a lesson, nothing is a link. @param {unknown} _store @param {{base: string}} room */
   start(_store, { base }) {
@@ -64,13 +66,16 @@ export class QueueDiagram extends HTMLElement {
     const { boxes, diagram: old } = this;
     if (!boxes) return;
     const isNew = diagram !== old;
-    const isAnimated = isNew && old && old.seq < diagram.seq && diagram.batches.length && diagram.coverage !== 'last' && !reducedMotion();
+    const isAnimated = isNew && old && old.seq < diagram.seq && diagram.batches.length && diagram.coverage !== 'last' &&
+      !reducedMotion();
     const before = isAnimated && diagram.coverage === 'all' ? locatePods(this.stage) : null;
     boxes.backoff.draw(diagram.backoff, nowUs, reducedMotion());
     if (isNew) this.draw(diagram);
     if (isNew || selected !== this.selected) {
       this.selected = selected;
-      for (const chip of this.stage.querySelectorAll('[data-pod]')) setProps(chip, { 'aria-current': chip.dataset.pod === selected ? 'true' : null });
+      for (const chip of this.stage.querySelectorAll('[data-pod]')) {
+        setProps(chip, { 'aria-current': chip.dataset.pod === selected ? 'true' : null });
+      }
     }
     if (isNew && (diagram.batches.length || diagram.coverage === 'last')) this.motion.stop();
     const route = (/** @type {Trip} */ trip) => this.findRoute(trip);
@@ -92,7 +97,9 @@ export class QueueDiagram extends HTMLElement {
     setText(this.eventTitle, cause?.event ?? '');
     setOptionalText(this.eventSubject, cause?.subject ?? '');
     for (const box of this.stage.querySelectorAll('[data-box]')) {
-      setProps(box, { 'data-used': diagram.latest.some(({ source, target }) => [source, target].includes(box.dataset.box)) });
+      setProps(box, {
+        'data-used': diagram.latest.some(({ source, target }) => [source, target].includes(box.dataset.box)),
+      });
     }
     this.drawArrows();
   }
@@ -109,40 +116,79 @@ export class QueueDiagram extends HTMLElement {
     const identify = (/** @type {Arrow} */ { name }) => name;
     const isUsed = (/** @type {string} */ name) => this.diagram?.latest.some(({ arrow }) => arrow === name);
     const createLine = (/** @type {Arrow} */ { name }) => createWire(name, `${this.marker}-${name}`);
-    keyed(this.lines, arrows.filter(({ name }) => this.wires[name]?.points.length), identify, createLine, (/** @type {Element} */ line, /** @type {Arrow} */ { name }) => {
-      setProps(line, { 'data-used': isUsed(name) });
-      setProps(line.lastElementChild, { d: tracePath(this.wires[name].points) });
-    });
+    keyed(
+      this.lines,
+      arrows.filter(({ name }) => this.wires[name]?.points.length),
+      identify,
+      createLine,
+      (/** @type {Element} */ line, /** @type {Arrow} */ { name }) => {
+        setProps(line, { 'data-used': isUsed(name) });
+        setProps(line.lastElementChild, { d: tracePath(this.wires[name].points) });
+      },
+    );
     for (const [box, exits] of Object.entries(this.exits)) {
-      keyed(exits, arrows.filter(({ source }) => source === box), identify, createLabel, (/** @type {HTMLElement} */ node, /** @type {Arrow} */ arrow) => {
-        const wire = this.wires[arrow.name];
-        setProps(node, { 'data-used': isUsed(arrow.name), 'data-align': wire?.align });
-        [node.style.left, node.style.top] = wire ? wire.label.map((px) => `${Math.round(px)}px`) : ['', ''];
-        [arrow.label, `×${count(arrow.count)}`, arrow.note].forEach((text, index) => setOptionalText(node.children[index], text));
-      });
+      keyed(
+        exits,
+        arrows.filter(({ source }) => source === box),
+        identify,
+        createLabel,
+        (/** @type {HTMLElement} */ node, /** @type {Arrow} */ arrow) => {
+          const wire = this.wires[arrow.name];
+          setProps(node, { 'data-used': isUsed(arrow.name), 'data-align': wire?.align });
+          [node.style.left, node.style.top] = wire ? wire.label.map((px) => `${Math.round(px)}px`) : ['', ''];
+          [arrow.label, `×${count(arrow.count)}`, arrow.note].forEach((text, index) =>
+            setOptionalText(node.children[index], text)
+          );
+        },
+      );
     }
   }
 
   /** The points of a trip's arrow, or a straight line if it has none. @param {Trip} trip */
   findRoute({ arrow, source, target }) {
     const points = this.wires[arrow]?.points;
-    return points?.length ? points : [source, target].filter((name) => this.rects[name]).map((name) => findCentre(this.rects[name]));
+    return points?.length
+      ? points
+      : [source, target].filter((name) => this.rects[name]).map((name) => findCentre(this.rects[name]));
   }
 }
 
 /** @param {Arrow} arrow */
 const createLabel = ({ name, target }) =>
-  h('p', { class: 'qd-arrow', 'data-arrow': name }, h('b'), ' ', h('span'), ' ', h('span', { class: 'qd-when' }), ' ', name !== 'other' && h('span', { class: 'qd-to' }, `→ ${PLACES[target]}`));
+  h(
+    'p',
+    { class: 'qd-arrow', 'data-arrow': name },
+    h('b'),
+    ' ',
+    h('span'),
+    ' ',
+    h('span', { class: 'qd-when' }),
+    ' ',
+    name !== 'other' && h('span', { class: 'qd-to' }, `→ ${PLACES[target]}`),
+  );
 
 /** One trip for each arrow whose count has grown. @param {Arrow[]} old @param {Arrow[]} arrows @returns {Trip[]} */
 const countTrips = (old, arrows) =>
   arrows
-    .map(({ name, source, target, count: total }) => ({ arrow: name, source, target, pods: [], count: total - (old.find((one) => one.name === name)?.count ?? 0) }))
+    .map(({ name, source, target, count: total }) => ({
+      arrow: name,
+      source,
+      target,
+      pods: [],
+      count: total - (old.find((one) => one.name === name)?.count ?? 0),
+    }))
     .filter((trip) => trip.count > 0);
 
 /** Each arrow has its own head, which inherits its colour: WebKit lacks `context-stroke`. @param {string} name @param {string} id */
 function createWire(name, id) {
-  const size = { viewBox: '0 0 10 10', refX: 9, refY: 5, markerWidth: 10, markerHeight: 10, markerUnits: 'userSpaceOnUse' };
+  const size = {
+    viewBox: '0 0 10 10',
+    refX: 9,
+    refY: 5,
+    markerWidth: 10,
+    markerHeight: 10,
+    markerUnits: 'userSpaceOnUse',
+  };
   const head = s('marker', { id, orient: 'auto', ...size }, s('path', { d: 'M0 0 10 5 0 10z' }));
   return s('g', { 'data-wire': name }, head, s('path', { 'marker-end': `url(#${id})` }));
 }

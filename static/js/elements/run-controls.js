@@ -5,7 +5,7 @@ import { blocked, runs } from '../commands.js';
 import { h, icon, setProps } from '../dom.js';
 import { shortcut, withKey } from '../keyboard.js';
 import { morph } from '../morph.js';
-import { SPEED_TITLE, buildSpeedChoices, describeSpeed } from '../speeds.js';
+import { buildSpeedChoices, describeSpeed, SPEED_TITLE } from '../speeds.js';
 
 const PHASE_TITLE = 'Step and Back move by one phase of a cycle';
 const HIDE_TITLE = 'Hide forecasts and what comes next. On the board, Step asks before each cycle';
@@ -18,7 +18,11 @@ let groups = 0;
 function labelButton(button, sign, text, key, obstacle) {
   morph(button, icon(sign), h('span', {}, text));
   const title = obstacle || (key ? withKey(text, key) : text);
-  setProps(button, { 'aria-keyshortcuts': key ? shortcut(key) : null, title, 'aria-disabled': obstacle ? 'true' : null });
+  setProps(button, {
+    'aria-keyshortcuts': key ? shortcut(key) : null,
+    title,
+    'aria-disabled': obstacle ? 'true' : null,
+  });
 }
 
 /** A page without lanes shows a switch only while it is on. @param {HTMLInputElement} input @param {boolean} isOn */
@@ -28,7 +32,9 @@ function showSwitch(input, isOn) {
 }
 
 class RunControls extends HTMLElement {
-  buttons = ['', '', HAS_LANES ? ' button-primary' : '', ''].map((look) => h('button', { class: `button${look}`, type: 'button' }));
+  buttons = ['', '', HAS_LANES ? ' button-primary' : '', ''].map((look) =>
+    h('button', { class: `button${look}`, type: 'button' })
+  );
   byPhase = h('input', { type: 'checkbox', role: 'switch' });
   phaseLabel = h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'By phase');
   hidesAnswers = h('input', { type: 'checkbox', role: 'switch' });
@@ -55,9 +61,17 @@ class RunControls extends HTMLElement {
       this.buttons[3].focus();
       stepper.runToEnd();
     };
-    const summary = h('summary', { class: 'button', 'aria-label': 'Speed and more', title: 'Speed and more' }, icon('down'));
+    const summary = h(
+      'summary',
+      { class: 'button', 'aria-label': 'Speed and more', title: 'Speed and more' },
+      icon('down'),
+    );
     this.menu.replaceChildren(summary, h('div', { class: 'menu-list' }, this.toEnd, h('hr'), this.speeds));
-    this.replaceChildren(h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons, this.menu), this.phaseLabel, this.hideLabel);
+    this.replaceChildren(
+      h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons, this.menu),
+      this.phaseLabel,
+      this.hideLabel,
+    );
   }
 
   /** @param {any} state */
@@ -65,9 +79,13 @@ class RunControls extends HTMLElement {
     const { cluster, past, byPhase, hidesAnswers } = state;
     const isRunning = past ? state.isReplaying : runs(state);
     const isCurrent = !isRunning && state.status?.seq === cluster.seq && !state.upto;
-    const { isAtStart, isFirst, isDone } = isCurrent ? state.status : { isAtStart: false, isFirst: false, isDone: false };
+    const { isAtStart, isFirst, isDone } = isCurrent
+      ? state.status
+      : { isAtStart: false, isFirst: false, isDone: false };
     const speed = describeSpeed(state);
-    const key = [isRunning, isAtStart, isFirst, isDone, past, byPhase, hidesAnswers, speed, cluster.can_write].join('|');
+    const key = [isRunning, isAtStart, isFirst, isDone, past, byPhase, hidesAnswers, speed, cluster.can_write].join(
+      '|',
+    );
     if (key === this.drawn) return;
     this.drawn = key;
     /** @param {string} command */

@@ -15,16 +15,29 @@ class ScoreTable extends HTMLElement {
     const { algorithms, rows, winner } = cycle;
     const columns = algorithms.map((column, at) => ({ ...column, at })).filter(({ at }) => rows.raw[at]);
     if (!columns.length) return this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'No node has scores.'));
-    const headings = columns.map(({ name, weight }) => h('th', { scope: 'col', class: 'n' }, worded(name), ` ×${weight}`));
-    const head = h('tr', {}, h('th', { scope: 'col' }, 'node'), headings, h('th', { scope: 'col', class: 'n' }, 'total'));
+    const headings = columns.map(({ name, weight }) =>
+      h('th', { scope: 'col', class: 'n' }, worded(name), ` ×${weight}`)
+    );
+    const head = h(
+      'tr',
+      {},
+      h('th', { scope: 'col' }, 'node'),
+      headings,
+      h('th', { scope: 'col', class: 'n' }, 'total'),
+    );
     const lines = rows.names.map((name, row) =>
       h(
         'tr',
         {},
-        h('th', { scope: 'row', class: 'mono nowrap' }, rows.bins[row] > 1 ? `mean of ranks ${name}` : name, name === winner && ' (chosen)'),
+        h(
+          'th',
+          { scope: 'row', class: 'mono nowrap' },
+          rows.bins[row] > 1 ? `mean of ranks ${name}` : name,
+          name === winner && ' (chosen)',
+        ),
         columns.map((column) => h('td', { class: 'n' }, formatScore(rows, column, row))),
         h('td', { class: 'n strong' }, rows.totals && count(rows.totals[row])),
-      ),
+      )
     );
     const skipped = algorithms.filter(({ state }) => state === 'skip').map(({ name }) => name);
     const table = h('table', { class: 'data-table' }, h('thead', {}, head), h('tbody', {}, lines));

@@ -91,7 +91,10 @@ class StatusLine extends StatusView {
   orderParts() {
     const position = identifyPosition(this.store.state);
     const isCurrent = () => position === identifyPosition(this.store.state);
-    return { addresses: listParts(this.store.state), receive: (/** @type {Document | null} */ answer) => keepParts(answer, isCurrent) };
+    return {
+      addresses: listParts(this.store.state),
+      receive: (/** @type {Document | null} */ answer) => keepParts(answer, isCurrent),
+    };
   }
 
   /** @param {any} state */

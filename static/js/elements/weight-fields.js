@@ -2,7 +2,7 @@
 // The weight in a score column's heading.
 import { h } from '../dom.js';
 import { read } from '../source.js';
-import { MAX_WEIGHT, getCycleKey, getProfileWeights, getScoredCycle, needsAllScores, readDraft } from '../weights.js';
+import { getCycleKey, getProfileWeights, getScoredCycle, MAX_WEIGHT, needsAllScores, readDraft } from '../weights.js';
 
 /** @typedef {{state: import('../weights.js').State, dispatch: (action: object) => void} & EventTarget} Store */
 

@@ -23,7 +23,9 @@ function describeObstacle(state, cycle) {
   if (isSaved) return 'A saved run cannot try it.';
   if (!dataset.user) return 'Log in to try it.';
   if (!('mayEdit' in dataset)) return 'Try needs the “Can change cluster” permission.';
-  return needsBranch(cycle) && !document.querySelector('[data-branch]') ? 'Try needs the “Can add cluster” permission.' : '';
+  return needsBranch(cycle) && !document.querySelector('[data-branch]')
+    ? 'Try needs the “Can add cluster” permission.'
+    : '';
 }
 
 class WeightPreview extends HTMLElement {
@@ -44,7 +46,9 @@ class WeightPreview extends HTMLElement {
       if (cluster.wanted === 'running' || draft.key !== getCycleKey(getScoredCycle(store.state))) setDraft(store, null);
     });
     const discardOnEscape = (/** @type {KeyboardEvent} */ { key }) => {
-      if (key === 'Escape' && store.state.draft && !document.querySelector('dialog[open], .menu[open]')) this.endPreview();
+      if (key === 'Escape' && store.state.draft && !document.querySelector('dialog[open], .menu[open]')) {
+        this.endPreview();
+      }
     };
     document.addEventListener('keydown', discardOnEscape, { capture: true }); // before the same key closes a dialog
   }
@@ -65,17 +69,33 @@ class WeightPreview extends HTMLElement {
 
   /** @param {State} state @param {Draft} draft */
   showDraft(state, draft) {
-    const discard = h('button', { class: 'button', type: 'button', title: 'Discard  Esc', onclick: () => this.endPreview() }, 'Discard');
+    const discard = h('button', {
+      class: 'button',
+      type: 'button',
+      title: 'Discard  Esc',
+      onclick: () => this.endPreview(),
+    }, 'Discard');
     const invalid = describeInvalid(draft);
     if (invalid) return this.show('preview', 'Unsaved: ', invalid, discard);
     const preview = getPreview(state);
     if (!preview) {
       const hasFailed = state.allScores?.key === getCycleKey(draft.cycle);
-      return this.show('preview', 'Unsaved: ', hasFailed ? 'the scores could not be loaded. Edit a weight to retry.' : 'loading all scores.', discard);
+      return this.show(
+        'preview',
+        'Unsaved: ',
+        hasFailed ? 'the scores could not be loaded. Edit a weight to retry.' : 'loading all scores.',
+        discard,
+      );
     }
     const obstacle = describeObstacle(state, draft.cycle);
     if (obstacle) return this.show('preview', 'Unsaved: ', `${describePreview(preview)} ${obstacle}`, discard);
-    this.show('preview', 'Unsaved: ', describePreview(preview), this.createTryButton(draft.cycle, draft.weights), discard);
+    this.show(
+      'preview',
+      'Unsaved: ',
+      describePreview(preview),
+      this.createTryButton(draft.cycle, draft.weights),
+      discard,
+    );
   }
 
   /** @param {Draft['cycle']} cycle @param {Draft['weights']} all */
@@ -84,7 +104,11 @@ class WeightPreview extends HTMLElement {
     const command = { command: 'try-weights', profile: cycle.profile, weights, pod: cycle.pod };
     const title = 'Go back to just before this cycle, with the latest profile and these weights as an edit';
     const onclick = () => this.tryWeights(cycle, command);
-    return h('button', { class: 'button button-primary', type: 'button', title, onclick }, needsBranch(cycle) ? 'Try in a branch' : 'Try');
+    return h(
+      'button',
+      { class: 'button button-primary', type: 'button', title, onclick },
+      needsBranch(cycle) ? 'Try in a branch' : 'Try',
+    );
   }
 
   /** @param {string} kind @param {string} label @param {string} text @param {Node[]} buttons */

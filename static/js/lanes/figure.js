@@ -34,7 +34,9 @@ const SHADES = {
 
 /** Return the shades that a picture uses. @param {Picture} picture */
 export function listShades({ lanes }) {
-  const used = new Set(lanes.flatMap(({ bars = [], bands = [] }) => [...bars, ...bands].map(({ shade }) => SHADES[shade])));
+  const used = new Set(
+    lanes.flatMap(({ bars = [], bands = [] }) => [...bars, ...bands].map(({ shade }) => SHADES[shade])),
+  );
   return [...new Set(Object.values(SHADES))].filter((shade) => used.has(shade));
 }
 
@@ -50,15 +52,19 @@ export function selectTicks(ticks, width) {
   /** @type {Picture['ticks']} */
   const kept = [];
   const measure = (/** @type {Picture['ticks'][0]} */ tick) => (LETTER * (tick.label.length + 1)) / 2;
-  for (const tick of ticks.filter(({ label }) => label)) if (kept.every((other) => Math.abs(other.x - tick.x) * width >= measure(tick) + measure(other))) kept.push(tick);
+  for (const tick of ticks.filter(({ label }) => label)) {
+    if (kept.every((other) => Math.abs(other.x - tick.x) * width >= measure(tick) + measure(other))) kept.push(tick);
+  }
   return kept;
 }
 
 /** Return whether enough of a bar's label fits. @param {import('./types.js').Bar} bar @param {number} width */
-export const hasRoom = ({ x0, x1, label }, width) => Boolean(label) && (x1 - x0) * width >= LETTER * (Math.min(label.length, 12) + 1);
+export const hasRoom = ({ x0, x1, label }, width) =>
+  Boolean(label) && (x1 - x0) * width >= LETTER * (Math.min(label.length, 12) + 1);
 
 /** Return the index of the stop that is nearest to `x`. @param {Picture['stops']} stops @param {number} x */
-export const findNearest = (stops, x) => stops.reduce((best, [at], index) => (Math.abs(at - x) < Math.abs(stops[best][0] - x) ? index : best), 0);
+export const findNearest = (stops, x) =>
+  stops.reduce((best, [at], index) => (Math.abs(at - x) < Math.abs(stops[best][0] - x) ? index : best), 0);
 
 /** @param {Lane} lane @param {number} top @param {number} bottom @param {number} width @returns {Shape[]} */
 function outlineBars({ bars = [] }, top, bottom, width) {
@@ -101,7 +107,9 @@ function outlineBands({ bands: exact = [], is_strip: isStrip, scale: peak = 1 },
   const trace = (/** @type {number[]} */ indexes, /** @type {number} */ level) =>
     indexes.flatMap((index) => [[edges[index], levels[index][level]], [edges[index + 1], levels[index][level]]]);
   return bands.flatMap(({ shade, counts }, level) =>
-    splitAtZeros(counts).map((indexes) => /** @type {Shape} */ ([shade, [...trace(indexes, level + 1), ...trace(indexes, level).reverse()]]))
+    splitAtZeros(counts).map((
+      indexes,
+    ) => /** @type {Shape} */ ([shade, [...trace(indexes, level + 1), ...trace(indexes, level).reverse()]]))
   );
 }
 
@@ -128,10 +136,21 @@ export function buildFigure(picture, width, resolve) {
     return [...outlineBars(lane, top, bottom, width), ...outlineBands(lane, top, bottom, edges)];
   });
   const data = listShades(picture).map((shade) => {
-    const points = shapes.filter(([name]) => SHADES[name] === shade).flatMap(([, outline]) => [...outline, outline[0], [null, null]]);
+    const points = shapes.filter(([name]) => SHADES[name] === shade).flatMap((
+      [, outline],
+    ) => [...outline, outline[0], [null, null]]);
     const line = { width: shade.line ? 0.6 : 0, color: resolve(shade.line ?? shade.fill), simplify: false }; // or small steps become slopes
     const [x, y] = [0, 1].map((axis) => points.map((point) => point[axis]));
-    return { type: 'scatter', mode: 'lines', name: shade.name, fill: 'toself', fillcolor: resolve(shade.fill), line, x, y };
+    return {
+      type: 'scatter',
+      mode: 'lines',
+      name: shade.name,
+      fill: 'toself',
+      fillcolor: resolve(shade.fill),
+      line,
+      x,
+      y,
+    };
   });
   const layout = {
     width,

@@ -16,14 +16,28 @@ const placeAt = (/** @type {number} */ x0, x1 = x0) => `--x: ${x0}; --w: ${(x1 -
 
 /** @param {Picture} picture */
 export const drawLegend = (picture) =>
-  listShades(picture).reverse().map(({ name, fill, line = fill }) => h('span', { style: `--fill: var(${fill}); --edge: var(${line})` }, name));
+  listShades(picture).reverse().map(({ name, fill, line = fill }) =>
+    h('span', { style: `--fill: var(${fill}); --edge: var(${line})` }, name)
+  );
 
 /** @param {Lane} lane @param {boolean} isTabStop */
 function drawName({ name, title, tag, note, href, fold, is_open: isOpen, depth = 0 }, isTabStop) {
   const label = [[name, tag].filter(Boolean).join(' '), note].filter(Boolean).join(': ');
-  const shared = { class: 'lanes-name', title, 'aria-label': label, tabindex: isTabStop ? 0 : -1, style: `--depth: ${depth}` };
+  const shared = {
+    class: 'lanes-name',
+    title,
+    'aria-label': label,
+    tabindex: isTabStop ? 0 : -1,
+    style: `--depth: ${depth}`,
+  };
   const words = [h('span', {}, name), ' ', h('small', {}, tag ?? '')];
-  if (fold) return h('button', { ...shared, type: 'button', 'data-fold': fold, 'aria-expanded': String(Boolean(isOpen)) }, words);
+  if (fold) {
+    return h(
+      'button',
+      { ...shared, type: 'button', 'data-fold': fold, 'aria-expanded': String(Boolean(isOpen)) },
+      words,
+    );
+  }
   return href ? h('a', { ...shared, href }, words) : h('span', { ...shared, role: 'img' }, words);
 }
 
@@ -31,7 +45,13 @@ function drawName({ name, title, tag, note, href, fold, is_open: isOpen, depth =
 function drawFlags(flags) {
   return flags.map(({ x, seq, kind, label }, index) => {
     const next = flags.slice(index + 1).find((flag) => (flag.kind === 'edit') === (kind === 'edit'));
-    return h('span', { style: placeAt(x, next?.x ?? 1), title: label, 'data-kind': kind, 'data-seq': seq, 'data-last': !next }, label);
+    return h('span', {
+      style: placeAt(x, next?.x ?? 1),
+      title: label,
+      'data-kind': kind,
+      'data-seq': seq,
+      'data-last': !next,
+    }, label);
   });
 }
 
@@ -59,7 +79,12 @@ export class PodLanes extends HTMLElement {
 
   connectedCallback() {
     const body = h('div', { class: 'lanes-body' }, this.plot, this.overlay, this.rows);
-    this.replaceChildren(h('div', { class: 'lanes-top' }, this.flags), body, h('div', { class: 'lanes-bottom' }, this.ticks), this.legend);
+    this.replaceChildren(
+      h('div', { class: 'lanes-top' }, this.flags),
+      body,
+      h('div', { class: 'lanes-bottom' }, this.ticks),
+      this.legend,
+    );
     this.onkeydown = (event) => this.moveFocus(event);
     this.addEventListener('focusin', this.revealFocus);
     this.observer.observe(this.overlay);
@@ -88,9 +113,18 @@ export class PodLanes extends HTMLElement {
     this.toggleAttribute('data-two-lines', new Set(picture.flags.map(({ kind }) => kind === 'edit')).size > 1);
     morph(this.flags, ...drawFlags(picture.flags));
     morph(this.legend, ...drawLegend(picture));
-    morph(this.ticks, ...selectTicks(picture.ticks, width).map(({ x, label }) => h('span', { style: placeAt(x) }, label)));
-    const cuts = picture.ticks.filter((tick) => tick.is_cut).map(({ x }) => h('i', { class: 'lanes-cut', style: placeAt(x) }));
-    morph(this.overlay, h('i', { class: 'lanes-now', style: placeAt(picture.now, 1), 'data-future': picture.has_future }), ...cuts);
+    morph(
+      this.ticks,
+      ...selectTicks(picture.ticks, width).map(({ x, label }) => h('span', { style: placeAt(x) }, label)),
+    );
+    const cuts = picture.ticks.filter((tick) => tick.is_cut).map(({ x }) =>
+      h('i', { class: 'lanes-cut', style: placeAt(x) })
+    );
+    morph(
+      this.overlay,
+      h('i', { class: 'lanes-now', style: placeAt(picture.now, 1), 'data-future': picture.has_future }),
+      ...cuts,
+    );
     const figure = buildFigure(picture, width, token);
     const text = JSON.stringify(figure);
     if (text === this.drawnFigure || (!figure.data.length && !this.drawnFigure)) return;
@@ -107,10 +141,17 @@ export class PodLanes extends HTMLElement {
     this.laneKeys = lanes.map(identifyLane);
     this.laneIndex = Math.max(0, Math.min(focused < 0 ? this.laneIndex : focused, lanes.length - 1));
     const rows = lanes.map((lane, index) => {
-      const bars = (lane.bars ?? []).map((bar) => h('span', { style: placeAt(bar.x0, bar.x1), title: bar.title }, hasRoom(bar, this.width) ? bar.label : ''));
+      const bars = (lane.bars ?? []).map((bar) =>
+        h('span', { style: placeAt(bar.x0, bar.x1), title: bar.title }, hasRoom(bar, this.width) ? bar.label : '')
+      );
       return h(
         'div',
-        { class: 'lanes-row', style: `height: ${heights[index]}px`, 'data-current': lane.is_current, 'data-paired': index > 0 && !lane.name },
+        {
+          class: 'lanes-row',
+          style: `height: ${heights[index]}px`,
+          'data-current': lane.is_current,
+          'data-paired': index > 0 && !lane.name,
+        },
         drawName(lane, index === this.laneIndex),
         h('div', { class: 'lanes-track' }, bars),
         h('span', { class: 'lanes-note', title: lane.note, 'aria-hidden': 'true' }, lane.note ?? ''),

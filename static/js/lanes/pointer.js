@@ -9,7 +9,8 @@ export function followPointer(lanes, select) {
   let isDragging = false;
   lanes.plot.after(guide);
 
-  const isOnTrack = (/** @type {Event} */ { target }) => target instanceof Element && target.closest('.lanes-track, .lanes-ticks');
+  const isOnTrack = (/** @type {Event} */ { target }) =>
+    target instanceof Element && target.closest('.lanes-track, .lanes-ticks');
   const cancel = () => {
     isDragging = false;
     guide.hidden = true;
@@ -42,5 +43,8 @@ export function followPointer(lanes, select) {
   lanes.addEventListener('pointerleave', cancel);
   lanes.addEventListener('pointercancel', cancel);
   document.addEventListener('keydown', ({ key }) => key === 'Escape' && cancel());
-  lanes.flags.addEventListener('click', (/** @type {any} */ { target }) => target.dataset.seq && select(Number(target.dataset.seq), false));
+  lanes.flags.addEventListener(
+    'click',
+    (/** @type {any} */ { target }) => target.dataset.seq && select(Number(target.dataset.seq), false),
+  );
 }

@@ -71,7 +71,9 @@ class RunLanes extends HTMLElement {
   /** The px by which the lanes will grow once they are open and there are several. */
   get spareHeight() {
     if (this.isStrip && !this.choice && !smallScreen.matches) return OPEN_PX - STRIP_PX;
-    return this.matches('[data-lanes="0"], [data-lanes="1"]') && !this.isStrip ? Math.max(0, FULL_PX - this.lanes.offsetHeight) : 0;
+    return this.matches('[data-lanes="0"], [data-lanes="1"]') && !this.isStrip
+      ? Math.max(0, FULL_PX - this.lanes.offsetHeight)
+      : 0;
   }
 
   get wantsForecast() {
@@ -86,7 +88,10 @@ class RunLanes extends HTMLElement {
   /** @param {import('../store.js').Store} store @param {{base: string, stepper: unknown}} room */
   start(store, { base, stepper }) {
     Object.assign(this, { store, base, stepper });
-    followPointer(this.lanes, (seq, isEnd) => this.forecast || this.stepper.goTo(isEnd ? this.run?.end_seq ?? null : seq));
+    followPointer(
+      this.lanes,
+      (seq, isEnd) => this.forecast || this.stepper.goTo(isEnd ? this.run?.end_seq ?? null : seq),
+    );
     this.lanes.addEventListener('keydown', (event) => this.handleKey(event));
     this.addEventListener('click', ({ target }) => this.toggle(/** @type {Element} */ (target).closest('button')));
     new ResizeObserver(() => {
@@ -96,7 +101,9 @@ class RunLanes extends HTMLElement {
     }).observe(this);
     smallScreen.addEventListener('change', () => this.update());
     askWithStatus(() => [this.locateRun()]);
-    askWithStatus(() => (!this.isStrip && mayDrawForecast(store.state) ? [this.locateForecast(store.state.cluster.seq)] : []));
+    askWithStatus(
+      () => (!this.isStrip && mayDrawForecast(store.state) ? [this.locateForecast(store.state.cluster.seq)] : []),
+    );
   }
 
   locateRun() {
@@ -110,7 +117,11 @@ class RunLanes extends HTMLElement {
 
   update() {
     const isStale = this.loaded !== this.identifyRequest();
-    setProps(this, { 'aria-busy': String(isStale), 'data-strip': this.isStrip, 'data-forecast': Boolean(this.forecast) });
+    setProps(this, {
+      'aria-busy': String(isStale),
+      'data-strip': this.isStrip,
+      'data-forecast': Boolean(this.forecast),
+    });
     setProps(this.querySelector('.run-toggle'), { 'aria-expanded': String(!this.isStrip) });
     this.markStart();
     if (isStale && !this.isLoading) this.load();
@@ -133,7 +144,9 @@ class RunLanes extends HTMLElement {
     const { state } = this.store;
     const run = isPlaying(state) && !this.hasFailed ? this.run : null;
     const progress = run?.progress ? `As of ${run.clock}: ${run.progress}` : ''; // it lags behind the picture
-    if (progress !== (state.progress_line ?? '')) this.store.dispatch({ type: 'part', part: { progress_line: progress } });
+    if (progress !== (state.progress_line ?? '')) {
+      this.store.dispatch({ type: 'part', part: { progress_line: progress } });
+    }
   }
 
   draw() {
@@ -199,8 +212,7 @@ class RunLanes extends HTMLElement {
       if (this.run && (isPlaying(state) || (isMirror() && !state.past))) return this.restMs;
       return document.querySelector('status-line')?.ariaBusy === 'true' ? SENTENCE_MS : 0;
     };
-    do await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-    while (performance.now() - began < findDelay());
+    do await new Promise((resolve) => setTimeout(resolve, POLL_MS)); while (performance.now() - began < findDelay());
   }
 
   /** @param {HTMLElement | null} button */

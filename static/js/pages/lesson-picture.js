@@ -11,7 +11,9 @@ const TICK_MS = 100;
 const data = JSON.parse(document.getElementById('picture')?.textContent ?? 'null');
 const picture = document.querySelector('queue-diagram');
 for (const rows of document.querySelectorAll('node-rows')) {
-  if (rows instanceof NodeRows) rows.show(JSON.parse(rows.querySelector('script')?.textContent ?? ''), location.pathname);
+  if (rows instanceof NodeRows) {
+    rows.show(JSON.parse(rows.querySelector('script')?.textContent ?? ''), location.pathname);
+  }
 }
 if (picture instanceof QueueDiagram) playJourney(picture, data);
 
@@ -27,7 +29,10 @@ function playJourney(diagram, frames) {
     shown = index;
     const [frame, next] = frames.slice(index);
     diagram.show(frame.diagram, frame.now_us, pod);
-    document.getElementById('journey-caption')?.replaceChildren(frames.length > 1 ? `Move ${index + 1} of ${frames.length}: ` : '', ...sentence(frame.sentence));
+    document.getElementById('journey-caption')?.replaceChildren(
+      frames.length > 1 ? `Move ${index + 1} of ${frames.length}: ` : '',
+      ...sentence(frame.sentence),
+    );
     if (!nextButton) return;
     backButton.ariaDisabled = String(index === 0);
     nextButton.textContent = next ? 'Next move' : 'Start again';

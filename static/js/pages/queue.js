@@ -62,7 +62,9 @@ function describeQueues() {
   if (diagram === described.diagram) return;
   setText(find('#q-title'), title);
   if (String(facts) !== String(described.facts)) {
-    find('#q-rules').replaceChildren(...facts.flatMap((/** @type {string[]} */ [name, rule]) => [h('dt', {}, name), h('dd', {}, rule)]));
+    find('#q-rules').replaceChildren(
+      ...facts.flatMap((/** @type {string[]} */ [name, rule]) => [h('dt', {}, name), h('dd', {}, rule)]),
+    );
   }
   described = store.state;
 }

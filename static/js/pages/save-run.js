@@ -28,7 +28,9 @@ async function download() {
   const response = await fetch(`${form.action}?${new URLSearchParams(/** @type {any} */ (new FormData(form)))}`);
   if (!response.headers.has('x-steps')) return form.submit(); // shows what is wrong
   for (const error of form.querySelectorAll('[role=alert]')) error.remove();
-  for (const field of form.querySelectorAll('[aria-invalid]')) setProps(field, { 'aria-invalid': null, 'aria-describedby': null });
+  for (const field of form.querySelectorAll('[aria-invalid]')) {
+    setProps(field, { 'aria-invalid': null, 'aria-describedby': null });
+  }
   const file = await readFile(response);
   if (!(await file.slice(-20).text()).includes('</html>')) return setText(result, CUT_OFF);
   const name = form.dataset.file;

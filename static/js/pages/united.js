@@ -79,7 +79,9 @@ function followCluster() {
       document.querySelector('.ud-page')?.removeAttribute('aria-busy');
       followCluster();
     },
-    store.state.cluster.wanted === 'running' || document.documentElement.dataset.mirror ? Math.max(REFRESH_MS, 4 * lastDuration) : 0,
+    store.state.cluster.wanted === 'running' || document.documentElement.dataset.mirror
+      ? Math.max(REFRESH_MS, 4 * lastDuration)
+      : 0,
   );
 }
 

@@ -17,7 +17,9 @@ async function follow(panel, wait) {
     location.reload();
     return;
   }
-  const [bar, status, stage] = ['progress', '[role="status"]', '[data-stage]'].map((selector) => panel.querySelector(selector));
+  const [bar, status, stage] = ['progress', '[role="status"]', '[data-stage]'].map((selector) =>
+    panel.querySelector(selector)
+  );
   if (stage) stage.textContent = progress?.stage ?? 'The server does not answer. Retrying…';
   if (progress?.done && bar && status) {
     Object.assign(bar, { max: progress.total, value: progress.done });
@@ -49,7 +51,13 @@ function toggleHighlight(chip) {
   }
   document.querySelector('.wall')?.toggleAttribute('data-highlighting', matches > 0);
   const status = document.querySelector('[data-highlight-status]');
-  if (status) status.textContent = isOn ? `${(chip.querySelector('.vh') ?? chip.firstChild)?.textContent?.trim()}: ${matches ? `${plural(matches, 'node')} highlighted` : 'nothing to highlight in this picture'}` : '';
+  if (status) {
+    status.textContent = isOn
+      ? `${(chip.querySelector('.vh') ?? chip.firstChild)?.textContent?.trim()}: ${
+        matches ? `${plural(matches, 'node')} highlighted` : 'nothing to highlight in this picture'
+      }`
+      : '';
+  }
 }
 
 const chips = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll('[data-highlights]'));

@@ -18,7 +18,9 @@ async function loadPart(link) {
 }
 
 function loadParts() {
-  for (const link of document.querySelectorAll('a[data-deferred]')) if (!link.closest('details:not([open])')) loadPart(link);
+  for (const link of document.querySelectorAll('a[data-deferred]')) {
+    if (!link.closest('details:not([open])')) loadPart(link);
+  }
 }
 
 startFolds();

@@ -34,7 +34,10 @@ function moveMark(board, name, elements, value = '') {
 }
 
 /** @param {Element} board @param {string} workload */
-const listBricks = (board, workload) => (workload ? [...board.querySelectorAll(`.brick${match('workload~', workload)}`)] : []);
+const listBricks = (
+  board,
+  workload,
+) => (workload ? [...board.querySelectorAll(`.brick${match('workload~', workload)}`)] : []);
 
 /** Return the cards or the gauge of a node, zone or pool. @param {Element} board @param {string} selected */
 function listPlaces(board, selected) {
@@ -46,7 +49,10 @@ function listPlaces(board, selected) {
 
 /** Show what a click would select. @param {Element} board @param {string} selected */
 export function markPreview(board, selected) {
-  moveMark(board, 'data-previewed', [...listPlaces(board, selected), ...listBricks(board, findWorkload(board, selected))]);
+  moveMark(board, 'data-previewed', [
+    ...listPlaces(board, selected),
+    ...listBricks(board, findWorkload(board, selected)),
+  ]);
 }
 
 /**
@@ -56,7 +62,9 @@ export function markPreview(board, selected) {
 export function markSelection(board, selected, details) {
   const workload = findWorkload(board, selected) || details?.workload || '';
   const bricks = listBricks(board, workload);
-  const gauges = details ? [...board.querySelectorAll('.wall-gauges > *')].filter((gauge) => countOn(gauge, details)) : [];
+  const gauges = details
+    ? [...board.querySelectorAll('.wall-gauges > *')].filter((gauge) => countOn(gauge, details))
+    : [];
   const present = bricks.filter((brick) => !brick.matches('[data-mark=leaves]'));
   const items = `:is(${match('select', selected)}, ${match('select', `workload:${workload}`)})`;
   moveMark(board, 'aria-selected', board.querySelectorAll(`[role=option]${items}:not(selection-dock *)`), 'true');

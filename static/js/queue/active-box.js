@@ -16,7 +16,13 @@ export class ActiveBox {
     this.base = base;
     this.edges = s('path');
     this.pods = h('div');
-    this.tree = h('div', { class: 'qd-heap' }, s('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': 'true' }, this.edges), h('b', {}, 'Next'), this.pods);
+    this.tree = h(
+      'div',
+      { class: 'qd-heap' },
+      s('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': 'true' }, this.edges),
+      h('b', {}, 'Next'),
+      this.pods,
+    );
     this.note = h('p', { class: 'qd-note' });
     this.box = createBox('active', 'ActiveQ', base && '#lane-active', this.tree, this.note);
     setText(this.box.structure, 'heap, highest priority first');
@@ -27,11 +33,17 @@ export class ActiveBox {
     setText(this.box.figure, count(size));
     setProps(this.tree, { hidden: !size });
     setProps(this.edges, { d: heap.slice(1).map((_, index) => traceEdge(index + 1)).join('') });
-    keyed(this.pods, heap, identifyPod, (/** @type {Pod} */ pod) => createCard(pod, this.base), (/** @type {HTMLElement} */ card, /** @type {Pod} */ pod) => {
-      const slot = heap.indexOf(pod);
-      setProps(card, { 'data-level': getLevel(slot) });
-      card.style.setProperty('--x', `${SLOTS[slot]}%`);
-    });
+    keyed(
+      this.pods,
+      heap,
+      identifyPod,
+      (/** @type {Pod} */ pod) => createCard(pod, this.base),
+      (/** @type {HTMLElement} */ card, /** @type {Pod} */ pod) => {
+        const slot = heap.indexOf(pod);
+        setProps(card, { 'data-level': getLevel(slot) });
+        card.style.setProperty('--x', `${SLOTS[slot]}%`);
+      },
+    );
     const shares = priorities.map((share) => `${share.label} (${count(share.count)})`);
     const rest = shares.length === 1 ? ` of priority ${priorities[0].label}` : `, by priority: ${shares.join(', ')}`;
     setOptionalText(this.note, priorities.length ? `${count(size - heap.length)} more${rest}` : size ? '' : 'Empty.');

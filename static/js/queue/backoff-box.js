@@ -1,7 +1,7 @@
 // @ts-check
 // BackoffQ, counting down in virtual time: a bar for each pod, or a histogram of the time left if there are many.
 import { h, keyed, setProps, setText } from '../dom.js';
-import { SECOND, age, count, plural } from '../format.js';
+import { age, count, plural, SECOND } from '../format.js';
 import { createBox, createChip, identifyPod, setShare } from './parts.js';
 
 /** @import {Backoff, Pod} from './types.js' */
@@ -28,7 +28,8 @@ export class BackoffBox {
     setText(this.note, hasHistogram ? 'Pods, by the time until a flush releases them.' : note);
     setProps(this.histogram, { hidden: !hasHistogram });
     const longest = Math.max(1, ...pods.map(measureWait));
-    const create = (/** @type {Pod} */ pod) => h('div', {}, createChip(pod, this.base), h('p'), h('i'), h('span', { role: 'timer' }));
+    const create = (/** @type {Pod} */ pod) =>
+      h('div', {}, createChip(pod, this.base), h('p'), h('i'), h('span', { role: 'timer' }));
     keyed(this.rows, pods, identifyPod, create, (/** @type {HTMLElement} */ row, /** @type {Pod} */ pod) => {
       const exactUs = Math.max(0, (pod.release_us ?? 0) - nowUs);
       const leftUs = isCoarse ? Math.ceil(exactUs / SECOND) * SECOND : exactUs;

@@ -43,7 +43,8 @@ export class Cursor {
     else if (!step) return;
     else {
       const isByBox = event.key === 'ArrowLeft' || event.key === 'ArrowRight';
-      const stops = /** @type {HTMLElement[]} */ (isByBox ? [...this.root.querySelectorAll('[data-box]')] : this.listLinks());
+      const stops =
+        /** @type {HTMLElement[]} */ (isByBox ? [...this.root.querySelectorAll('[data-box]')] : this.listLinks());
       const stop = stops.at((stops.findIndex((one) => one.contains(this.link)) + step) % stops.length);
       this.moveTo(isByBox ? this.listLinks(stop)[0] : stop);
       this.root.focus({ preventScroll: true });

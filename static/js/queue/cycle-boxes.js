@@ -17,7 +17,15 @@ export class CycleRing {
     this.status = h('p', { class: 'qd-note' });
     this.filtered = h('p', { class: 'qd-filtered' });
     const ring = s('svg', { viewBox: '0 0 100 100', 'aria-hidden': 'true' }, s('circle', circle), this.arc);
-    this.root = h('div', { class: 'qd-ring', 'data-box': 'in_flight', role: 'group', 'aria-label': 'Scheduling cycle' }, ring, this.title, this.pod, this.status, this.filtered);
+    this.root = h(
+      'div',
+      { class: 'qd-ring', 'data-box': 'in_flight', role: 'group', 'aria-label': 'Scheduling cycle' },
+      ring,
+      this.title,
+      this.pod,
+      this.status,
+      this.filtered,
+    );
   }
 
   /** @param {Cycle} cycle */
@@ -44,7 +52,10 @@ export class BoundBox {
     setText(this.box.figure, count(size));
     keyed(this.pods, pods, identifyPod, (/** @type {Pod} */ pod) => {
       const chip = createChip(pod, this.base, h('small', {}, pod.node));
-      setProps(chip, { title: `${pod.key} on ${pod.node}`, 'aria-label': this.base ? `${pod.key} on ${pod.node}` : null });
+      setProps(chip, {
+        title: `${pod.key} on ${pod.node}`,
+        'aria-label': this.base ? `${pod.key} on ${pod.node}` : null,
+      });
       return chip;
     });
   }

@@ -12,7 +12,9 @@ const MAX_VICTIMS = 3;
  */
 export function drawCyclePod({ number, pod, attempt, needs: [requests, ...needs], evictions = [] }, base) {
   const labels = new Set(needs.map((need) => need.label));
-  const lines = [...labels].map((label) => h('li', {}, `${label} ${needs.filter((need) => need.label === label).map((need) => need.text).join('; ')} `));
+  const lines = [...labels].map((label) =>
+    h('li', {}, `${label} ${needs.filter((need) => need.label === label).map((need) => need.text).join('; ')} `)
+  );
   for (const { cycle, node, victims } of evictions.filter((eviction) => eviction.cycle !== number)) {
     const names = victims.length > MAX_VICTIMS ? plural(victims.length, 'pod') : victims.join(', ');
     lines.push(h('li', {}, 'preempted ', h('a', { href: `${base}cycles/${cycle}/` }, `${names} on ${node}`)));

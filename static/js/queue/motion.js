@@ -43,7 +43,11 @@ export class Motion {
     const arrivals = new Map();
     trips.forEach((trip, index) => {
       const [from, to] = [before.get(trip.pods[0]), after.get(trip.pods[0])];
-      const points = [...(from?.box === trip.source ? [from.centre] : []), ...route(trip), ...(to?.box === trip.target ? [to.centre] : [])];
+      const points = [
+        ...(from?.box === trip.source ? [from.centre] : []),
+        ...route(trip),
+        ...(to?.box === trip.target ? [to.centre] : []),
+      ];
       this.sendToken(trip, points, { duration, delay: index * duration });
       for (const key of trip.pods) arrivals.set(key, (index + 1) * duration);
     });
@@ -65,12 +69,19 @@ export class Motion {
   /** @param {Trip} trip @param {Point[]} points @param {KeyframeAnimationOptions} timing */
   sendToken({ arrow, count, pods }, points, timing) {
     let length = 0;
-    const distances = points.map(([x, y], index) => (length += index && Math.hypot(x - points[index - 1][0], y - points[index - 1][1])));
+    const distances = points.map((
+      [x, y],
+      index,
+    ) => (length += index && Math.hypot(x - points[index - 1][0], y - points[index - 1][1])));
     if (!length) return;
     const name = count === 1 && pods.length ? createName(pods[0]) : plural(count, 'pod');
     const token = h('div', { class: 'qd-token', 'data-along': arrow, 'data-many': count > 1 }, name);
     this.layer.append(token);
-    const frames = points.map(([x, y], index) => ({ transform: `translate(${x}px, ${y}px)`, opacity: 1, offset: distances[index] / length }));
+    const frames = points.map(([x, y], index) => ({
+      transform: `translate(${x}px, ${y}px)`,
+      opacity: 1,
+      offset: distances[index] / length,
+    }));
     const animation = token.animate(frames, { easing: 'ease-in-out', ...timing });
     animation.addEventListener('finish', () => token.remove());
     this.running.push(animation);

@@ -31,7 +31,12 @@ export function createName(key) {
 
 /** @param {Pod} pod @param {string} base @param {...Node} more */
 export const createChip = ({ key }, base, ...more) =>
-  createLink(base && `${base}pods/${key}/`, { class: 'qd-pod', 'data-pod': key, title: key, 'aria-label': base ? key : null }, createName(key), ...more);
+  createLink(
+    base && `${base}pods/${key}/`,
+    { class: 'qd-pod', 'data-pod': key, title: key, 'aria-label': base ? key : null },
+    createName(key),
+    ...more,
+  );
 
 /** A chip with the pod's priority on a second line. @param {Pod} pod @param {string} base */
 export function createCard(pod, base) {
@@ -51,7 +56,8 @@ export function drawBars(parent, shares, most) {
     parent,
     shares,
     (/** @type {Share} */ { label }) => label,
-    (/** @type {Share} */ { label }) => h('div', { class: 'qd-share', title: label }, createName(label), h('i'), h('span')),
+    (/** @type {Share} */ { label }) =>
+      h('div', { class: 'qd-share', title: label }, createName(label), h('i'), h('span')),
     (/** @type {HTMLElement} */ row, /** @type {Share} */ share) => {
       setShare(row, share.count / most);
       setText(row.lastChild, count(share.count));
@@ -60,7 +66,8 @@ export function drawBars(parent, shares, most) {
 }
 
 /** Set the length of a bar, from 0 to 1. @param {HTMLElement} node @param {number} share */
-export const setShare = (node, share, name = '--share') => node.style.setProperty(name, Math.max(0, Math.min(1, share)).toFixed(3));
+export const setShare = (node, share, name = '--share') =>
+  node.style.setProperty(name, Math.max(0, Math.min(1, share)).toFixed(3));
 
 /** Set a text, and hide its element while it is empty. @param {Element} node @param {string} text */
 export function setOptionalText(node, text) {

@@ -1,7 +1,7 @@
 // @ts-check
 // What the board's queues list: a waiting pod, and the pods of one workload.
 import { h, icon, meter } from '../dom.js';
-import { SECOND, age, count, splitKey } from '../format.js';
+import { age, count, SECOND, splitKey } from '../format.js';
 import { backoffOf } from '../waiting.js';
 
 /** @typedef {{base: string, lane: string, nowUs: number, picked: string, canPick: boolean, showsPriority?: boolean, said?: string[]}} Context `said` has the lines that stand above all pods */
@@ -10,11 +10,18 @@ import { backoffOf } from '../waiting.js';
 function drawName(name) {
   const at = name.includes('…') ? name.indexOf('…') : Math.max(0, name.lastIndexOf('-'));
   const end = name.slice(at);
-  return h('span', { class: 'pod-card-name' }, h('span', { class: 'clip' }, name.slice(0, at)), h('span', { class: end.startsWith('…') ? 'soft' : null }, end));
+  return h(
+    'span',
+    { class: 'pod-card-name' },
+    h('span', { class: 'clip' }, name.slice(0, at)),
+    h('span', { class: end.startsWith('…') ? 'soft' : null }, end),
+  );
 }
 
 /** @param {number} us */
-const formatWait = (us) => (us < 10 * SECOND ? `${Math.max(0, Math.ceil(us / (SECOND / 10))) / 10}s` : age(Math.ceil(us / SECOND) * SECOND));
+const formatWait = (
+  us,
+) => (us < 10 * SECOND ? `${Math.max(0, Math.ceil(us / (SECOND / 10))) / 10}s` : age(Math.ceil(us / SECOND) * SECOND));
 
 /** @param {string[]} keys */
 function listPods(keys) {
@@ -25,11 +32,14 @@ function listPods(keys) {
 /** Return a pod's attempts and countdown, and what it waits for. @param {any} card @param {Context} context */
 function describeWait(card, { lane, nowUs }) {
   const facts = card.attempts && !card.backoff ? [`tried ${count(card.attempts)}×`] : [];
-  if (card.backoff && card.release_us) facts.push(`leaves in ${card.may_pop_early ? '≤ ' : ''}${formatWait(card.release_us - nowUs)}`);
+  if (card.backoff && card.release_us) {
+    facts.push(`leaves in ${card.may_pop_early ? '≤ ' : ''}${formatWait(card.release_us - nowUs)}`);
+  }
   if (card.flush_us && !card.waits_for) facts.push(`retry in ≤ ${formatWait(card.flush_us - nowUs)}`);
   const nomination = card.nominated_node && `nominated to ${card.nominated_node}`;
   const reason = lane === 'unschedulable' ? card.reason : card.backoff;
-  return [facts.join(', '), nomination, card.waits_for ? `waits for ${listPods(card.waits_for)} to stop` : reason].filter(Boolean);
+  return [facts.join(', '), nomination, card.waits_for ? `waits for ${listPods(card.waits_for)} to stop` : reason]
+    .filter(Boolean);
 }
 
 /** Return the lines that all of several waiting pods would have. @param {any[]} cards @param {Context} context */
@@ -58,17 +68,28 @@ export function drawPod(card, context) {
     'data-owner': card.owner,
     'aria-current': context.picked === card.key && 'true',
   };
-  const priority = context.showsPriority && h('span', { title: 'Priority' }, h('span', { class: 'vh' }, ' priority '), count(card.priority));
-  return h('a', link, drawName(card.short ?? splitKey(card.key)[1]), priority, drawWait(card, context, listOwnLines(card, context)));
+  const priority = context.showsPriority &&
+    h('span', { title: 'Priority' }, h('span', { class: 'vh' }, ' priority '), count(card.priority));
+  return h(
+    'a',
+    link,
+    drawName(card.short ?? splitKey(card.key)[1]),
+    priority,
+    drawWait(card, context, listOwnLines(card, context)),
+  );
 }
 
 /** @param {number} pods @param {Context} context */
-export const linkToTable = (pods, { base, lane }, words = 'more') => h('a', { class: 'queue-more', href: `${base}queue/#lane-${lane}` }, `${count(pods)} ${words}`);
+export const linkToTable = (pods, { base, lane }, words = 'more') =>
+  h('a', { class: 'queue-more', href: `${base}queue/#lane-${lane}` }, `${count(pods)} ${words}`);
 
 /** @param {{key: string, count: number, cards: any[]}} workload @param {Context} context @param {boolean} isOpen */
 export function drawWorkload({ key, count: pods, cards }, context, isOpen) {
   const [first] = cards;
-  const [wait = context.showsPriority && `priority ${count(first.priority)}`, ...reasons] = listOwnLines(first, context);
+  const [wait = context.showsPriority && `priority ${count(first.priority)}`, ...reasons] = listOwnLines(
+    first,
+    context,
+  );
   const head = h(
     'button',
     { class: 'pod-card', type: 'button', title: key, 'data-workload': key, 'aria-expanded': String(isOpen) },
@@ -78,5 +99,13 @@ export function drawWorkload({ key, count: pods, cards }, context, isOpen) {
     isOpen ? [] : drawWait(first, context, wait ? [`first: ${wait}`, ...reasons] : []),
   );
   if (!isOpen) return [head];
-  return [head, h('div', { class: 'queue-members' }, cards.map((card) => drawPod(card, context)), pods > cards.length && linkToTable(pods - cards.length, context))];
+  return [
+    head,
+    h(
+      'div',
+      { class: 'queue-members' },
+      cards.map((card) => drawPod(card, context)),
+      pods > cards.length && linkToTable(pods - cards.length, context),
+    ),
+  ];
 }

@@ -54,7 +54,9 @@ function createGroup({ lead, subject, plugins }) {
 }
 
 /** The rows that a group could fill: one for each owner if its pods can never fit. @param {Group} group */
-const countRows = ({ count: size, owners }) => (size > MAX_ROWS * COLUMNS && owners[0].count > 1 ? owners.length : Math.ceil(size / COLUMNS));
+const countRows = (
+  { count: size, owners },
+) => (size > MAX_ROWS * COLUMNS && owners[0].count > 1 ? owners.length : Math.ceil(size / COLUMNS));
 
 /** Give each group one row, and the remaining rows in turn to those that need more. @param {number[]} needs */
 function shareRows(needs) {
@@ -72,7 +74,8 @@ function shareRows(needs) {
 
 /** The largest owners, with the last row for all other pods if there are any. @param {Group} group @param {number} room */
 function fitOwners({ count: size, owners }, room) {
-  const countRest = (/** @type {number} */ shown) => owners.slice(0, shown).reduce((rest, owner) => rest - owner.count, size);
+  const countRest = (/** @type {number} */ shown) =>
+    owners.slice(0, shown).reduce((rest, owner) => rest - owner.count, size);
   if (!countRest(room)) return owners.slice(0, room);
   return [...owners.slice(0, room - 1), { label: room > 1 ? 'others' : 'several owners', count: countRest(room - 1) }];
 }

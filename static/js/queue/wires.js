@@ -11,7 +11,9 @@ export function routeWires({ active, backoff, unschedulable: waiting, in_flight:
   const [x, y] = findCentre(ring);
   const radius = (ring.right - ring.left) / 2;
   /** @type {(degrees: number) => Point} clockwise from the right */
-  const onRing = (degrees) => [x + radius * Math.cos((degrees * Math.PI) / 180), y + radius * Math.sin((degrees * Math.PI) / 180)];
+  const onRing = (
+    degrees,
+  ) => [x + radius * Math.cos((degrees * Math.PI) / 180), y + radius * Math.sin((degrees * Math.PI) / 180)];
   const { top, left, right } = active;
   const between = (active.bottom + backoff.top) / 2;
   const [entry, heap, flushed] = [left + 32, (left + right) / 2, right - 56];
@@ -29,11 +31,22 @@ export function routeWires({ active, backoff, unschedulable: waiting, in_flight:
     pop: wire('above', [(right + ring.left) / 2, y - 4], [right, y], onRing(180)),
     failure: wire('above', [(ring.right + waiting.left) / 2, y - 4], onRing(0), [waiting.left, y]),
     bind: wire('start', [x + 8, between], onRing(90), [x, bound.top]),
-    error: wire('start', [westLane + 6, between], onRing(130), [westLane, active.bottom], [westLane, errorY], [right, errorY]),
+    error: wire('start', [westLane + 6, between], onRing(130), [westLane, active.bottom], [westLane, errorY], [
+      right,
+      errorY,
+    ]),
     retry: wire('middle', [x, retryY], onRing(50), [eastLane, active.bottom], [eastLane, retryY], [right, retryY]),
     wait: wire('middle', [x, waitY], [waiting.left, waitY], [right, waitY]),
     expired: wire('start', [entry + 8, between], [entry, backoff.top], [entry, active.bottom]),
-    early: wire('end', [right - 32, between + 4], [right - 24, backoff.top], [right - 24, between], [right + 18, between], [right + 18, active.bottom - 40], onRing(155)),
+    early: wire(
+      'end',
+      [right - 32, between + 4],
+      [right - 24, backoff.top],
+      [right - 24, between],
+      [right + 18, between],
+      [right + 18, active.bottom - 40],
+      onRing(155),
+    ),
     other: wire('middle', [x, backoff.bottom - 8]),
   };
 }

@@ -10,7 +10,9 @@ function findShared({ nodes, is_grouped: isGrouped }, read) {
 }
 
 /** @param {RowsView} view */
-export const findSharedRejection = (view) => findShared(view, ({ verdict }) => (verdict?.state === 'rejected' ? verdict.text : ''));
+export const findSharedRejection = (view) =>
+  findShared(view, ({ verdict }) => (verdict?.state === 'rejected' ? verdict.text : ''));
 
 /** @param {RowsView} view */
-export const findSharedPreemption = (view) => findShared(view, ({ preemption }) => (preemption?.victims.length ? '' : preemption?.text));
+export const findSharedPreemption = (view) =>
+  findShared(view, ({ preemption }) => (preemption?.victims.length ? '' : preemption?.text));

@@ -20,4 +20,5 @@ export function offerNode({ isOnBoard }, node) {
 export const buildHiddenText = (text) => h('span', { class: 'vh' }, text);
 
 /** @param {number} ordinal @param {boolean} isDeciding */
-export const buildOrdinal = (ordinal, isDeciding) => h('span', { class: 'rows-ordinal', 'data-state': isDeciding && 'win' }, ordinal);
+export const buildOrdinal = (ordinal, isDeciding) =>
+  h('span', { class: 'rows-ordinal', 'data-state': isDeciding && 'win' }, ordinal);

@@ -27,7 +27,11 @@ export const getWidth = (layout, key) => layout.columns[findColumn(layout, key)]
 export const getLeft = (layout, key) => sum(layout.columns.slice(0, findColumn(layout, key)).map(({ width }) => width));
 
 /** The style that lays an element over these columns. @param {Layout} layout @param {string} first */
-export const place = (layout, first, last = first) => `grid-column: ${findColumn(layout, first) + 1} / ${findColumn(layout, last) + 2};`;
+export const place = (layout, first, last = first) =>
+  `grid-column: ${findColumn(layout, first) + 1} / ${findColumn(layout, last) + 2};`;
 
 /** The same for a cell, as its properties. @param {Layout} layout @param {string} first */
-export const span = (layout, first, last = first) => ({ style: place(layout, first, last), 'aria-colspan': findColumn(layout, last) - findColumn(layout, first) + 1 });
+export const span = (layout, first, last = first) => ({
+  style: place(layout, first, last),
+  'aria-colspan': findColumn(layout, last) - findColumn(layout, first) + 1,
+});

@@ -19,7 +19,9 @@ export class GridCursor {
   }
 
   getCells() {
-    return /** @type {HTMLElement[]} */ ([...(this.body.children[limitIndex(this.row, this.body.children)]?.children ?? [])]);
+    return /** @type {HTMLElement[]} */ ([
+      ...(this.body.children[limitIndex(this.row, this.body.children)]?.children ?? []),
+    ]);
   }
 
   /** Call after drawing. @returns {HTMLElement | undefined} */

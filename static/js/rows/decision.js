@@ -20,12 +20,17 @@ function listContenders(totals) {
 /** @param {Scores} scores @param {boolean} isShown whether the totals may be told @param {string} winner @returns {Decision} */
 export function findDecision(scores, isShown, winner) {
   const { names, raw, normalized, totals } = scores.rows;
-  const columns = listColumns(scores).map((column) => ({ ...column, values: normalized[column.at] ?? (column.normalizes ? null : raw[column.at]) ?? [] }));
+  const columns = listColumns(scores).map((column) => ({
+    ...column,
+    values: normalized[column.at] ?? (column.normalizes ? null : raw[column.at]) ?? [],
+  }));
   const rows = isShown && totals ? listContenders(totals) : [];
   const contenders = rows.map((row) => names[row]);
   const margin = totals && rows.length > 1 ? totals[rows[0]] - totals[rows[1]] : 0;
   const isBestChosen = !winner || totals?.[names.indexOf(winner)] === totals?.[rows[0]]; // a real scheduler's choice may rank anywhere
-  const deciding = columns.filter(({ values, weight }) => isBestChosen && weight && varies(rows.map((row) => values[row])));
+  const deciding = columns.filter(({ values, weight }) =>
+    isBestChosen && weight && varies(rows.map((row) => values[row]))
+  );
   const tones = Object.fromEntries(columns.map((column) => {
     if (column.values.length && !varies(column.values)) return [column.name, 'equal'];
     if (!deciding.length) return [column.name, 'varies'];

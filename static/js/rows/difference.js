@@ -13,11 +13,19 @@ export function buildDifferenceCells({ view, layout, decision: { contenders, dif
   if (!differences) return [];
   const shorten = (/** @type {string} */ name) => view.nodes.find((node) => node.name === name)?.short ?? name;
   const [best, next] = contenders.map((name) => h('span', { class: 'mono', title: name }, shorten(name)));
-  const label = buildCell({ role: 'rowheader', ...span(layout, 'name', hasColumn(layout, 'map') ? 'map' : 'filter') }, h('span', { class: 'push clip' }, best, ' − ', next, ', weighted'));
+  const label = buildCell(
+    { role: 'rowheader', ...span(layout, 'name', hasColumn(layout, 'map') ? 'map' : 'filter') },
+    h('span', { class: 'push clip' }, best, ' − ', next, ', weighted'),
+  );
   const cells = layout.plugins.map((column, at) => {
     const isSame = !differences[at] && column.weight > 0;
     const text = isSame ? 'same' : formatSigned(differences[at]);
-    const props = { class: 'rows-lead', 'data-zero': !differences[at], 'data-reduced': column.normalizes, 'aria-label': `${column.name}, difference: ${text}` };
+    const props = {
+      class: 'rows-lead',
+      'data-zero': !differences[at],
+      'data-reduced': column.normalizes,
+      'aria-label': `${column.name}, difference: ${text}`,
+    };
     return buildCell({ ...props, ...span(layout, getScoreKey(column)) }, text);
   });
   return [label, ...cells, buildCell({ class: 'rows-margin' }, `= ${formatSigned(sum(differences))}`)];

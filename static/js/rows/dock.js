@@ -15,7 +15,12 @@ export class ScoreDock {
   /** @type {Selection | null} */ selection = null;
   card = new ExplainCard();
   /** For what a page adds about a selection. It is emptied at the next. */ extra = h('div', { class: 'rows-extra' });
-  closer = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Close', onclick: () => this.dialog.close() }, icon('cross'));
+  closer = h('button', {
+    class: 'button button-quiet button-icon',
+    type: 'button',
+    'aria-label': 'Close',
+    onclick: () => this.dialog.close(),
+  }, icon('cross'));
   dialog = /** @type {HTMLDialogElement} */ (h('dialog', { class: 'rows-dock' }, this.closer, this.card, this.extra));
 
   /** @param {import('./picture.js').RowsPicture} picture @param {(selection: Selection) => void} select */
@@ -44,8 +49,9 @@ export class ScoreDock {
     this.extra.replaceChildren(...(scores && action === 'score' && !plugin ? buildWinButton(scores, parts, node) : []));
     if (action === 'filters' || !scores) this.load(url, { node }, {});
     else if (!column) this.card.update({ explained: { node, total: totalOf(scores, node) } });
-    else if (column.error) this.card.update({ explained: { node, algorithm: plugin, title: column.title, error: column.error } });
-    else {
+    else if (column.error) {
+      this.card.update({ explained: { node, algorithm: plugin, title: column.title, error: column.error } });
+    } else {
       const isReduced = scores.algorithms.every((other) => !other.normalizes || parts.has(getReduceKey(other)));
       const known = { title: column.title, normalizes: column.normalizes, hasTotal: Boolean(scores.rows.totals) };
       this.load(url, { node, algorithm: column.name }, isReduced ? known : { ...known, normalized: null });

@@ -4,7 +4,7 @@ import { h, icon, sentence } from '../dom.js';
 import { count } from '../format.js';
 import { mayChooseWinner } from '../tie-choice.js';
 import { buildOrdinal } from './cells.js';
-import { WINNER, describeTieBreak, getDrawKey } from './parts.js';
+import { describeTieBreak, getDrawKey, WINNER } from './parts.js';
 
 /** @typedef {import('./parts.js').View} View */
 /** @typedef {import('./parts.js').TiedNode} TiedNode */
@@ -16,9 +16,16 @@ export function buildTieBreak(view, parts) {
   const { tie, tie_break: tieBreak, winner } = view;
   if (!tie || !tieBreak) return [];
   const about = describeTieBreak(tieBreak, tie.count);
-  if (tie.count > MOST_CARDS) return parts.has(WINNER) ? [h('p', {}, h('b', {}, 'Tie-break'), ` ${about} `, sentence(describeWinningDraw(tieBreak, tie, winner)))] : [];
+  if (tie.count > MOST_CARDS) {
+    return parts.has(WINNER)
+      ? [h('p', {}, h('b', {}, 'Tie-break'), ` ${about} `, sentence(describeWinningDraw(tieBreak, tie, winner)))]
+      : [];
+  }
   const cards = tieBreak.nodes.map((tied) => h('li', {}, buildCard(view, tied, parts)));
-  return [h('p', {}, h('b', {}, 'Tie-break'), ' ', h('small', {}, about)), h('ol', { class: 'rows-cards tie-cards', 'data-walk': tieBreak.draws_at_each_tie }, cards)];
+  return [
+    h('p', {}, h('b', {}, 'Tie-break'), ' ', h('small', {}, about)),
+    h('ol', { class: 'rows-cards tie-cards', 'data-walk': tieBreak.draws_at_each_tie }, cards),
+  ];
 }
 
 /** For a tied total that has no card. @param {View} view @param {Set<string>} parts @param {string} node */
@@ -51,10 +58,21 @@ function buildCard(view, tied, parts) {
   const isChosen = tied.node === winner && parts.has(WINNER);
   const isButton = !isChosen && mayOfferChoice(view, parts);
   const isWalk = tieBreak?.draws_at_each_tie;
-  const chance = h('span', { class: 'tie-aside' }, 'chance ', h('b', {}, `1/${count(isWalk ? tied.ordinal : tie?.count)}`));
-  const head = buildLine(buildOrdinal(tied.ordinal, isChosen), h('b', { class: 'mono clip', title: tied.node }, tied.node), chance);
+  const chance = h(
+    'span',
+    { class: 'tie-aside' },
+    'chance ',
+    h('b', {}, `1/${count(isWalk ? tied.ordinal : tie?.count)}`),
+  );
+  const head = buildLine(
+    buildOrdinal(tied.ordinal, isChosen),
+    h('b', { class: 'mono clip', title: tied.node }, tied.node),
+    chance,
+  );
   const draw = isWalk ? buildDraw(tied, parts.has(getDrawKey(tied))) : buildSingleDraw(view, tied, parts.has(WINNER));
-  const choice = isChosen ? h('b', { class: 'tie-chosen' }, tie?.overruled ? 'chosen by you' : 'chosen') : isButton && h('span', { class: 'tie-offer' }, 'Let it win');
+  const choice = isChosen
+    ? h('b', { class: 'tie-chosen' }, tie?.overruled ? 'chosen by you' : 'chosen')
+    : isButton && h('span', { class: 'tie-offer' }, 'Let it win');
   const props = isButton ? describeButton(view, tied.node) : { 'data-state': isChosen && 'win' };
   return h(isButton ? 'button' : 'div', { class: 'rows-card', ...props }, head, ' ', draw, ' ', buildLine(choice));
 }
@@ -75,5 +93,9 @@ function buildDraw({ ordinal, value, old_value: oldValue, leader }, isDrawn) {
   if (value === null) return buildLine('first with the top total', buildResult('leads'));
   const values = oldValue === undefined ? [value] : [h('del', {}, oldValue), ' ', h('ins', {}, value)];
   const call = h('span', { class: 'mono tie-call' }, `rand.Intn(${ordinal})`, isDrawn && [' = ', ...values]);
-  return buildLine(icon('dice'), call, buildResult(value ? [h('span', { class: 'clip', title: leader }, leader), ' stays'] : 'takes the lead'));
+  return buildLine(
+    icon('dice'),
+    call,
+    buildResult(value ? [h('span', { class: 'clip', title: leader }, leader), ' stays'] : 'takes the lead'),
+  );
 }

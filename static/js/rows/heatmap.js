@@ -44,12 +44,26 @@ function listColumnSpans(layout) {
 
 /** The heatmap under the figures of the rows, or null if no row has any. @param {import('./types.js').Scene} scene @param {Look} look */
 export function buildRowsFigure({ view: { scores }, layout, parts, decision }, look) {
-  const lines = layout.lines.flatMap((line) => (line.kind === 'node' && line.node.place !== undefined ? [{ node: line.node, from: line.top, to: line.top + line.height }] : []));
+  const lines = layout.lines.flatMap((
+    line,
+  ) => (line.kind === 'node' && line.node.place !== undefined
+    ? [{ node: line.node, from: line.top, to: line.top + line.height }]
+    : [])
+  );
   if (!scores || !layout.plugins.length || !lines.length || !parts.size) return null;
-  const spans = listColumnSpans(layout).map((span) => (span.column.normalizes ? { ...span, from: span.from + (span.to - span.from) * RAW_SHARE } : span));
+  const spans = listColumnSpans(layout).map((
+    span,
+  ) => (span.column.normalizes ? { ...span, from: span.from + (span.to - span.from) * RAW_SHARE } : span));
   const [x, y] = [fillGaps(spans), fillGaps(lines)];
   const z = y.items.map((line) =>
-    x.items.map((span) => line && span && locateScore(readScore(scores, parts, line.node, span.column).score, scores.max_score, decision.tones[span.column.name])),
+    x.items.map((span) =>
+      line && span &&
+      locateScore(
+        readScore(scores, parts, line.node, span.column).score,
+        scores.max_score,
+        decision.tones[span.column.name],
+      )
+    )
   );
   return buildFigure({ x: x.edges, y: y.edges, z, ygap: 8 }, look);
 }
@@ -64,8 +78,13 @@ export function buildAllScoresFigure({ view: { scores }, layout, decision }, { a
   const x = fillGaps(listColumnSpans(layout));
   const plugins = x.items.map((span) => span?.column.name ?? '');
   const layers = plugins.map((plugin) => rows.normalized[algorithms.findIndex(({ name }) => name === plugin)]);
-  const y = Array.from({ length: rows.names.length + 1 }, (_, row) => line.top + (line.height * row) / rows.names.length);
-  const z = rows.names.map((_, row) => layers.map((layer, at) => locateScore(layer?.[row], scores.max_score, decision.tones[plugins[at]])));
+  const y = Array.from(
+    { length: rows.names.length + 1 },
+    (_, row) => line.top + (line.height * row) / rows.names.length,
+  );
+  const z = rows.names.map((_, row) =>
+    layers.map((layer, at) => locateScore(layer?.[row], scores.max_score, decision.tones[plugins[at]]))
+  );
   return buildFigure({ x: x.edges, y, z, ygap: 0 }, look);
 }
 
@@ -82,5 +101,10 @@ function buildFigure(bricks, look) {
     xaxis: { range: [left, right], visible: false, type: 'linear' },
     yaxis: { range: [bottom, top], visible: false, type: 'linear' },
   };
-  return { left, top, layout, data: [{ type: 'heatmap', ...bricks, xgap: 2, colorscale, zmin: 0, zmax: TOP, showscale: false }] };
+  return {
+    left,
+    top,
+    layout,
+    data: [{ type: 'heatmap', ...bricks, xgap: 2, colorscale, zmin: 0, zmax: TOP, showscale: false }],
+  };
 }

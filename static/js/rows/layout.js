@@ -34,12 +34,16 @@ export function computeLayout(view, { width, height }, { hasAllScores = false, h
   const plugins = mode === 'scores' && view.scores ? listColumns(view.scores) : [];
   const fitting = view.is_grouped ? MIN_ROW : (height - AROUND_ROWS) / view.nodes.length;
   const rowHeight = mode === 'compact' ? MAX_ROW : clamp(MIN_ROW, fitting || 0, MAX_ROW);
-  const columns = Object.entries(computeWidths(view, mode, plugins, width)).map(([key, px]) => ({ key, width: Math.floor(px) }));
+  const columns = Object.entries(computeWidths(view, mode, plugins, width)).map(([key, px]) => ({
+    key,
+    width: Math.floor(px),
+  }));
   return { mode, columns, plugins, lines: listLines(view, mode, rowHeight, { hasAllScores, hasDifference }) };
 }
 
 /** @param {Layout} layout @param {number} height */
-export const fitsHeight = ({ lines }, height) => sum(lines.map((line) => (line.kind === 'difference' ? 0 : line.height))) - REDUCE_ROW + AROUND_ROWS <= height;
+export const fitsHeight = ({ lines }, height) =>
+  sum(lines.map((line) => (line.kind === 'difference' ? 0 : line.height))) - REDUCE_ROW + AROUND_ROWS <= height;
 
 /** @param {RowsView} view @param {number} width @returns {Mode} */
 function chooseMode({ attempt, scores }, width) {
@@ -52,7 +56,9 @@ function chooseMode({ attempt, scores }, width) {
 /** The mode's columns, from left to right. @param {RowsView} view @param {Mode} mode @param {Layout['plugins']} plugins @param {number} width @returns {Record<string, number>} */
 function computeWidths(view, mode, plugins, width) {
   if (mode === 'compact') return { name: 0.36 * width, bar: 0.35 * width, result: 0.29 * width };
-  const letters = view.is_grouped ? GROUPED_LETTERS : Math.max(0, ...view.nodes.map(({ name, short = name }) => short.length));
+  const letters = view.is_grouped
+    ? GROUPED_LETTERS
+    : Math.max(0, ...view.nodes.map(({ name, short = name }) => short.length));
   const name = clamp(width * 0.14, letters * LETTER + 12, width * 0.22);
   const scores = view.is_classic ? CLASSIC_SCORES : USUAL_SCORES;
   const bar = clamp(MIN_BAR, width - name - FILTER - MAP - TOTAL - scores, width * 0.22);
@@ -88,14 +94,21 @@ function divideNoFit(view, width) {
 }
 
 /** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {{hasAllScores: boolean, hasDifference: boolean}} options */
-function listLines({ nodes, groups, question, scores, is_grouped: isGrouped, is_pod_page: isPodPage }, mode, rowHeight, { hasAllScores, hasDifference }) {
+function listLines(
+  { nodes, groups, question, scores, is_grouped: isGrouped, is_pod_page: isPodPage },
+  mode,
+  rowHeight,
+  { hasAllScores, hasDifference },
+) {
   /** @type {Line[]} */ const lines = [];
   let top = 0;
   const add = (/** @type {Content} */ content, /** @type {number} */ height) => {
     lines.push({ ...content, top, height });
     top += height;
   };
-  nodes.forEach((node, at) => add({ kind: 'node', node, startsZone: !isGrouped && at > 0 && nodes[at - 1].zone !== node.zone }, rowHeight));
+  nodes.forEach((node, at) =>
+    add({ kind: 'node', node, startsZone: !isGrouped && at > 0 && nodes[at - 1].zone !== node.zone }, rowHeight)
+  );
   if (mode === 'scores' && !isPodPage && groups[0]?.state !== 'passed') add({ kind: 'reduce' }, REDUCE_ROW);
   for (const group of groups) {
     const isScored = mode === 'scores' && group.state === 'passed';

@@ -5,7 +5,7 @@ import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText, offerNode } from './cells.js';
-import { LAST, getAfterFilter, getWidth, hasColumn, span } from './columns.js';
+import { getAfterFilter, getWidth, hasColumn, LAST, span } from './columns.js';
 import { buildDifferenceCells } from './difference.js';
 import { toRem } from './layout.js';
 import { isFrame } from './overlays.js';
@@ -30,16 +30,36 @@ export function buildLine(scene, line) {
     const isOutlined = node.name === chosen || node.is_named || (layout.mode === 'step' && node.change);
     const outline = isOutlined ? 'win' : node.name === guess && 'guess';
     const state = scores?.leaders?.includes(node.name) ? 'preview' : outline;
-    const marks = { 'data-node': node.name, 'data-state': state, 'data-verdict': node.verdict?.state, 'data-starts-zone': line.startsZone };
+    const marks = {
+      'data-node': node.name,
+      'data-state': state,
+      'data-verdict': node.verdict?.state,
+      'data-starts-zone': line.startsZone,
+    };
     return h('div', { ...props, ...marks }, buildName(scene, node), buildBar(scene, node), buildResults(scene, node));
   }
   if (line.kind === 'no-node') {
-    const name = buildCell({ role: 'rowheader', style: `grid-column: 1 / ${layout.columns.length};`, 'aria-colspan': layout.columns.length - 1 }, 'No node');
-    return h('div', { ...props, 'data-state': guess === '' && 'guess', 'data-starts-zone': true }, name, buildGuess(scene, ''));
+    const name = buildCell({
+      role: 'rowheader',
+      style: `grid-column: 1 / ${layout.columns.length};`,
+      'aria-colspan': layout.columns.length - 1,
+    }, 'No node');
+    return h(
+      'div',
+      { ...props, 'data-state': guess === '' && 'guess', 'data-starts-zone': true },
+      name,
+      buildGuess(scene, ''),
+    );
   }
   if (line.kind === 'reduce') {
-    const about = scores?.algorithms.some((column) => column.normalizes) && `one task per ${scores.is_classic ? 'priority' : 'plugin'} →`;
-    return h('div', props, buildCell(span(layout, 'name', 'map'), h('small', { class: 'push' }, about)), scores && buildReduceCells(scene, scores));
+    const about = scores?.algorithms.some((column) => column.normalizes) &&
+      `one task per ${scores.is_classic ? 'priority' : 'plugin'} →`;
+    return h(
+      'div',
+      props,
+      buildCell(span(layout, 'name', 'map'), h('small', { class: 'push' }, about)),
+      scores && buildReduceCells(scene, scores),
+    );
   }
   if (line.kind === 'difference') return h('div', props, buildDifferenceCells(scene));
   const { group } = line;
@@ -50,7 +70,14 @@ export function buildLine(scene, line) {
   }
   const [rest, canGrow] = [group.count - group.nodes.length, group.nodes.length < MAX_ROWS];
   const text = canGrow ? `Show more (${count(rest)} left)` : `Find a node to see any of the other ${count(rest)}.`;
-  return h('div', props, buildCell({ ...span(layout, 'name', LAST), class: canGrow ? 'rows-link' : 'dim', 'data-action': canGrow && 'more' }, text));
+  return h(
+    'div',
+    props,
+    buildCell(
+      { ...span(layout, 'name', LAST), class: canGrow ? 'rows-link' : 'dim', 'data-action': canGrow && 'more' },
+      text,
+    ),
+  );
 }
 
 /** @param {Scene} scene @param {Group} group */
@@ -58,13 +85,27 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
   const { view: { scores, is_pod_page: isPodPage }, layout } = scene;
   const { mode } = layout;
   const toggle = !isSaved && { 'data-action': 'group', 'aria-expanded': String(nodes.length > 0) };
-  const props = { ...toggle, 'data-group': key, title: text, ...span(layout, 'name', mode === 'compact' ? LAST : 'bar') };
-  const label = buildCell(props, toggle && icon(nodes.length ? 'down' : 'right', 'icon-s'), h('b', {}, count(size)), ' ', h('span', { class: 'clip' }, state === 'rejected' ? `rejected: ${text}` : text));
+  const props = {
+    ...toggle,
+    'data-group': key,
+    title: text,
+    ...span(layout, 'name', mode === 'compact' ? LAST : 'bar'),
+  };
+  const label = buildCell(
+    props,
+    toggle && icon(nodes.length ? 'down' : 'right', 'icon-s'),
+    h('b', {}, count(size)),
+    ' ',
+    h('span', { class: 'clip' }, state === 'rejected' ? `rejected: ${text}` : text),
+  );
   if (mode === 'compact' || !state) return [label];
-  const buildNote = (/** @type {string} */ first) => buildCell({ class: 'rows-text', ...span(layout, first, LAST) }, h('span', { class: 'clip' }, sentence(note)));
+  const buildNote = (/** @type {string} */ first) =>
+    buildCell({ class: 'rows-text', ...span(layout, first, LAST) }, h('span', { class: 'clip' }, sentence(note)));
   if (mode === 'no-fit') return [label, buildNote('filter')];
   const sign = buildCell({ class: 'rows-verdict', 'aria-label': state, ...span(layout, 'filter') }, SIGNS[state]);
-  if (state === 'passed' && scores && !isPodPage) return [label, sign, buildCell({}), ...buildReduceCells(scene, scores)];
+  if (state === 'passed' && scores && !isPodPage) {
+    return [label, sign, buildCell({}), ...buildReduceCells(scene, scores)];
+  }
   return [label, sign, buildNote(getAfterFilter(layout))];
 }
 
@@ -90,7 +131,8 @@ function computeOverflow(layout) {
 
 /** Return whether the pod that is being guessed has a higher priority than one in the rows. @param {Scene['view']} view */
 function outranksAny({ question, nodes }) {
-  return question !== undefined && nodes.some(({ bar }) => bar.pods.some(({ priority }) => priority < question.pod.priority));
+  return question !== undefined &&
+    nodes.some(({ bar }) => bar.pods.some(({ priority }) => priority < question.pod.priority));
 }
 
 /** @param {Scene} scene @param {NodeRow} node */
@@ -116,20 +158,32 @@ function buildBar(scene, { name, bar, verdict, deleted = [], change = '' }) {
   const label = `${plural(running.length, 'pod')}: ${bar.usage}${isPlaced ? `, before ${attempt.pod.key}` : ''}`;
   const props = { class: 'rows-bar', 'aria-label': label, ...offerNode(scene, name) };
   if (!deleted.length) return buildCell(props, buildPodBar(bar, options));
-  return buildCell({ ...props, 'aria-label': `${label}. ${change.replaceAll('`', '')}` }, buildPodBar({ ...bar, pods: [...bar.pods, ...deleted] }, options));
+  return buildCell(
+    { ...props, 'aria-label': `${label}. ${change.replaceAll('`', '')}` },
+    buildPodBar({ ...bar, pods: [...bar.pods, ...deleted] }, options),
+  );
 }
 
 /** @param {Scene['layout']} layout @param {NodeRow} node */
 function buildStepCells(layout, { change = '', free = [] }) {
   const cells = layout.mode === 'step' ? free.map((amount) => buildCell({ class: 'rows-free' }, amount)) : [];
   if (!hasColumn(layout, 'result')) return cells;
-  return [...cells, buildCell({ class: 'rows-text rows-change', title: change.replaceAll('`', '') || null, ...span(layout, 'result') }, change && h('span', {}, sentence(change)))];
+  return [
+    ...cells,
+    buildCell(
+      { class: 'rows-text rows-change', title: change.replaceAll('`', '') || null, ...span(layout, 'result') },
+      change && h('span', {}, sentence(change)),
+    ),
+  ];
 }
 
 /** @param {Scene} scene @param {string} node "" for no node */
 function buildGuess({ guess }, node) {
   const label = `${node === guess ? 'Your guess:' : 'Guess'} ${node || 'no node'}`;
-  return buildCell({ class: 'rows-guess', 'data-action': 'guess', 'aria-label': label }, h('i', { 'data-checked': node === guess }));
+  return buildCell(
+    { class: 'rows-guess', 'data-action': 'guess', 'aria-label': label },
+    h('i', { 'data-checked': node === guess }),
+  );
 }
 
 /** The cells that a step will fill. @param {Scene} scene @param {NodeRow} node */
@@ -146,20 +200,49 @@ function buildResults(scene, node) {
   const { view: { attempt, scores, preemption, is_pod_page: isPodPage }, layout, chosen } = scene;
   const { mode } = layout;
   const { verdict, name } = node;
-  if (scene.view.question) return [...(mode === 'compact' ? [] : buildStepCells(layout, node)), buildGuess(scene, name)];
+  if (scene.view.question) {
+    return [...(mode === 'compact' ? [] : buildStepCells(layout, node)), buildGuess(scene, name)];
+  }
   if (!attempt) return buildStepCells(layout, node);
   if (!verdict && isFrame(scene.view)) return buildEmptyResults(scene, node);
-  if (!verdict) return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];
+  if (!verdict) {
+    return [buildCell(span(layout, mode === 'compact' ? LAST : 'filter', LAST), buildHiddenText('no verdict'))];
+  }
   const isPassed = verdict.state === 'passed';
-  const opens = { 'data-action': (attempt.number > 0 || isPodPage) && 'filters', title: [verdict.filter, verdict.text].filter(Boolean).join(': ') };
+  const opens = {
+    'data-action': (attempt.number > 0 || isPodPage) && 'filters',
+    title: [verdict.filter, verdict.text].filter(Boolean).join(': '),
+  };
   const reason = buildCell({ class: 'rows-text rows-reason', ...opens }, h('span', {}, verdict.text));
   if (mode === 'compact') return [isPassed && scores?.rows.totals ? buildTotal(scene, scores, node) : reason];
   if (mode === 'no-fit') {
-    if (findSharedRejection(scene.view)) reason.replaceChildren(h('span', { 'aria-hidden': 'true' }, SIGNS.rejected), buildHiddenText(verdict.text));
-    return [reason, ...(preemption && !findSharedPreemption(scene.view) ? buildPreemptionCells(scene, preemption, node) : [])];
+    if (findSharedRejection(scene.view)) {
+      reason.replaceChildren(h('span', { 'aria-hidden': 'true' }, SIGNS.rejected), buildHiddenText(verdict.text));
+    }
+    return [
+      reason,
+      ...(preemption && !findSharedPreemption(scene.view) ? buildPreemptionCells(scene, preemption, node) : []),
+    ];
   }
-  const sign = buildCell({ class: 'rows-verdict', 'aria-label': `${name}, Filter: ${verdict.state}`, ...opens }, SIGNS[verdict.state]);
-  if (!isPassed) return [sign, buildCell({ class: 'rows-band', ...opens, ...span(layout, getAfterFilter(layout), 'total') }, h('span', { class: 'clip' }, verdict.text), ' ', h('small', {}, verdict.filter))];
+  const sign = buildCell(
+    { class: 'rows-verdict', 'aria-label': `${name}, Filter: ${verdict.state}`, ...opens },
+    SIGNS[verdict.state],
+  );
+  if (!isPassed) {
+    return [
+      sign,
+      buildCell(
+        { class: 'rows-band', ...opens, ...span(layout, getAfterFilter(layout), 'total') },
+        h('span', { class: 'clip' }, verdict.text),
+        ' ',
+        h('small', {}, verdict.filter),
+      ),
+    ];
+  }
   if (scores) return [sign, ...buildScoreCells(scene, scores, node)];
-  return [sign, buildCell({ class: 'rows-text dim' }, h('span', {}, attempt.note)), buildCell({ class: 'rows-total' }, h('small', {}, name === chosen && 'chosen'))];
+  return [
+    sign,
+    buildCell({ class: 'rows-text dim' }, h('span', {}, attempt.note)),
+    buildCell({ class: 'rows-total' }, h('small', {}, name === chosen && 'chosen')),
+  ];
 }

@@ -3,7 +3,8 @@
 import { read } from '../source.js';
 
 export class RowsLoader {
-  /** @type {{url: string, subject: string, view: import('./types.js').RowsView | null, hasFailed: boolean} | null} */ answer = null;
+  /** @type {{url: string, subject: string, view: import('./types.js').RowsView | null, hasFailed: boolean} | null} */ answer =
+    null;
   isLoading = false;
 
   /** @param {() => void} onLoad */

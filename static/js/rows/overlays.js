@@ -34,8 +34,14 @@ export function overlayProgress(view, { algorithms, rows, tasks }) {
   const { scores } = view;
   if (!scores) return view;
   const places = scores.algorithms.map((column) => algorithms.findIndex(({ name }) => name === column.name));
-  const layers = { raw: places.map((at) => rows.raw[at]), normalized: places.map((at) => rows.normalized[at]), failed: [] };
-  const finished = new Map([...scores.tasks, ...tasks].filter(({ kind }) => kind !== 'phase').map((task) => [getTaskKey(task), task]));
+  const layers = {
+    raw: places.map((at) => rows.raw[at]),
+    normalized: places.map((at) => rows.normalized[at]),
+    failed: [],
+  };
+  const finished = new Map(
+    [...scores.tasks, ...tasks].filter(({ kind }) => kind !== 'phase').map((task) => [getTaskKey(task), task]),
+  );
   return { ...view, scores: { ...scores, rows: { ...rows, ...layers }, tasks: [...finished.values()] } };
 }
 
@@ -50,8 +56,14 @@ export function overlayPreview(view, preview, isRanked) {
   if (!view.scores) return view;
   const { names } = preview.rows;
   const known = new Map(listNodes(view).map((node) => [node.name, node]));
-  const nodes = isRanked ? listLeading(preview, view.nodes.length).map((name) => known.get(name) ?? createPlaceholder(name, names.indexOf(name))) : view.nodes;
-  const listed = [...listNodes({ ...view, nodes }).map(({ name }) => name), ...view.scores.rows.names].map((name) => names.indexOf(name)).filter((row) => row >= 0);
+  const nodes = isRanked
+    ? listLeading(preview, view.nodes.length).map((name) =>
+      known.get(name) ?? createPlaceholder(name, names.indexOf(name))
+    )
+    : view.nodes;
+  const listed = [...listNodes({ ...view, nodes }).map(({ name }) => name), ...view.scores.rows.names].map((name) =>
+    names.indexOf(name)
+  ).filter((row) => row >= 0);
   const best = preview.order.slice(0, Math.max(2, preview.leaders.length));
   return { ...view, nodes, scores: applyPreview(view.scores, preview, [...new Set([...best, ...listed])]) };
 }
@@ -59,5 +71,14 @@ export function overlayPreview(view, preview, isRanked) {
 /** @param {string} name @param {number} place @returns {NodeRow} */
 function createPlaceholder(name, place) {
   const verdict = { state: 'passed', text: 'passes', filter: '', is_short: false };
-  return { name, place, verdict, zone: '', facts: [], flags: [], taints: [], bar: { allocatable: [], usage: '', pods: [] } };
+  return {
+    name,
+    place,
+    verdict,
+    zone: '',
+    facts: [],
+    flags: [],
+    taints: [],
+    bar: { allocatable: [], usage: '', pods: [] },
+  };
 }

@@ -25,7 +25,9 @@ export const [TOTALS, WINNER] = ['totals', 'winner'];
 /** @param {{kind: string, label: string}} task */
 export const getTaskKey = ({ kind, label }) => `${kind} ${label}`;
 /** As `format_range` in scheduler/execution/ranges.py. @param {MapRange} range */
-export const getRangeKey = ({ first, last }) => (last - first > 1 ? `map nodes ${first + 1}–${last}` : `map node ${last}`);
+export const getRangeKey = (
+  { first, last },
+) => (last - first > 1 ? `map nodes ${first + 1}–${last}` : `map node ${last}`);
 /** @param {Column} column */
 export const getListKey = ({ name }) => `map ${name}: whole list`;
 /** @param {Column} column */
@@ -40,7 +42,10 @@ export function listParts(view) {
   const sortByEnd = (/** @type {string[]} */ keys) => keys.sort((a, b) => (ends.get(a) ?? 0) - (ends.get(b) ?? 0));
   const draws = view.tie_break?.draws_at_each_tie ? view.tie_break.nodes.map(getDrawKey) : [];
   return [
-    sortByEnd([...view.ranges.filter(({ shown }) => shown || view.leaders).map(getRangeKey), ...view.algorithms.filter((column) => column.whole_list).map(getListKey)]),
+    sortByEnd([
+      ...view.ranges.filter(({ shown }) => shown || view.leaders).map(getRangeKey),
+      ...view.algorithms.filter((column) => column.whole_list).map(getListKey),
+    ]),
     sortByEnd(view.algorithms.filter((column) => column.normalizes).map(getReduceKey)),
     [TOTALS],
     [...draws, WINNER],
@@ -57,7 +62,10 @@ export function listColumns({ algorithms }) {
 export function describeTasks({ tasks }) {
   if (!tasks.length) return '';
   const workers = new Set(tasks.map(({ worker }) => worker));
-  const places = [workers.delete('core') && 'in process', workers.size && `on ${plural(workers.size, 'Celery worker')}`];
+  const places = [
+    workers.delete('core') && 'in process',
+    workers.size && `on ${plural(workers.size, 'Celery worker')}`,
+  ];
   return `${plural(tasks.length, 'task')} ran ${places.filter(Boolean).join(' and ')}.`;
 }
 
@@ -71,7 +79,11 @@ export function describeTotals({ rows: { totals }, tie }) {
 
 /** The rule of the tie-break, with what its cards leave out. @param {TieBreak} tieBreak @param {number} tied */
 export function describeTieBreak(tieBreak, tied) {
-  const rule = tieBreak.draws_at_each_tie ? 'The k-th tied node takes the lead with chance 1/k.' : `Podium draws one of the ${count(tied)} tied nodes.`;
-  const earlier = tieBreak.earlier_draws ? ` Not shown: ${plural(tieBreak.earlier_draws, 'earlier draw')} at lower totals.` : '';
+  const rule = tieBreak.draws_at_each_tie
+    ? 'The k-th tied node takes the lead with chance 1/k.'
+    : `Podium draws one of the ${count(tied)} tied nodes.`;
+  const earlier = tieBreak.earlier_draws
+    ? ` Not shown: ${plural(tieBreak.earlier_draws, 'earlier draw')} at lower totals.`
+    : '';
   return `${rule}${earlier}${tieBreak.has_equal_chances ? '' : ' The real chances are unequal in this version.'}`;
 }

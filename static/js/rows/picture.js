@@ -3,7 +3,7 @@
 import { look } from '../charts/plot.js';
 import { h, setProps } from '../dom.js';
 import { morph, morphInert } from '../morph.js';
-import { LAST, getLeft, hasColumn, place, sum } from './columns.js';
+import { getLeft, hasColumn, LAST, place, sum } from './columns.js';
 import { GridCursor } from './cursor.js';
 import { findDecision } from './decision.js';
 import { buildHeadings, buildPhases, buildTitle } from './head.js';
@@ -79,7 +79,9 @@ export class RowsPicture {
   draw(given, parts, { buildWeight, isPassing, getAllScores, hidesAnswers, guess = null }) {
     const view = overlayFrame(given, hidesAnswers);
     const winner = view.scores?.leaders ? '' : view.attempt?.winner ?? '';
-    const decision = view.scores ? findDecision(view.scores, parts.has(TOTALS) && !hidesAnswers, winner) : { tones: {}, contenders: [], differences: null };
+    const decision = view.scores
+      ? findDecision(view.scores, parts.has(TOTALS) && !hidesAnswers, winner)
+      : { tones: {}, contenders: [], differences: null };
     const hasAllScores = Boolean(getAllScores) && Object.values(decision.tones).some((tone) => tone !== 'equal');
     const layout = computeLayout(view, this.room, { hasAllScores, hasDifference: Boolean(decision.differences) });
     this.mayScroll = !fitsHeight(layout, this.room.height - this.panelsHeight);
@@ -93,11 +95,16 @@ export class RowsPicture {
     this.plots[0].show(isPassing ? null : buildRowsFigure(scene, look()));
     this.plots[1].show(getAllScores && buildAllScoresFigure(scene, getAllScores(), look()));
     const widths = layout.columns.map(({ width }) => width);
-    const style = `--width: ${toRem(sum(widths))}; --columns: ${widths.map(toRem).join(' ')}; --left: ${toRem(getLeft(layout, LAST))};`;
+    const style = `--width: ${toRem(sum(widths))}; --columns: ${widths.map(toRem).join(' ')}; --left: ${
+      toRem(getLeft(layout, LAST))
+    };`;
     setProps(this.tools, { style: place(layout, 'name', layout.mode === 'compact' ? 'result' : 'bar') });
     setProps(this.sheet, { style, 'data-mode': layout.mode, 'data-empty': isFrame(view) });
     setProps(this.grid, { hidden: !view.nodes.length && !view.is_grouped });
-    setProps(this.summary, { 'data-beside': layout.mode !== 'compact' && hasColumn(layout, 'result') && !view.nodes.some(({ change }) => change) });
+    setProps(this.summary, {
+      'data-beside': layout.mode !== 'compact' && hasColumn(layout, 'result') &&
+        !view.nodes.some(({ change }) => change),
+    });
     morph(this.title, ...buildTitle(view));
     morph(this.phases, ...buildPhases(scene));
     morphInert(this.headings, ...buildHeadings(scene, buildWeight));
@@ -124,6 +131,8 @@ export class RowsPicture {
     const line = this.body.querySelector('.rows-line[data-state=win], .rows-line:has(.rows-change > span)');
     if (!line || !this.mayScroll) return;
     const [row, frame] = [line.getBoundingClientRect(), this.root.getBoundingClientRect()];
-    if (row.bottom > frame.bottom || row.top < frame.top + this.headings.offsetHeight) this.root.scrollTop += row.top - frame.top - frame.height / 2;
+    if (row.bottom > frame.bottom || row.top < frame.top + this.headings.offsetHeight) {
+      this.root.scrollTop += row.top - frame.top - frame.height / 2;
+    }
   }
 }

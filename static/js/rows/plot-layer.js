@@ -36,7 +36,14 @@ export class PlotLayer {
     this.drawn = encoded;
     const { left, top, data, layout } = figure;
     this.plotly.react(this.root, data, layout, { staticPlot: true });
-    Object.assign(this.root.style, { left: toRem(left), top: toRem(top), width: toRem(layout.width), height: toRem(layout.height) });
-    for (const sheet of this.root.querySelectorAll('.main-svg')) setProps(sheet, { viewBox: `0 0 ${layout.width} ${layout.height}` }); // follows the font size
+    Object.assign(this.root.style, {
+      left: toRem(left),
+      top: toRem(top),
+      width: toRem(layout.width),
+      height: toRem(layout.height),
+    });
+    for (const sheet of this.root.querySelectorAll('.main-svg')) {
+      setProps(sheet, { viewBox: `0 0 ${layout.width} ${layout.height}` }); // follows the font size
+    }
   }
 }

@@ -23,10 +23,17 @@ const LABEL_MARGINS = 4.5; // px, on both sides of a name together
 const BOLD = 1.3; // how much wider a name is beside the bar
 const LEAST_TRACK = 24; // px
 /** @type {Record<string, string>} */
-const STATES = { terminating: 'Terminating', nominated: 'nominated', candidate: 'could be preempted', victim: 'preempted', deleted: 'deleted' };
+const STATES = {
+  terminating: 'Terminating',
+  nominated: 'nominated',
+  candidate: 'could be preempted',
+  victim: 'preempted',
+  deleted: 'deleted',
+};
 
 /** @param {BarPod} pod */
-export const describePod = ({ requests, priority, state }) => [requests, `priority ${count(priority)}`, STATES[state]].filter(Boolean).join(', ');
+export const describePod = ({ requests, priority, state }) =>
+  [requests, `priority ${count(priority)}`, STATES[state]].filter(Boolean).join(', ');
 
 /** @param {BarPod} pod */
 const isSizeless = ({ amounts }) => !amounts.some(Boolean);
@@ -53,24 +60,47 @@ function buildTrack(bar, resource, options) {
   const whole = Math.max(allocatable[resource], requested) || 1;
   /** @param {BarPod} pod @param {number} amount @param {string} state */
   const buildPiece = (pod, amount, state) => {
-    const props = { 'data-pod': pod.key, 'data-owner': pod.owner, 'data-state': state || null, 'data-marked': owner === pod.owner, title: `${pod.key}: ${describePod(pod)}`, 'data-colour': pod.colour || null, style: amount ? `width:${(100 * amount) / whole}%` : null };
-    const label = resource === 0 && (state !== 'incoming' || options.isGuess) && buildLabel(pod, (width * amount) / whole, options);
+    const props = {
+      'data-pod': pod.key,
+      'data-owner': pod.owner,
+      'data-state': state || null,
+      'data-marked': owner === pod.owner,
+      title: `${pod.key}: ${describePod(pod)}`,
+      'data-colour': pod.colour || null,
+      style: amount ? `width:${(100 * amount) / whole}%` : null,
+    };
+    const label = resource === 0 && (state !== 'incoming' || options.isGuess) &&
+      buildLabel(pod, (width * amount) / whole, options);
     const selects = options.isSelectable && state !== 'deleted' && `pod:${pod.key}`;
     return h('i', { ...props, 'data-select': selects }, label);
   };
-  const pieces = pods.filter(({ amounts }) => amounts[resource]).map((pod) => buildPiece(pod, pod.amounts[resource], pod.state));
+  const pieces = pods.filter(({ amounts }) => amounts[resource]).map((pod) =>
+    buildPiece(pod, pod.amounts[resource], pod.state)
+  );
   if (incoming?.amounts[resource]) {
     const [asked, free] = [incoming.amounts[resource], allocatable[resource] - requested];
     if (free > 0) pieces.push(buildPiece(incoming, Math.min(asked, free), isPlaced ? 'placed' : 'incoming'));
-    const lacking = allocatable[resource] ? (asked - free) / whole : (asked * options.width) / (scale[resource] || asked) / width;
-    if (asked > free && overflow) pieces.push(h('i', { 'data-state': 'lacking', style: `width:${100 * Math.min(lacking, (beside + overflow) / width)}%` }));
+    const lacking = allocatable[resource]
+      ? (asked - free) / whole
+      : (asked * options.width) / (scale[resource] || asked) / width;
+    if (asked > free && overflow) {
+      pieces.push(
+        h('i', { 'data-state': 'lacking', style: `width:${100 * Math.min(lacking, (beside + overflow) / width)}%` }),
+      );
+    }
     const isUnnamed = isPlaced && !resource && !pieces.at(-1)?.hasChildNodes();
     if (isUnnamed) pieces.push(h('b', {}, buildLabel(incoming, (beside - LABEL_MARGINS) / BOLD, options)));
   }
   // A pod that requests neither resource has no size, and is a dot in the free space.
   const dots = resource ? [] : pods.filter(isSizeless).map((pod) => buildPiece(pod, 0, pod.state));
-  if (!resource && incoming && isSizeless(incoming)) dots.push(buildPiece(incoming, 0, isPlaced ? 'placed' : 'incoming'));
-  const props = { 'data-absent': !allocatable[resource], 'data-oversize': allocatable[resource] > scale[resource], style: beside ? `width:${(100 * width) / options.width}%` : null };
+  if (!resource && incoming && isSizeless(incoming)) {
+    dots.push(buildPiece(incoming, 0, isPlaced ? 'placed' : 'incoming'));
+  }
+  const props = {
+    'data-absent': !allocatable[resource],
+    'data-oversize': allocatable[resource] > scale[resource],
+    style: beside ? `width:${(100 * width) / options.width}%` : null,
+  };
   return h('div', props, pieces, dots.length > 0 && h('span', { class: 'pod-dots' }, dots));
 }
 

@@ -4,7 +4,7 @@ import { h } from '../dom.js';
 import { count, milliseconds } from '../format.js';
 import { buildCell, buildHiddenText, buildOrdinal } from './cells.js';
 import { getScoreKey, span } from './columns.js';
-import { TOTALS, WINNER, getListKey, getRangeKey, getReduceKey, getTaskKey } from './parts.js';
+import { getListKey, getRangeKey, getReduceKey, getTaskKey, TOTALS, WINNER } from './parts.js';
 
 /** @typedef {import('./types.js').Scene} Scene */
 /** @typedef {import('./types.js').Scores} Scores */
@@ -49,11 +49,24 @@ function buildScore({ parts, decision }, scores, node, column) {
   const { raw, score, failure } = readScore(scores, parts, node, column);
   const tone = decision.tones[column.name];
   const isCompared = tone === 'decides' && decision.contenders.includes(node.name);
-  const look = score === null ? {} : { 'data-tone': tone, 'data-compared': isCompared, style: `--shade: ${computeShade(score, scores.max_score)}%;` };
-  const words = [column.normalizes && raw !== null && `raw ${raw}`, score !== null && `${column.normalizes ? 'reduced ' : ''}${score}`, failure && `failed: ${failure}`].filter(Boolean);
+  const look = score === null
+    ? {}
+    : { 'data-tone': tone, 'data-compared': isCompared, style: `--shade: ${computeShade(score, scores.max_score)}%;` };
+  const words = [
+    column.normalizes && raw !== null && `raw ${raw}`,
+    score !== null && `${column.normalizes ? 'reduced ' : ''}${score}`,
+    failure && `failed: ${failure}`,
+  ].filter(Boolean);
   const label = `${node.name}, ${column.name}: ${words.join(', ') || 'no score yet'}`;
   return buildCell(
-    { class: 'rows-cell', 'data-framed': hasTask(column), 'data-plugin': column.name, 'data-action': words.length > 0 && 'score', 'aria-label': label, title: failure || null },
+    {
+      class: 'rows-cell',
+      'data-framed': hasTask(column),
+      'data-plugin': column.name,
+      'data-action': words.length > 0 && 'score',
+      'aria-label': label,
+      title: failure || null,
+    },
     column.normalizes && h('span', { class: 'rows-raw' }, raw),
     h('span', { class: 'rows-score', ...look, 'data-failed': Boolean(failure) }, failure ? '✕' : score),
   );
@@ -88,7 +101,11 @@ function buildTask({ tasks, execution }, parts, key, text) {
   const task = tasks.find((recorded) => getTaskKey(recorded) === key);
   const state = parts.has(key) ? (task ? 'done' : 'planned') : 'waiting';
   const where = task && `${task.worker === 'core' ? 'In process' : `Worker ${task.worker}`}, ${milliseconds(task.ms)}`;
-  return h('span', { class: 'rows-task', 'data-state': state, title: state !== 'waiting' && (where ?? execution) }, text);
+  return h(
+    'span',
+    { class: 'rows-task', 'data-state': state, title: state !== 'waiting' && (where ?? execution) },
+    text,
+  );
 }
 
 /** The cells below the score columns. @param {Scene} scene @param {Scores} scores */
@@ -96,7 +113,13 @@ export function buildReduceCells({ parts, layout }, scores) {
   const plain = layout.plugins.filter((column) => !hasTask(column));
   const final = h('span', {}, plain.length > 2 ? 'no reduce: the raw score is final' : 'no reduce');
   return layout.plugins.map((column) => {
-    if (!hasTask(column)) return column === plain[0] && buildCell({ class: 'rows-final', ...span(layout, getScoreKey(column), getScoreKey(plain[plain.length - 1])) }, final);
+    if (!hasTask(column)) {
+      return column === plain[0] &&
+        buildCell(
+          { class: 'rows-final', ...span(layout, getScoreKey(column), getScoreKey(plain[plain.length - 1])) },
+          final,
+        );
+    }
     return buildCell(
       { class: 'rows-reduce', 'data-framed': true, ...span(layout, getScoreKey(column)) },
       column.whole_list && buildTask(scores, parts, getListKey(column), scores.has_functions ? 'function' : 'map all'),

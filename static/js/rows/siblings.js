@@ -2,7 +2,8 @@
 // While an element with `data-owner` is hovered or focused, every pod of that owner in a bar is marked.
 // One rule does it, so that the marks outlast a redraw and cost a frame nothing.
 
-const MARK = 'background: color-mix(in srgb, var(--own, var(--bar)) 55%, var(--surface)); outline: 1.5px solid var(--ink); outline-offset: -1.5px;';
+const MARK =
+  'background: color-mix(in srgb, var(--own, var(--bar)) 55%, var(--surface)); outline: 1.5px solid var(--ink); outline-offset: -1.5px;';
 
 /** @param {Element | null} element */
 const findOwner = (element) => element?.closest('[data-owner]')?.getAttribute('data-owner') ?? '';

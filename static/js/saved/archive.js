@@ -93,7 +93,9 @@ export class Archive {
 
   /** Lanes are stored open. @param {Answers} event @param {URLSearchParams} query */
   drawLanes(event, query) {
-    const run = this.expand(event[`${query.has('hide') || query.has('plain') ? 'hidden ' : ''}${query.has('strip') ? 'strip' : 'lanes'}`]);
+    const run = this.expand(
+      event[`${query.has('hide') || query.has('plain') ? 'hidden ' : ''}${query.has('strip') ? 'strip' : 'lanes'}`],
+    );
     /** @type {Lane[]} */ const lanes = [];
     let closedDepth = Infinity;
     for (const lane of run.picture.lanes) {

@@ -17,7 +17,12 @@ async function openRun() {
   const { modules, plotly, ...index } = JSON.parse(parts.pop() ?? '');
   /** @type {Record<string, string>} */ const addresses = {};
   for (const [name, source] of Object.entries(modules)) {
-    addresses[name] = createScript(source.replace(/'podium:([\w/.-]+)';/g, (/** @type {string} */ _, /** @type {string} */ imported) => `'${addresses[imported]}';`));
+    addresses[name] = createScript(
+      source.replace(
+        /'podium:([\w/.-]+)';/g,
+        (/** @type {string} */ _, /** @type {string} */ imported) => `'${addresses[imported]}';`,
+      ),
+    );
   }
   document.documentElement.dataset.plotly = createScript(plotly);
   const { showRun } = await import(addresses['saved/main.js']);
@@ -25,6 +30,8 @@ async function openRun() {
 }
 
 openRun().catch((error) => {
-  document.getElementById('page')?.replaceChildren('This run could not be opened. The file is incomplete, or the browser is too old.');
+  document.getElementById('page')?.replaceChildren(
+    'This run could not be opened. The file is incomplete, or the browser is too old.',
+  );
   throw error;
 });

@@ -35,11 +35,13 @@ export async function showRun(index, parts, loadPage) {
 function settleAddress(archive) {
   const { positions } = archive.index;
   const isGiven = location.hash.startsWith('#/');
-  const address = getAddress(isGiven ? '' : `/?at=${positions[0].seq}${dataset.opensHidden ? '&hide-answers=true' : ''}`);
+  const address = getAddress(
+    isGiven ? '' : `/?at=${positions[0].seq}${dataset.opensHidden ? '&hide-answers=true' : ''}`,
+  );
   const query = address.searchParams;
   const position = positions[archive.locate(query)];
   for (const name of ['at', 'upto']) query.delete(name);
-  if (position !== positions.at(-1)) query.set('at', (dataset.at = String(position.seq)));
+  if (position !== positions.at(-1)) query.set('at', dataset.at = String(position.seq));
   if (position.upto) query.set('upto', position.upto);
   if (!Object.hasOwn(archive.index.moves, query.get('pod') ?? '')) query.delete('pod');
   replaceAddress(address);
@@ -50,7 +52,10 @@ function settleAddress(archive) {
 function showPage(page, state) {
   const template = /** @type {HTMLTemplateElement} */ (document.getElementById(`saved-${page}`));
   dataset.page = page;
-  document.getElementById('saved-opening')?.replaceWith(template.content, h('script', { id: 'state', type: 'application/json' }, JSON.stringify(state)));
+  document.getElementById('saved-opening')?.replaceWith(
+    template.content,
+    h('script', { id: 'state', type: 'application/json' }, JSON.stringify(state)),
+  );
   document.querySelector('.frame')?.setAttribute('class', `frame frame-saved ${template.dataset.frame ?? ''}`);
   document.querySelector(`.saved-pages [data-page=${page}]`)?.setAttribute('aria-current', 'page');
 }
@@ -59,7 +64,9 @@ function showPage(page, state) {
 function offerCluster(yaml) {
   const address = URL.createObjectURL(new Blob([yaml], { type: 'application/yaml' }));
   document.addEventListener('click', ({ target }) => {
-    if (target instanceof Element && target.closest('#status-cluster')) h('a', { href: address, download: 'cluster.yaml' }).click();
+    if (target instanceof Element && target.closest('#status-cluster')) {
+      h('a', { href: address, download: 'cluster.yaml' }).click();
+    }
   });
 }
 
@@ -74,6 +81,8 @@ function followLink(event) {
     return part?.focus();
   }
   const target = getAddress(href.slice(1));
-  for (const [name, value] of getAddress().searchParams) if (!PAGE_FIELDS.includes(name)) target.searchParams.set(name, value);
+  for (const [name, value] of getAddress().searchParams) {
+    if (!PAGE_FIELDS.includes(name)) target.searchParams.set(name, value);
+  }
   location.hash = target.pathname + target.search + target.hash;
 }
