@@ -66,6 +66,7 @@ imports: $(VENV)/.dev
 fmt: $(VENV)/.dev ## format the code
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
+	$(BIN)/python scripts/check_javascript.py --format
 
 plugin: $(VENV)/.dev ## write a new algorithm and its test: make plugin name=MyAlgorithm
 	@scripts/podium newplugin $(name)

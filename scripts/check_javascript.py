@@ -1,8 +1,8 @@
 #!/usr/bin/env python
-"""Lint JavaScript files and check their JSDoc types with Deno, except those listed in unchecked_javascript.txt.
+"""Check the format, lint and JSDoc types of JavaScript with Deno, except the files in unchecked_javascript.txt.
 
 A module opts in to type checking with `// @ts-check`, which this script requires; older modules that it imports stay
-unchecked. Tests (*.mjs) are only linted.
+unchecked. Tests (*.mjs) have no types. With --format, the script only formats the files.
 """
 
 import os
@@ -32,15 +32,22 @@ def find_problems(files: list[Path]) -> list[str]:
         for module in modules
         if PRAGMA not in takewhile(lambda line: line.startswith("//"), module.read_text().splitlines())
     ]
-    env = {**os.environ, "DENO_NO_UPDATE_CHECK": "1", "NO_COLOR": "1"}
-    for tool, paths in (["lint"], files), (["check", "--no-remote", "--no-npm"], modules):
-        if paths:
-            command = [find_deno_bin(), *tool, "--config", HERE / "deno.json", *paths]
-            result = subprocess.run(command, env=env, capture_output=True, text=True)
-            if result.returncode:
-                problems.append(f"deno {tool[0]} failed:\n{result.stdout}{result.stderr}")
+    for tool, paths in (["fmt", "--check"], files), (["lint"], files), (["check", "--no-remote", "--no-npm"], modules):
+        problems += _run_deno(tool, paths)
     return problems
 
 
+def _run_deno(tool: list[str], paths: list[Path]) -> list[str]:
+    """Return Deno's output if it fails."""
+    if not paths:  # it would take every file
+        return []
+    env = {**os.environ, "DENO_NO_UPDATE_CHECK": "1", "NO_COLOR": "1"}
+    command = [find_deno_bin(), *tool, "--config", HERE / "deno.json", *paths]
+    result = subprocess.run(command, env=env, capture_output=True, text=True)
+    return [f"deno {tool[0]} failed:\n{result.stdout}{result.stderr}"] if result.returncode else []
+
+
 if __name__ == "__main__":
-    sys.exit("\n".join(find_problems(find_files(HERE.parent))) or 0)
+    checked = find_files(HERE.parent)
+    failures = _run_deno(["fmt"], checked) if sys.argv[1:] == ["--format"] else find_problems(checked)
+    sys.exit("\n".join(failures) or 0)
