@@ -32,7 +32,7 @@ class HintLayer:
             log.info("A socket opens without the broker: %s", error)
             return f"{prefix}deaf.{uuid.uuid4().hex}"
 
-    async def receive(self, channel: str) -> dict[str, Any]:
+    async def receive(self, channel: str) -> Any:
         while True:
             try:
                 return await self._layer.receive(channel)

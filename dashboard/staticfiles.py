@@ -67,7 +67,7 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
 
     def stored_name(self, name: str) -> str:
         try:
-            return super().stored_name(name)
+            return str(super().stored_name(name))
         except ValueError:
             advice = f"Run `{PROGRAM} collectstatic`, and restart the server."
             raise NotCollectedError(f"The static file {name} has not been collected. {advice}") from None
