@@ -22,7 +22,7 @@ from scheduler.management.autoscaler_options import format_option_error, read_au
 from scheduler.management.node_option import read_nodes_option
 from scheduler.management.offline import Input, OnlyMessagesError, Unreadable
 from scheduler.management.operator_files import use_operators
-from scheduler.management.output import USAGE_ERROR, CleanStream, PodiumCommand
+from scheduler.management.output import USAGE_ERROR, PodiumCommand
 from scheduler.management.progress import clear_progress, show_progress
 from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.instance_types.catalog import SuppliedInputs
@@ -171,7 +171,7 @@ class OfflineCommand(PodiumCommand):
         for note in notes:
             self.print_lines(note.split("\n"), self.stderr)
 
-    def print_lines(self, lines: Iterable[str], stream: CleanStream | None = None) -> None:
+    def print_lines(self, lines: Iterable[str], stream: OutputWrapper | None = None) -> None:
         """Print to `stream`, by default standard output. A terminal gets the lines fitted, and a pipe whole."""
         stream = stream or self.stdout
         clear_progress(self.stderr)
@@ -180,7 +180,8 @@ class OfflineCommand(PodiumCommand):
             return
         from scheduler.management.terminal import Terminal
 
-        file, lines = stream.file, map(remove_credentials, lines) if stream is self.stderr else lines
+        file: Any = getattr(stream, "file", stream)
+        lines = map(remove_credentials, lines) if stream is self.stderr else lines
         OutputWrapper(file).write("\n".join(Terminal(file, no_color=self.no_color).format_lines(lines)))
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:

@@ -23,7 +23,7 @@ def format_json(value: object) -> str:
     return msgspec.json.format(msgspec.json.encode(value)).decode()
 
 
-class CleanStream(OutputWrapper):
+class _CleanStream(OutputWrapper):
     """`file` is the stream without the filter, for text that was filtered and then coloured, or is escaped data."""
 
     def __init__(self, out: TextIO, clean: Callable[[str], str]) -> None:
@@ -40,8 +40,8 @@ class CleanStream(OutputWrapper):
 class PodiumCommand(BaseCommand):
     """A command that cannot print a terminal escape or a text-direction control by accident."""
 
-    stdout: CleanStream
-    stderr: CleanStream
+    stdout: _CleanStream
+    stderr: _CleanStream
 
     def __init__(
         self,
@@ -55,8 +55,8 @@ class PodiumCommand(BaseCommand):
 
     def _set_streams(self, stdout: TextIO, stderr: TextIO) -> None:
         style = self.stderr.style_func
-        self.stdout = CleanStream(stdout, escape_controls)
-        self.stderr = CleanStream(stderr, clean_error)
+        self.stdout = _CleanStream(stdout, escape_controls)
+        self.stderr = _CleanStream(stderr, clean_error)
         self.stderr.style_func = style
 
     def execute(self, *args: Any, **options: Any) -> Any:
