@@ -6,7 +6,7 @@ import { findDecision } from '../../static/js/rows/decision.js';
 import { buildRowsFigure } from '../../static/js/rows/heatmap.js';
 import { computeLayout } from '../../static/js/rows/layout.js';
 import { describeTones } from '../../static/js/rows/legend.js';
-import { describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
+import { describeReduce, describeTasks, describeTieBreak, listParts } from '../../static/js/rows/parts.js';
 import { measureTrack } from '../../static/js/rows/pod-bar.js';
 import { Replay } from '../../static/js/rows/replay.js';
 import { totalOf } from '../../static/js/total.js';
@@ -187,4 +187,11 @@ test('a replay adds one part at a time, and takes parts away at once', () => {
 test('a total is opened into its weighted parts', () => {
   assert.deepEqual(totalOf(VIEW, 'a').parts.map(({ weighted }) => weighted), [20, 5, 2]);
   assert.deepEqual([totalOf(VIEW, 'c').behind, totalOf(VIEW, 'c').rank], [24, 2]);
+});
+
+test('Reduce is called a task only if it ran on workers', () => {
+  const describe = (...tasks) => describeReduce({ algorithms: [{ normalizes: true }], tasks });
+  assert.equal(describe(buildTask('reduce', 'A', 1, 'w1')), 'one task per plugin →');
+  assert.equal(describe(buildTask('reduce', 'A', 1, 'core')), 'per plugin →');
+  assert.equal(describe(), 'per plugin →');
 });

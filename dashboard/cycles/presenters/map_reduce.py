@@ -182,7 +182,7 @@ def _explain_no_tasks(made: Attempt, unrecorded: str) -> str:
 
 def _summarize_execution(made: Attempt, tasks: list[Task], unrecorded: str) -> str:
     if not made.shows("Map"):
-        return "scores each node"
+        return "per node"
     if not tasks and _explain_no_tasks(made, unrecorded) == NOT_RECORDED:
         return "not on record"
     workers = {task["worker"] for task in tasks}

@@ -8,6 +8,7 @@ import { buildCell, buildHiddenText, offerNode } from './cells.js';
 import { getAfterFilter, getWidth, hasColumn, LAST, span } from './columns.js';
 import { buildDifferenceCells } from './difference.js';
 import { toRem } from './layout.js';
+import { describeReduce } from './parts.js';
 import { isFrame } from './overlays.js';
 import { buildPodBar } from './pod-bar.js';
 import { buildPreemptionCells } from './preemption.js';
@@ -52,8 +53,7 @@ export function buildLine(scene, line) {
     );
   }
   if (line.kind === 'reduce') {
-    const about = scores?.algorithms.some((column) => column.normalizes) &&
-      `one task per ${scores.is_classic ? 'priority' : 'plugin'} →`;
+    const about = scores && describeReduce(scores);
     return h(
       'div',
       props,

@@ -70,6 +70,14 @@ export function describeTasks({ tasks }) {
 }
 
 /** @param {View} view */
+export function describeReduce({ algorithms, tasks, is_classic: isClassic }) {
+  if (!algorithms.some((column) => column.normalizes)) return '';
+  const reduces = tasks.filter(({ kind }) => kind === 'reduce');
+  const ranOnWorkers = reduces.length > 0 && reduces.every(({ worker }) => worker !== 'core');
+  return `${ranOnWorkers ? 'one task ' : ''}per ${isClassic ? 'priority' : 'plugin'} →`;
+}
+
+/** @param {View} view */
 export function describeTotals({ rows: { totals }, tie }) {
   if (!totals) return '';
   const [best, next] = totals.toSorted((a, b) => b - a);
