@@ -11,9 +11,10 @@ from scheduler.engine.versions import DEFAULT_BEHAVIOR
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.downtime import NodeFailure, record_downtime
 from scheduler.what_if.question import USAGES, Question, Release
 from scheduler.what_if.releases.installation import Installation
-from scheduler.what_if.result import Result, SuggestedFix
+from scheduler.what_if.result import Result, SuggestedFix, WorkloadResult
 
 QUESTIONS = {kind: usage.help for kind, usage in USAGES.items()}
 DETECTION_SECONDS = DEFAULT_BEHAVIOR.node_monitor_grace_seconds
@@ -21,6 +22,11 @@ DETECTION_SECONDS = DEFAULT_BEHAVIOR.node_monitor_grace_seconds
 
 def suggest_drain_fixes(baseline: Baseline, question: Question, result: Result, seed: int) -> list[SuggestedFix]:
     return Analysis(baseline.source, question, baseline.progress).answer().fixes
+
+
+def time_downtime(assessment: Assessment, row: WorkloadResult, start_us: int) -> None:
+    if row.status == "recovers":
+        record_downtime(assessment, row, dict.fromkeys(assessment.lost, NodeFailure(start_us, 0)))
 
 
 def refuse_expressions(manifests: Iterable[Manifest], path: str) -> None:

@@ -22,7 +22,6 @@ from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import ZONE, get_zone
@@ -31,6 +30,7 @@ from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.assumptions import AS_RUN
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.budgets import check_budgets, mark_broken_budgets
+from scheduler.what_if.downtime import NodeFailure, record_downtime
 from scheduler.what_if.headings import (
     describe_downtime,
     format_duration,
@@ -210,13 +210,11 @@ def _time_recoveries(assessment: Assessment, result: Result, loss: NodeLoss, sta
     for key, seconds in loss.evictions.items():
         evicted[assessment.find_controller(run.disrupted[key])].append(seconds)
     detected = run.after.settings.behavior.node_monitor_grace_seconds
+    failures = dict.fromkeys(assessment.lost, NodeFailure(start_us, detected))
     for row in (row for row in result.workloads if row.controller in evicted and row.after):
         evictions, pods = evicted[row.controller], assessment.counts[row.controller].pods
         bound = [(run.bound_us[pod.key] - start_us) // SECOND_US for pod in pods if pod.key in run.bound_us] or [0]
-        old = assessment.baseline.replicas[row.controller].pods
-        nodes = {pod.node_name for pod in old if is_ready(run.before, pod)}
-        if nodes and nodes.issubset(assessment.lost) and row.status != "unknown":
-            row.down_seconds = detected + max(min(evictions), min(bound))
+        record_downtime(assessment, row, failures, min(evictions))
         if row.status == "recovers":
             row.evicted_pods = len(evictions)
             row.recovery_seconds = detected + max(*evictions, *bound)

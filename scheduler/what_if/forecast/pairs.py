@@ -15,9 +15,9 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policies import explain_copy_refusal
 from scheduler.what_if.admission.reviews import has_reviewers
+from scheduler.what_if.downtime import find_node_failures, record_downtime
 from scheduler.what_if.edit_assessment import TIES, EditAssessment, Unsimulated, get_written_key
 from scheduler.what_if.forecast.differences import Differences, Fate
-from scheduler.what_if.forecast.downtime import time_downtime
 from scheduler.what_if.forecast.runs import ForecastRun, UneditedBaseline
 from scheduler.what_if.result import FAILING, WorkloadResult, decide_verdict
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, needs_copy
@@ -119,8 +119,9 @@ class RunPair:
         task = self.assessment.finish()
         self.result = task.result
         self._judge_lost_pods()
-        for row in self.result.workloads if self.assessment.lost and edit.changes else ():
-            time_downtime(self.assessment, row, edit.changes[-1].at_us)
+        failures = find_node_failures(self.edited.after, self.edited.events)
+        for row in self.result.workloads if failures else ():
+            record_downtime(self.assessment, row, failures)
         has_choices = task.repeat and bool(self.differences.effects) and not self.baseline.is_large
         self.may_depend_on_ties = has_choices and self.result.verdict == "ok"
 
