@@ -1,6 +1,7 @@
 """Deprecated what-if names, kept so that imports from earlier releases still work."""
 
 from collections.abc import Iterable
+from typing import Any
 
 import msgspec
 
@@ -27,6 +28,18 @@ def suggest_drain_fixes(baseline: Baseline, question: Question, result: Result, 
 def time_downtime(assessment: Assessment, row: WorkloadResult, start_us: int) -> None:
     if row.status == "recovers":
         record_downtime(assessment, row, dict.fromkeys(assessment.lost, NodeFailure(start_us, 0)))
+
+
+def get_partition(workload: Manifest) -> tuple[Any, ...]:
+    strategy = workload.get("spec", {}).get("updateStrategy") or {}
+    partition = strategy.get("partition") or (strategy.get("rollingUpdate") or {}).get("partition") or 0
+    return strategy.get("type") == "OnDelete", partition, strategy.get("manualUpdate") or None
+
+
+def is_paused(workload: Manifest) -> bool:
+    spec = workload.get("spec") or {}
+    strategy = spec.get("updateStrategy") or {}
+    return bool(spec.get("paused") or strategy.get("paused") or (strategy.get("rollingUpdate") or {}).get("paused"))
 
 
 def refuse_expressions(manifests: Iterable[Manifest], path: str) -> None:

@@ -11,6 +11,7 @@ from scheduler.analysis.reported import Report
 from scheduler.analysis.subsets import describe_partitions, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
 from scheduler.diagnosis.components import advise_on_component
+from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.deployments import REVISION
 from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.writing import read_status_count, status_of
@@ -20,12 +21,14 @@ from scheduler.engine.objects import Deployment, ObjectKey, Pod, UnitedDeploymen
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
-from scheduler.engine.workloads.amounts import resolve_int_or_percent
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
 from scheduler.engine.workloads.in_place import flatten_update_strategy
+from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.fixes.kubectl import build_merge_arguments, describe_ownership, format_kubectl
+from scheduler.fixes.patches import get_path
 from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion
 
+_PAUSE_FIELDS = (("paused",), ("updateStrategy", "paused"), ("updateStrategy", "rollingUpdate", "paused"))
 _AFTER_CORRECTION = {
     "Job": "A Job's template cannot be changed: delete the Job and create it again.",
     "Pod": "Most of a pod cannot be changed: delete it and create it again.",
@@ -60,12 +63,6 @@ def trace_held_volume(evidence: Evidence, pod: Pod, holder: Pod) -> RootCause | 
     )
 
 
-def _get_partition(workload: Workload) -> int:
-    settings = flatten_update_strategy(workload.spec.update_strategy)
-    replicas = 1 if workload.spec.replicas is None else workload.spec.replicas
-    return resolve_int_or_percent(settings.get("partition") or 0, replicas, up=True)
-
-
 def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
     """Return the cause if an unready pod has an old revision of its StatefulSet, which will not replace it."""
     key = controller_of(pod)
@@ -74,16 +71,23 @@ def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
         return None
     current, own = (workload.status or {}).get("updateRevision"), pod.labels.get(REVISION_HASH)
     ordinal = pod.name.rpartition("-")[2]
-    if not (current and own) or own == current or not ordinal.isdecimal() or int(ordinal) < _get_partition(workload):
+    if not (current and own) or own == current or not ordinal.isdecimal():
+        return None
+    rollout = read_rollout(key[0], spec_of(workload))
+    if rollout.keeps_revision(int(ordinal), count_outdated(key, workload)):
         return None
     siblings = evidence.workloads[find_top_owner(evidence.state, key)].pods
     if any(other.labels.get(REVISION_HASH) == current and not is_ready(evidence.state, other) for other in siblings):
         return None  # the current template fails too
-    is_on_delete = (workload.spec.update_strategy or {}).get("type") == "OnDelete"
     is_parallel = key[0] == "StatefulSet" and workload.spec.pod_management_policy == "Parallel"
-    if is_parallel and not is_on_delete and evidence.state.settings.behavior.replaces_unready_stateful_pods:
+    if is_parallel and not rollout.is_on_delete and evidence.state.settings.behavior.replaces_unready_stateful_pods:
         return None  # this controller does replace it
-    rule = "its update strategy is OnDelete" if is_on_delete else "it waits for the pod to become ready first"
+    if rollout.is_on_delete:
+        rule = "its update strategy is OnDelete"
+    elif rollout.is_paused:
+        rule = "its rollout is paused"
+    else:
+        rule = "it waits for the pod to become ready first"
     text = (
         f"The pod has an old revision (`{own}`). The template of {format_key(key)} has changed since, but the "
         f"controller does not replace the pod: {rule}."
@@ -94,12 +98,20 @@ def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
 
 
 def format_resume(evidence: Evidence, key: ObjectKey) -> str:
-    """Return the command that resumes a Deployment, or the UnitedDeployment whose template pauses it."""
+    """Return the command that resumes a workload, or the UnitedDeployment whose template pauses it."""
     top = find_top_owner(evidence.state, key)
-    owner = evidence.state.cluster.get(*top)
-    if not isinstance(owner, UnitedDeployment):
-        return format_kubectl("rollout resume", key)
-    return format_kubectl("patch", top, *build_merge_arguments([Put((*owner.spec_path, "paused"), False)]))
+    owner, workload = evidence.state.cluster.get(*top), evidence.state.cluster.get(*key)
+    if isinstance(owner, UnitedDeployment) and (puts := _list_resuming_puts(owner)):
+        return format_kubectl("patch", top, *build_merge_arguments(puts))
+    if key[0] != "Deployment" and isinstance(workload, Workload):  # `kubectl rollout` knows no OpenKruise kind
+        return format_kubectl("patch", key, *build_merge_arguments(_list_resuming_puts(workload)))
+    return format_kubectl("rollout resume", key)
+
+
+def _list_resuming_puts(workload: Workload | UnitedDeployment) -> list[Put]:
+    manifest = {"spec": spec_of(workload)}
+    paths = ((*workload.spec_path, *field) for field in _PAUSE_FIELDS)
+    return [Put(path, False) for path in paths if get_path(manifest, path)]
 
 
 def add_rollback(evidence: Evidence, pod: Pod, cause: RootCause) -> RootCause:
@@ -199,7 +211,7 @@ def trace_revision(
     """Return why a workload whose pods are all healthy still has old ones, or None if it has none."""
     if not (outdated := count_outdated(key, workload)):
         return None
-    subject, strategy = format_key(key), workload.spec.update_strategy or {}
+    subject, rollout = format_key(key), read_rollout(key[0], spec_of(workload))
     link = Link(f"{subject} has {count(outdated, 'pod')} of an old revision.", subject=key)
     held = RootCause(
         "",
@@ -209,24 +221,28 @@ def trace_revision(
         path=(link,),
         progress=Progress.NOTE,
     )
-    if workload.spec.paused:
-        remedy = Remedy("Resume it", "medium", ("Its pods are replaced.",), (format_resume(evidence, key),))
+    if rollout.is_paused and not rollout.is_on_delete and outdated > rollout.kept:
+        risk = "Its pods are replaced." if key[0] == "Deployment" else "More of its pods are updated."
+        remedy = Remedy("Resume it", "medium", (risk,), (format_resume(evidence, key),))
+        if key[0] != "Deployment":  # no condition says since when
+            return replace(held, text="It is paused.", remedies=(remedy,))
         paused = find_condition(workload, "Progressing")
         is_recent = paused is not None and evidence.is_recent(paused.at_us, OPERATION_US)
         progress, since_us = Progress.WAITING if is_recent else Progress.STUCK, paused.at_us if paused else None
         return replace(held, text="It is paused.", remedies=(remedy,), progress=progress, since_us=since_us)
-    if strategy.get("type") == "OnDelete":
+    if rollout.is_on_delete:
         return replace(
             held, text="Its update strategy is OnDelete.", advice="Delete its pods one by one to update them."
         )
-    if _get_partition(workload) and (partitions := describe_partitions(evidence.state, summary.key)):
+    if rollout.kept and (partitions := describe_partitions(evidence.state, summary.key)):
         title = f"Rollout of {format_key(summary.key)} is on hold"
         advice = "Lower its `spec.updateStrategy.manualUpdate.partitions` to update the rest."
         return replace(held, subject=summary.key, title=title, text=f"It has {partitions}.", advice=advice)
     if overrun := _trace_overrun(held, workload, outdated):
         return overrun
-    if partition := _get_partition(workload):
-        return replace(held, text=f"Its partition is {partition}.", advice="Lower the partition to update the rest.")
+    if rollout.kept:
+        text = f"Its partition is {rollout.partition}."
+        return replace(held, text=text, advice="Lower the partition to update the rest.")
     leaving = (get_key("Pod", pod) for pod in evidence.inactive.get(summary.key, ()) if pod.is_terminating)
     if cause := evidence.follow_problem(leaving):
         return cause.prepend(link)
@@ -255,16 +271,16 @@ def trace_revision(
 
 def _trace_overrun(held: RootCause, workload: Workload, outdated: int) -> RootCause | None:
     """Return the note for a rollout that has updated more pods than its partition allows, as after raising that."""
-    replicas, partition = read_status_count(status_of(workload), "replicas"), _get_partition(workload)
-    updated, allowed = replicas - outdated, max(replicas - partition, 0)
+    rollout = read_rollout(held.subject[0], spec_of(workload))
+    replicas, partition = read_status_count(status_of(workload), "replicas"), rollout.partition
+    updated, allowed = replicas - outdated, max(replicas - rollout.kept, 0)
     if updated <= allowed:
         return None
     text = (
         f"{count(updated, 'pod is', 'pods are')} already updated, and its partition of {partition} allows {allowed}. "
         "Raising a partition rolls nothing back."
     )
-    strategy = flatten_update_strategy(workload.spec.update_strategy)
-    is_counted = held.subject[0] == "CloneSet" or "unorderedUpdate" in strategy
+    is_counted = rollout.first_updated_ordinal is None
     pods = count(updated - allowed, "updated pod") if is_counted else "the updated pods below the partition"
     advice = f"To roll back, delete {pods}: replacements get the old revision."
     return replace(held, title=f"Rollout of {format_key(held.subject)} is past its partition", text=text, advice=advice)
@@ -276,11 +292,12 @@ def describe_rollout_wait(evidence: Evidence, pod: Pod) -> str:
     workload = evidence.state.cluster.get(*key) if key and key[0].endswith("StatefulSet") else None
     if key is None or pod.node_name or not isinstance(workload, Workload):
         return ""
-    strategy = flatten_update_strategy(workload.spec.update_strategy)
-    if strategy.get("type") == "OnDelete" or strategy.get("paused") or strategy.get("maxUnavailable") not in (None, 1):
+    rollout = read_rollout(key[0], spec_of(workload))
+    max_unavailable = flatten_update_strategy(workload.spec.update_strategy).get("maxUnavailable")
+    if rollout.is_on_delete or rollout.is_paused or max_unavailable not in (None, 1):
         return ""
     is_outdated = pod.labels.get(REVISION_HASH) != status_of(workload).get("updateRevision")
-    has_more = count_outdated(key, workload) - is_outdated > _get_partition(workload)
+    has_more = count_outdated(key, workload) - is_outdated > rollout.kept
     return f"The rollout of `{key[2]}` waits for `{pod.name}`." if has_more else ""
 
 

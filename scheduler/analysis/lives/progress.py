@@ -7,10 +7,11 @@ from typing import NamedTuple
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import STRANDED, TERMINATING, Family
 from scheduler.analysis.workloads import WorkloadSummary
+from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.formatting import count, format_name, join_sentences, list_objects, list_some
-from scheduler.engine.objects import ObjectKey, Workload
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.state.moves import BOUND, GONE
-from scheduler.engine.workloads.in_place import flatten_update_strategy
+from scheduler.engine.workloads.rollouts import read_rollout
 
 
 class _Standing(NamedTuple):
@@ -91,12 +92,8 @@ def _describe_end(family: Family, seq: int, summary: WorkloadSummary) -> str:
 
 
 def _describe_partitions(summary: WorkloadSummary) -> str:
-    workloads = (member for _, member in sorted(summary.members.items()) if isinstance(member, Workload))
-    partitions = [
-        f"{partition} in `{workload.name}`"
-        for workload in workloads
-        if (partition := flatten_update_strategy(workload.spec.update_strategy).get("partition"))
-    ]
+    rollouts = ((key[2], read_rollout(key[0], spec_of(member))) for key, member in sorted(summary.members.items()))
+    partitions = [f"{rollout.partition} in `{name}`" for name, rollout in rollouts if rollout.kept]
     return f"The partition is {list_some(partitions)}." if partitions else ""
 
 

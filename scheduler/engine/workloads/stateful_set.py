@@ -63,11 +63,11 @@ class DesiredStatefulSet(msgspec.Struct, frozen=True):
         return cls(
             name=name,
             replicas=replicas,
-            start=(spec.get("ordinals") or {}).get("start", 0),
+            start=(spec.get("ordinals") or {}).get("start") or 0,
             advanced=advanced,
             parallel=spec.get("podManagementPolicy") == "Parallel",
             on_delete=strategy.get("type") == "OnDelete",
-            partition=rolling.get("partition") or 0,
+            partition=resolve_int_or_percent(rolling.get("partition"), replicas, up=True),
             min_ready_seconds=spec.get("minReadySeconds") or rolling.get("minReadySeconds") or 0,
             unavailable=max(resolve_int_or_percent(unavailable, replicas, up=False, absent=1), 1),
             has_budget=has_budget,
@@ -84,6 +84,15 @@ class DesiredStatefulSet(msgspec.Struct, frozen=True):
             return range(self.start, self.start + self.replicas)
         free = (at for at in count(self.start) if at not in self.reserved)
         return list(islice(free, min(self.replicas, MAX_ORDINALS)))
+
+    def count_kept(self) -> int:
+        """Return how many pods the partition keeps at the current revision."""
+        return 0 if self.on_delete else max(min(self.partition, self.replicas), 0)
+
+    def find_first_updated(self) -> int:
+        """Return the ordinal from which pods get the updated revision. A partition counts pods, not ordinals."""
+        kept = self.ordinals()[: self.count_kept()]
+        return kept[-1] + 1 if kept else self.start
 
 
 def _read_advanced_fields(spec: dict[str, Any], rolling: dict[str, Any], replicas: int) -> dict[str, Any]:
@@ -175,7 +184,7 @@ class _Planner:
     def __init__(self, asked: DesiredStatefulSet, given: NumberedPods, now_us: int) -> None:
         self.asked, self.given, self.now_us = asked, given, now_us
         self.pods = given.numbered
-        self.wanted = asked.ordinals()
+        self.wanted, self.first_updated = asked.ordinals(), asked.find_first_updated()
         there = frozenset(self.wanted) if asked.reserved else self.wanted
         self.extra = sorted((at for at in self.pods if at not in there), reverse=True)
         self.healthy = given.healthy(asked.min_ready_seconds, now_us)
@@ -193,8 +202,7 @@ class _Planner:
             return found, False
         for at in self.wanted:
             if at not in self.pods:
-                below = at < desired.start + desired.partition and not desired.on_delete
-                found.append(PodCreation(current if below else updated, desired.pod(at)))
+                found.append(PodCreation(current if at < self.first_updated else updated, desired.pod(at)))
                 if len(found) == BURST:
                     return found, True
             if left is not None and at not in self.healthy:
@@ -221,7 +229,7 @@ class _Planner:
         desired = self.asked
         if desired.on_delete or desired.paused or self.given.at(updated).active == len(self.pods):
             return []
-        order = [at for at in reversed(self.wanted) if at >= desired.start + desired.partition]
+        order = [at for at in reversed(self.wanted) if at >= self.first_updated]
         choose = self._choose_within_budget if desired.has_budget else self._choose_next
         names = self._choose_batch(order, updated) if desired.advanced else choose(order, updated)
         return [PodDeletion(name, "replaced") for name in names]
@@ -253,7 +261,7 @@ class _Planner:
     def _choose_batch(self, order: list[int], updated: str) -> list[str]:
         """Return an Advanced StatefulSet's outdated pods to replace, highest first, until maxUnavailable is reached."""
         names, down = list[str](), set(self.wanted) - self.healthy
-        for at in order[: max(self.asked.replicas - self.asked.partition, 0)]:  # fewer only with reserved ordinals
+        for at in order:
             pod = self.pods.get(at)
             if pod is None or pod.revision == updated or not pod.is_active:
                 continue

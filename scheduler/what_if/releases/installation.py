@@ -19,13 +19,14 @@ from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.autoscaling import apply_autoscalers, autoscale, count_autoscaled, list_scaled
 from scheduler.what_if.releases.checks import check_creation, check_namespace, check_update, refuse
 from scheduler.what_if.releases.custom import apply_custom_resources
 from scheduler.what_if.releases.dips import RECREATED, REPLICAS_CUT, describe_cut
-from scheduler.what_if.releases.rollouts import get_partition, is_paused, judge_rollouts
+from scheduler.what_if.releases.rollouts import judge_rollouts
 from scheduler.what_if.releases.server_answers import add_injected, get_injected, record_server_answers
 from scheduler.what_if.releases.tool_checks import (
     check_takeover,
@@ -40,7 +41,7 @@ _FIRST_KINDS = ("Namespace", "PriorityClass", "RuntimeClass", "StorageClass", "R
 _POD_MAKERS = (*WORKLOAD_KINDS, "Pod")
 _AWAITED_HOOKS = ("Job", "Pod")
 _CUT_RECONCILES = 8  # enough for a rollout to start, but not for a new pod to be ready
-_SIZE_FIELDS = {"replicas": 1, "parallelism": 1, "completions": None, "suspend": False, "paused": False}
+_SIZE_FIELDS = {"replicas": 1, "parallelism": 1, "completions": None, "suspend": False}
 
 
 class Installation:
@@ -217,7 +218,8 @@ class Installation:
             return False
         if kind in MANAGED:
             self._update_workload(key, update)
-            if is_paused(update.new) and not is_paused(manifest) and changes_templates(update.old, update.new):
+            stays_paused = _is_paused(key[0], update.new) and not _is_paused(key[0], manifest)
+            if stays_paused and changes_templates(update.old, update.new):
                 self._assessment.failures[key] = "It has been paused in the cluster, so its rollout does not start."
             return False
         stored = (
@@ -258,7 +260,7 @@ class Installation:
             stored, self._cuts[key], self.dip_causes[key] = update.stored, restored, (REPLICAS_CUT, cause)
             if count_autoscaled(state, key, applied, self._release) == 0:
                 self.scaled_to_zero.add(key)
-        if _get_size(update.old) != _get_size(stored) or changes_templates(update.old, update.new):
+        if _get_size(key[0], update.old) != _get_size(key[0], stored) or changes_templates(update.old, update.new):
             assessment.required[find_controller(state, key)] = "updated"
         if (stored["spec"].get("minReadySeconds") or 0) > (update.old["spec"].get("minReadySeconds") or 0):
             self._keep_available(key, stored["spec"]["minReadySeconds"] * SECOND_US)
@@ -296,8 +298,14 @@ class Installation:
             self._assessment.add(Caveat.assumption("helm-deletes", text))
 
 
-def _get_size(workload: Manifest) -> tuple[object, ...]:
+def _is_paused(kind: str, workload: Manifest) -> bool:
+    return read_rollout(kind, workload.get("spec") or {}).is_paused
+
+
+def _get_size(kind: str, workload: Manifest) -> tuple[object, ...]:
     """Return the fields that decide which pods a workload has, and how many of them have its current template."""
     spec = workload.get("spec") or {}
     first = read_field(spec.get("ordinals"), Manifest, {}).get("start") or 0
-    return *(spec.get(name, default) for name, default in _SIZE_FIELDS.items()), first, get_partition(workload)
+    subset_partitions = read_field(spec.get("updateStrategy"), Manifest, {}).get("manualUpdate") or None
+    sizes = (spec.get(name, default) for name, default in _SIZE_FIELDS.items())
+    return *sizes, first, read_rollout(kind, spec), subset_partitions

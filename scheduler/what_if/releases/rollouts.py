@@ -1,7 +1,6 @@
 """Checks, after a run has settled, that a release's rollouts have finished."""
 
 from collections.abc import Iterator
-from typing import Any
 
 from scheduler.analysis.blockers import trace_rollout
 from scheduler.analysis.caveats import Caveat, format_title
@@ -21,14 +20,13 @@ from scheduler.engine.objects import (
     UnitedDeployment,
     Workload,
 )
-from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import ALPHA_API_VERSION, get_subset_name
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.validation.creation import validate_new_object
-from scheduler.engine.workloads.amounts import resolve_int_or_percent
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
+from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.what_if.assessment import Assessment, choose_pending, describe_shortfall, find_creation_obstacle
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.checks import judge_release
@@ -90,22 +88,6 @@ def explain_self_blocking(assessment: Assessment, result: Result) -> None:
                 one.explanation += f" {strip_markup(cause.text)}"
 
 
-def get_partition(workload: Manifest) -> tuple[Any, ...]:
-    strategy = workload.get("spec", {}).get("updateStrategy") or {}
-    partition = strategy.get("partition") or (strategy.get("rollingUpdate") or {}).get("partition") or 0
-    return strategy.get("type") == "OnDelete", partition, strategy.get("manualUpdate") or None
-
-
-def is_paused(workload: Manifest) -> bool:
-    spec = workload.get("spec") or {}
-    strategy = spec.get("updateStrategy") or {}
-    return bool(spec.get("paused") or strategy.get("paused") or (strategy.get("rollingUpdate") or {}).get("paused"))
-
-
-def _select_strategy(workload: Workload) -> Manifest:
-    return {"spec": {"paused": workload.spec.paused, "updateStrategy": workload.spec.update_strategy}}
-
-
 def _explain_refused_update(state: SimulationState, key: ObjectKey) -> str:
     """Return why a UnitedDeployment cannot pass the change on to a subset's workload, or ""."""
     united = state.cluster.get(*key)
@@ -144,14 +126,14 @@ def _find_subset_errors(state: SimulationState, key: ObjectKey) -> dict[str, str
 
 
 def _explain_hold(key: ObjectKey, workload: Workload, *, is_new: bool, names_partition: bool) -> str:
-    is_on_delete, partition, _ = get_partition(_select_strategy(workload))
-    if is_paused(_select_strategy(workload)):
+    rollout = read_rollout(key[0], spec_of(workload))
+    if rollout.is_paused:
         return f"{format_title(key)} is paused, so a new pod template is not rolled out."
     if is_new:
         return ""
-    if is_on_delete:
+    if rollout.is_on_delete:
         return f"{format_title(key)} has the OnDelete strategy, so its running pods keep the old template."
-    if partition and names_partition:
+    if rollout.kept and names_partition:
         return f"{format_title(key)} has a partition, so some pods keep the old template."
     return ""
 
@@ -159,12 +141,9 @@ def _explain_hold(key: ObjectKey, workload: Workload, *, is_new: bool, names_par
 def _count_outdated(key: ObjectKey, workload: Workload) -> int:
     """Return how many pods the rollout has yet to replace."""
     status = status_of(workload)
-    is_on_delete, partition, _ = get_partition(_select_strategy(workload))
-    if is_on_delete or is_paused(_select_strategy(workload)):
+    rollout = read_rollout(key[0], spec_of(workload))
+    if rollout.is_on_delete or rollout.is_paused:
         return 0
     if key[0] == "DaemonSet":
         return read_status_count(status, "currentNumberScheduled") - read_status_count(status, "updatedNumberScheduled")
-    replicas = read_status_count(status, "replicas")
-    return (
-        replicas - resolve_int_or_percent(partition, replicas, up=True) - read_status_count(status, "updatedReplicas")
-    )
+    return read_status_count(status, "replicas") - rollout.kept - read_status_count(status, "updatedReplicas")
