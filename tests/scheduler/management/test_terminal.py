@@ -110,6 +110,11 @@ def test_equal_replicas_are_explained_once_and_another_workload_by_itself(run):
     assert run("explain", more=more, stream=io.StringIO).count(" is unschedulable") == 2
 
 
+def test_a_brief_answer_has_the_schedulers_message_only_if_none_was_reported(run):
+    assert "Scheduler message" not in run("explain", "--fixes")
+    assert "Scheduler message" in run("explain", "--fixes", message="")
+
+
 def test_the_schedulers_message_is_repeated_only_if_it_differs_from_the_reported_one(run):
     assert "Scheduler message" not in run("explain")
     assert "Scheduler message" in run("explain", message="0/1 nodes are available: 1 Insufficient cpu.")
