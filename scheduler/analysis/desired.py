@@ -19,6 +19,7 @@ from scheduler.engine.operators.demand import count_demand
 from scheduler.engine.state.families import get_families
 from scheduler.engine.state.foreground import awaits_dependents
 from scheduler.engine.state.job_failures import explain_job_failure
+from scheduler.engine.state.job_status import count_failed_indexes
 from scheduler.engine.state.owner_chains import find_object, find_top_owner
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.integers import parse_whole_number
@@ -54,7 +55,10 @@ def count_desired(state: SimulationState, kind: str, workload: KubernetesObject)
 
 def _count_job_pods(job: KubernetesObject) -> int:
     spec, status = read_field(spec_of(job), dict[str, Any], {}), status_of(job)
-    return count_wanted_pods(spec, read_status_count(status, "active"), read_status_count(status, "succeeded"))
+    done = read_status_count(status, "succeeded")
+    if isinstance(job, Workload) and not job.is_finished:  # a failed Job keeps the number that it lacks
+        done += count_failed_indexes(job)
+    return count_wanted_pods(spec, read_status_count(status, "active"), done)
 
 
 def count_failed_pods(state: SimulationState, key: ObjectKey, job: Workload) -> int:

@@ -11,7 +11,6 @@ from scheduler.analysis.subsets import CompositeWorkload, SubsetSummary, find_co
 from scheduler.analysis.workloads import build_sample_pod, has_current_template
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.deployments import REVISION
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_key, read_field
@@ -23,6 +22,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.allocation import UNLIMITED
 from scheduler.engine.uniteddeployment.numbers import parse_replicas_or
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 _MARK = "podium.dev/withdrawn"
 

@@ -24,7 +24,6 @@ from scheduler.engine.controllers.creation import (
     build_pod,
     list_claim_templates,
 )
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.unknown import has_described
@@ -58,6 +57,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
 from scheduler.engine.workloads.daemon_template import get_target_node, pod_template
 from scheduler.engine.workloads.in_place import UPDATED_ANNOTATION
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 SERVING_KINDS = ("Deployment", "StatefulSet", "AdvancedStatefulSet", "CloneSet", "UnitedDeployment")
 """The kinds that users scale to run a service."""

@@ -13,7 +13,6 @@ from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
 from scheduler.diagnosis.components import advise_on_component
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.deployments import REVISION
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.framework.fixes.change import Path, Put
@@ -23,6 +22,7 @@ from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
 from scheduler.engine.workloads.in_place import flatten_update_strategy
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.fixes.kubectl import build_merge_arguments, describe_ownership, format_kubectl
 from scheduler.fixes.patches import get_path

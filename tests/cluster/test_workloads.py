@@ -2,6 +2,7 @@
 
 import copy
 import json
+from functools import partial
 
 import pytest
 
@@ -10,10 +11,12 @@ from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.commands import AdvanceClock, ChangeProfile
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.manifests.demo import demo_manifests
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.order import newest_us
 from tests.cluster.control_plane import ApiError
+from tests.engine import pod_label_cases
 from tests.engine.policy_cases import CASES, check_policy
 from tests.scheduler.builders import a_claim, a_node, a_pod, a_volume
 
@@ -89,6 +92,30 @@ def test_switching_controllers_on_changes_no_object(settled_dump, left_out):
     events = simulation.handle(AdvanceClock(simulation.now_us + 10_000_000))
     assert any(event.kind == "Reconciled" for event in events)
     assert [event.happening for event in events if event.kind.startswith("Object")] == []
+
+
+def list_pods(plane, app):
+    return plane.request("GET", f"/api/v1/namespaces/default/pods?labelSelector=app%3D{app}")["items"]
+
+
+def test_pods_get_the_recorded_names_and_labels(running_cluster):
+    plane = running_cluster
+    plane.apply(a_node("a"), *(case[0] for case in pod_label_cases.CASES))
+    for case in pod_label_cases.CASES:
+        metadata = plane.wait_until(partial(list_pods, plane, case[0]["metadata"]["name"]))[0]["metadata"]
+        pod_label_cases.check_pod(case, metadata["name"], metadata["labels"])
+
+
+def test_a_partition_counts_from_the_first_ordinal(running_cluster):
+    plane, strategy = running_cluster, {"rollingUpdate": {"partition": 2}}
+    manifest = pod_label_cases.build("StatefulSet", "held", replicas=3, ordinals={"start": 10}, updateStrategy=strategy)
+    plane.apply(a_node("a"), manifest)
+    wait = "kubectl rollout status sts/held --timeout=60s"
+    plane.shell(f"{wait}; kubectl set image sts/held app=app:2; {wait}; kubectl delete pod held-11")
+    pods = plane.wait_until(lambda: len(found := list_pods(plane, "held")) == 3 and found)
+    rollout = read_rollout("StatefulSet", manifest["spec"])
+    kept = [pod["spec"]["containers"][0]["image"] == "app:1" for pod in pods]
+    assert kept == [rollout.keeps_revision(ordinal, 2) for ordinal in (10, 11, 12)] == [True, True, False]
 
 
 def test_the_api_server_accepts_the_demo(running_cluster):

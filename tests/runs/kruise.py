@@ -12,10 +12,10 @@ from copy import deepcopy
 import msgspec
 
 from scheduler.engine.commands import LoadScenario
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.objects import api_kind, copy_without_nulls, get_kind, merge_patch
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
 from scheduler.engine.objects.uniteddeployment_status import read_updated_revision
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.scenario import ScenarioError, read_scenario
 from scheduler.manifests.scenario_plan import plan_steps

@@ -14,19 +14,19 @@ from scheduler.engine.state import disruption
 from scheduler.engine.values.defaults import add_default_tolerations
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.values.requests import compute_qos_class
+from scheduler.engine.workloads.pod_identity import JOB_UID_LABELS, format_uid_label
 
-JOB_UID_LABELS = ("batch.kubernetes.io/controller-uid", "controller-uid")
 _GATED = "Scheduling is blocked due to non-empty scheduling gates"
 _COMPLETED = {"exitCode": 0, "reason": "Completed"}
 _UNEXPLAINED_PHASES = ("Failed", "Unknown")  # they do not imply the states of the containers
 
 
 def list_pod_labels(pod: Manifest) -> dict[str, str]:
-    """Return the labels, with those by which a Job's generated selector finds its pods."""
+    """Return the labels, with those by which a Job's generated selector finds its pods, which older logs lack."""
     labels: dict[str, str] = dig(pod, "metadata.labels", {})
     owners = dig(pod, "metadata.ownerReferences", []) if "job-name" in labels else ()
     job_uid = next((dig(owner, "uid", "") for owner in owners if dig(owner, "kind") == "Job"), "")
-    return dict.fromkeys(JOB_UID_LABELS, job_uid) | labels if job_uid else labels
+    return dict.fromkeys(JOB_UID_LABELS, format_uid_label(job_uid)) | labels if job_uid else labels
 
 
 def complete_pod(pod: Manifest, moment: Moment) -> None:

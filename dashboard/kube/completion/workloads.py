@@ -1,7 +1,6 @@
 """Completes workloads with their counts, conditions and generated selectors."""
 
 from dashboard.kube.completion.conditions import build_condition
-from dashboard.kube.completion.pods import JOB_UID_LABELS
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
 from scheduler.analysis.workloads import (
@@ -13,7 +12,7 @@ from scheduler.analysis.workloads import (
 )
 from scheduler.engine.clock import format_second
 from scheduler.engine.controllers.deployments import REVISION, find_template_set
-from scheduler.engine.controllers.jobs import COMPLETIONS_REACHED, JOB_NAME_LABELS
+from scheduler.engine.controllers.jobs import COMPLETIONS_REACHED
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, key_of
 from scheduler.engine.objects.base import Manifest, get_key, read_field
@@ -22,6 +21,7 @@ from scheduler.engine.state.garbage import list_dependents
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
+from scheduler.engine.workloads.pod_identity import JOB_UID_LABELS, generate_job_labels
 from scheduler.selectors.revisions import complete_controller_revision
 
 _OWN_ANNOTATIONS = ("deployment.kubernetes.io/", "kubectl.kubernetes.io/", "kubernetes.io/change-cause", "podium.dev/")
@@ -94,8 +94,8 @@ def complete_deployment(workload: Manifest, moment: Moment) -> None:
 def complete_job(job: Manifest, moment: Moment) -> None:
     metadata, spec, status = job["metadata"], job["spec"], job["status"]
     if "selector" not in spec and "uid" in metadata:
-        labels = dict.fromkeys(JOB_UID_LABELS, metadata["uid"]) | dict.fromkeys(JOB_NAME_LABELS, metadata["name"])
-        spec["selector"] = {"matchLabels": {JOB_UID_LABELS[0]: metadata["uid"]}}
+        labels = generate_job_labels(metadata["name"], metadata["uid"])
+        spec["selector"] = {"matchLabels": {JOB_UID_LABELS[0]: labels[JOB_UID_LABELS[0]]}}
         labels = spec["template"]["metadata"]["labels"] = labels | spec["template"]["metadata"].get("labels", {})
         metadata.setdefault("labels", dict(labels))
     if "terminating" in status:

@@ -6,7 +6,6 @@ from scheduler.analysis.more_replicas import count_workload_room, list_newest_ma
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.diagnosis.rollouts import count_outdated
 from scheduler.engine.controllers.creation import spec_of
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.revisions import find_revision
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
@@ -16,6 +15,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import get_families
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.uniteddeployment.templates import is_same_template
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 _MAX_TRIED = 50  # replicas that are scheduled one by one; Nodes tries more
 

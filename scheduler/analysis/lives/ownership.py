@@ -3,13 +3,13 @@
 from collections import defaultdict
 
 from scheduler.engine.controllers.deployments import find_template_set
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.writing import status_of
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, ReplicaSet, Workload, kind_of
 from scheduler.engine.objects.base import get_controller, get_key, namespace_of
 from scheduler.engine.objects.pods import is_static
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.state.owners import guess_deployment
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 
 def _read_controller(member: KubernetesObject) -> ObjectKey | None:

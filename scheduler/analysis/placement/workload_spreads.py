@@ -12,7 +12,6 @@ import msgspec
 from scheduler.analysis.causes import RootCause, build_note
 from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.workloads import WorkloadSummary
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.formatting import count, list_names, list_some
 from scheduler.engine.labels import label_selector, node_selector
 from scheduler.engine.objects import NodeSelector, Opaque, Pod, get_kind, kind_of
@@ -21,6 +20,7 @@ from scheduler.engine.objects.selectors import LabelSelector, NodeSelectorTerm
 from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 _KIND = "WorkloadSpread"
 _MAX_LISTED = 8

@@ -18,6 +18,7 @@ from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.injection import get_injected, inject
 from scheduler.engine.controllers.kubelet import start_assigned_pod
 from scheduler.engine.controllers.names import generate_uid
+from scheduler.engine.controllers.pod_views import shorten_as_pods_do
 from scheduler.engine.controllers.volumes import CLAIM, sync_claim
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import EventRecorded
@@ -35,6 +36,7 @@ from scheduler.engine.objects.base import Manifest, get_controller, get_key, nam
 from scheduler.engine.objects.kinds import owner_reference
 from scheduler.engine.objects.placeholders import has_placeholders
 from scheduler.engine.state.dependencies import check_dependencies
+from scheduler.engine.state.job_status import is_indexed
 from scheduler.engine.state.objects import add, create_resource_claims
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.policies import Policies, check_creation
@@ -46,6 +48,8 @@ from scheduler.engine.values.suffixes import encode_suffix
 from scheduler.engine.volumes.claims import claim_name
 from scheduler.engine.workloads.actions import PodCreation
 from scheduler.engine.workloads.daemon_template import pod_template
+from scheduler.engine.workloads.indexes import INDEX_LABEL
+from scheduler.engine.workloads.pod_identity import REVISION_HASH, add_completion_index, list_controller_labels
 
 MAX_PODS = 150_000
 """The pod count at which controllers stop creating pods. Source: the Kubernetes docs' limit in cluster-large."""
@@ -201,10 +205,18 @@ def create_ephemeral_claims(state: SimulationState, policies: Policies, pod: Pod
 def build_pod(
     state: SimulationState, owner: ObjectKey, template: Manifest, name: str, labels: dict[str, str]
 ) -> Manifest:
-    """Build a new pod's manifest from a template, before admission. `labels` are added to the template's labels."""
+    """Build a new pod's manifest from a template, before admission, with every label that its controller sets.
+
+    `labels` has those that a reconcile decides. Without them, the pod has the newest revision, or a Job's first index.
+    """
     kind, namespace, _ = owner
     controller = state.cluster.get(*owner)
     assert controller is not None
+    if isinstance(controller, Workload):
+        revision = labels[REVISION_HASH] if REVISION_HASH in labels else _guess_revision(state, owner, controller)
+        labels = list_controller_labels(kind, controller, name, revision) | labels
+        if kind == "Job" and is_indexed(controller):
+            template = add_completion_index(template, controller.name, labels.get(INDEX_LABEL, "0"))
     metadata, spec = template.get("metadata") or {}, msgspec.to_builtins(template.get("spec") or {})
     inject(spec, get_injected(state, owner))
     if kind == "Job" and isinstance(controller, Workload) and (group := _find_job_group(state, controller)):
@@ -223,6 +235,12 @@ def build_pod(
         "spec": spec,
         "status": {"phase": "Pending"},
     }
+
+
+def _guess_revision(state: SimulationState, key: ObjectKey, workload: Workload) -> str:
+    """Return the revision label of the workload's next pod, or one that no pod has if its status names none."""
+    revision = read_field((workload.status or {}).get("updateRevision"), str, "") or "next"
+    return shorten_as_pods_do(state, key, revision) if key[0] == "CloneSet" else revision
 
 
 def build_pod_request(state: SimulationState, owner: ObjectKey, pod: Pod) -> Request:

@@ -11,7 +11,7 @@ import msgspec
 from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.creation import make_pod, spec_of
 from scheduler.engine.controllers.names import generate_name
-from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
+from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import apply_actions
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
@@ -22,6 +22,7 @@ from scheduler.engine.values.taints import HARD_EFFECTS, first_untolerated
 from scheduler.engine.workloads.actions import PodCreation
 from scheduler.engine.workloads.daemon_set import plan_daemon_set
 from scheduler.engine.workloads.daemon_template import pod_template
+from scheduler.engine.workloads.pod_identity import REVISION_HASH, TEMPLATE_GENERATION, read_template_generation
 
 
 def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
@@ -43,11 +44,21 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
 
     def make(new: PodCreation) -> None:
         name = generate_name(state, f"{workload.name}-", "Pod", key[1], node=new.node)
-        make_pod(state, policies, key, pod_template(template, new.node), name, {REVISION_HASH: new.revision})
+        labels = {
+            REVISION_HASH: new.revision,
+            TEMPLATE_GENERATION: _find_generation(state, key, workload, new.revision),
+        }
+        make_pod(state, policies, key, pod_template(template, new.node), name, labels)
 
     waits = apply_actions(state, key, wanted, make)
     revisions.prune_revisions(state, key, used, workload.spec.revision_history_limit)
     return waits
+
+
+def _find_generation(state: SimulationState, key: ObjectKey, workload: Workload, label: str) -> str:
+    """Return the template's generation. Podium counts a change only in the number of its revision."""
+    revision = revisions.find_revision(state, key, label)
+    return str(max(read_template_generation(workload), revision.revision if revision else 0))
 
 
 def list_eligible_nodes(state: SimulationState, key: ObjectKey, template: dict[str, Any]) -> list[str]:

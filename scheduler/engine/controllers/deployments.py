@@ -27,8 +27,8 @@ from scheduler.engine.values.defaults import DEFAULT_HISTORY_LIMIT
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.workloads.deployment import ReplicaSetState, plan_replica_set_sizes, resolve_rollout_limits
 from scheduler.engine.workloads.owned import OwnedPods
+from scheduler.engine.workloads.pod_identity import HASH
 
-HASH = "pod-template-hash"
 DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION = (
     "deployment.kubernetes.io/desired-replicas",
     "deployment.kubernetes.io/max-replicas",

@@ -9,9 +9,8 @@ from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.rejections import Denied
 from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.controllers.creation import build_admission_context, build_pod
-from scheduler.engine.controllers.deployments import HASH
 from scheduler.engine.controllers.kubelet import awaits_volume
-from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
+from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.revisions import template_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import Node, ObjectKey, Pod, PodStatus, Workload
@@ -28,6 +27,7 @@ from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.uniteddeployment.templates import can_update_in_place, list_containers
 from scheduler.engine.workloads.actions import PodDeletion
 from scheduler.engine.workloads.in_place import READINESS_GATE, UPDATED_ANNOTATION, read_in_place_policy
+from scheduler.engine.workloads.pod_identity import HASH, REVISION_HASH
 
 _GRACE_ANNOTATION = "apps.kruise.io/inplace-update-grace"
 _STUCK_AFTER_SECONDS = 600

@@ -1,7 +1,8 @@
 """Reconciles a Job. Source: v1.34.1 pkg/controller/job.
 
-A Job whose pods have no exit code, such as an imported one, only keeps its counts. One whose pods have it also gets
-times, conditions and indexes, and heeds its deadline.
+Every Job creates the same pods. One whose pods have no exit code, such as an imported one, only keeps its counts and
+indexes: its duration is unknown, so its deadline must not end it. One whose pods have an exit code also gets times and
+conditions, and heeds its deadline.
 """
 
 from collections.abc import Callable
@@ -19,7 +20,7 @@ from scheduler.engine.controllers.sets import build_pod_creator
 from scheduler.engine.controllers.writing import apply_actions, delete_pods, read_status_count, status_of, write_status
 from scheduler.engine.events import ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Workload, merge_patch
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.job_failures import (
     JOB_BACKOFF,
     awaits_stopped_pods,
@@ -33,6 +34,7 @@ from scheduler.engine.state.job_status import (
     find_expiry_us,
     is_indexed,
     read_indexes,
+    set_completed_indexes,
     set_condition,
 )
 from scheduler.engine.state.policies import Policies
@@ -40,18 +42,14 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import has_cut_off_pod
 from scheduler.engine.values.endings import read_job_ending
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
-from scheduler.engine.workloads.indexes import INDEX_LABEL, count_indexes, format_indexes
+from scheduler.engine.workloads.indexes import INDEX_LABEL
 from scheduler.engine.workloads.job import plan_job
 from scheduler.engine.workloads.owned import OwnedPods
 
-JOB_NAME_LABELS = ("batch.kubernetes.io/job-name", "job-name")
 JOB_CONTROLLER = "kubernetes.io/job-controller"
 COMPLETIONS_REACHED = "CompletionsReached", "Reached expected number of succeeded pods"
+_RECORDED_FIELDS = ("failed", COMPLETED_INDEXES, FAILED_INDEXES)  # the pods that they count may be gone
 _DEADLINE_EXCEEDED = "DeadlineExceeded", "Job was active longer than specified deadline"
-_INDEX_VARIABLE = {
-    "name": "JOB_COMPLETION_INDEX",
-    "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": f"metadata.labels['{INDEX_LABEL}']"}},
-}
 
 
 def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
@@ -67,10 +65,12 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
         return 0
     if enforce_backoff_limit(state, workload):
         return 0
-    wanted = _plan(state, key, workload)
-    if failed := read_status_count(status_of(workload), "failed"):
-        wanted.status["failed"] = failed
-    return apply_actions(state, key, wanted, build_pod_creator(state, key, workload, _list_labels(workload)))
+    if change := _follow_completions(state, key, workload):
+        _change_status(state, key, change)
+    job = _get_job(state, key)
+    wanted, status = _plan(state, key, job), status_of(job)
+    wanted.status.update({field: status[field] for field in _RECORDED_FIELDS if status.get(field)})
+    return apply_actions(state, key, wanted, _build_creator(state, key, job))
 
 
 def _plan(state: SimulationState, key: ObjectKey, job: Workload) -> ReconcileActions:
@@ -155,8 +155,7 @@ def _follow_completions(state: SimulationState, key: ObjectKey, job: Workload) -
     """An Indexed Job that is scaled down forgets the indexes that it no longer has."""
     if not is_indexed(job) or COMPLETED_INDEXES not in status_of(job):
         return {}
-    indexes = read_indexes(job, COMPLETED_INDEXES)
-    return {COMPLETED_INDEXES: format_indexes(indexes) or None, "succeeded": count_indexes(indexes)}
+    return set_completed_indexes(job, read_indexes(job, COMPLETED_INDEXES))
 
 
 def _decide_end(state: SimulationState, key: ObjectKey, job: Workload) -> Manifest:
@@ -206,36 +205,19 @@ def _finish(state: SimulationState, key: ObjectKey, job: Workload) -> None:
     follow_job_end(state, _get_job(state, key))
 
 
-def _list_labels(job: Workload) -> dict[str, str]:
-    return dict.fromkeys(JOB_NAME_LABELS, job.name[:63].rstrip("-."))
-
-
 def _build_creator(state: SimulationState, key: ObjectKey, job: Workload) -> Callable[[PodCreation], None]:
-    template = merge_patch(job.pod_template, {"metadata": {"annotations": read_job_ending(job)}})
-    job = replace(job, spec=replace(job.spec, template=template))
+    if ending := read_job_ending(job):
+        template = merge_patch(job.pod_template, {"metadata": {"annotations": ending}})
+        job = replace(job, spec=replace(job.spec, template=template))
     if is_indexed(job):
         return partial(_create_indexed_pod, state, Policies(state), key, job)
-    return build_pod_creator(state, key, job, _list_labels(job))
+    return build_pod_creator(state, key, job, {})
 
 
 def _create_indexed_pod(
     state: SimulationState, policies: Policies, key: ObjectKey, job: Workload, new: PodCreation
 ) -> None:
-    index, spec = new.revision, read_field(job.pod_template.get("spec"), Manifest, {})
-    containers = {
-        field: [_add_index_variable(container) for container in spec[field]]
-        for field in ("initContainers", "containers")
-        if spec.get(field)
-    }
-    change = {"metadata": {"annotations": {INDEX_LABEL: index}}, "spec": {"hostname": f"{job.name}-{index}"}}
-    template = merge_patch(merge_patch(job.pod_template, change), {"spec": containers})
+    index = new.revision
     suffix = f"-{index}-"
     name = generate_name(state, job.name[: MAX_PREFIX_LENGTH - len(suffix)] + suffix, "Pod", key[1])
-    make_pod(state, policies, key, template, name, _list_labels(job) | {INDEX_LABEL: index})
-
-
-def _add_index_variable(container: Manifest) -> Manifest:
-    variables = container.get("env") or []
-    if any(variable.get("name") == _INDEX_VARIABLE["name"] for variable in variables):
-        return container
-    return container | {"env": [*variables, _INDEX_VARIABLE]}
+    make_pod(state, policies, key, job.pod_template, name, {INDEX_LABEL: index})

@@ -12,6 +12,7 @@ from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.job_status import get_pod_index
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
@@ -19,9 +20,9 @@ from scheduler.engine.workloads.clone_set import SPECIFIED_DELETE
 from scheduler.engine.workloads.daemon_template import get_target_node
 from scheduler.engine.workloads.deletion_order import get_deletion_cost
 from scheduler.engine.workloads.in_place import is_updating_in_place
+from scheduler.engine.workloads.indexes import INDEX_LABEL
 from scheduler.engine.workloads.owned import OwnedPod, OwnedPods
-
-REVISION_HASH = "controller-revision-hash"
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 
 def owned_pods(
@@ -38,6 +39,12 @@ def owned_pods(
         return owned_pod(state, pod, label, is_daemon=is_daemon) if pod is not None else None
 
     return (owners or owners_of(state, owner[1])).get_pod_cache(owner, label).refresh(read)
+
+
+def shorten_as_pods_do(state: SimulationState, owner: ObjectKey, name: str) -> str:
+    """OpenKruise may label pods with only the hash."""
+    short_hash, labels = name.rpartition("-")[2], owned_pods(state, owner).revisions
+    return short_hash if short_hash in labels and name not in labels else name
 
 
 def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool = False) -> OwnedPod:
@@ -58,7 +65,7 @@ def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool =
         unschedulable=not node and _is_unschedulable(state, pod.key),
         ready=readiness,
         ready_since_us=_parse_time(since) or 0,
-        revision=labels.get(label, ""),
+        revision=get_pod_index(pod) if label == INDEX_LABEL else labels.get(label, ""),
         reserved=labels.get(RESERVED_LABEL, ""),
         deleting=pod.is_terminating,
         deletion_cost=get_deletion_cost(pod),

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from functools import partial
 
 from scheduler.engine.controllers.daemons import list_eligible_nodes
-from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
+from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
 from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of
@@ -18,6 +18,7 @@ from scheduler.engine.state.families import Family, find_starting_owners, get_fa
 from scheduler.engine.state.owners import OwnedPodCache, Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.in_place import is_updating_in_place
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 
 _SELF_CONTAINED = frozenset({"Deployment", "ReplicaSet", "ReplicationController"})
 """The kinds whose reconcile reads nothing outside the workload's family, until it decides to write."""

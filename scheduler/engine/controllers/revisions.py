@@ -7,7 +7,7 @@ from typing import Any
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.controllers.creation import digest, list_hash_salts, validate_and_add
-from scheduler.engine.controllers.pod_views import owned_pods
+from scheduler.engine.controllers.pod_views import owned_pods, shorten_as_pods_do
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import read_field
@@ -39,7 +39,7 @@ def select_change_cause(workload: KubernetesObject) -> dict[str, str]:
 def sync_updated_revision(
     state: SimulationState, owner: ObjectKey, workload: KubernetesObject, template: dict[str, Any]
 ) -> str:
-    """Return the name of the template's revision, creating the revision or renumbering it as the newest if needed."""
+    """Return the pods' label for the template's revision, creating that or renumbering it as the newest if needed."""
     known = list_revisions(state, owner)
     same = _find_same_revision(owner, workload, template, known)
     newest = known[-1].revision if known else 0
@@ -54,7 +54,7 @@ def sync_updated_revision(
         create_revision(state, owner, workload, name, newest + 1, {"spec": template}, dict(workload.labels))
     else:
         _renumber_revision(state, same, newest)
-    return name
+    return _label_own_revision(state, owner, name)
 
 
 def _renumber_revision(state: SimulationState, revision: ControllerRevision, newest: int) -> None:
@@ -84,7 +84,7 @@ def _find_reported_revision(
         return None
     pods = owned_pods(state, owner)
     if name := read_field(status.get("updateRevision"), str, ""):
-        return _shorten_as_pods_do(state, owner, name)
+        return shorten_as_pods_do(state, owner, name)
     if known:
         label = _get_pod_label(state, owner, known[-1])
         if known[-1].data or label in pods.revisions:  # an anonymised revision has lost its data and its hash
@@ -98,16 +98,16 @@ def _find_reported_revision(
 
 def _get_pod_label(state: SimulationState, owner: ObjectKey, revision: ControllerRevision) -> str:
     if not revision.is_imported:
-        return revision.name
+        return _label_own_revision(state, owner, revision.name)
     if owner[0] == "DaemonSet":
         return revision.name.rpartition("-")[2]
-    return _shorten_as_pods_do(state, owner, revision.name)
+    return shorten_as_pods_do(state, owner, revision.name)
 
 
-def _shorten_as_pods_do(state: SimulationState, owner: ObjectKey, name: str) -> str:
-    """OpenKruise may label pods with only the hash."""
-    short_hash, labels = name.rpartition("-")[2], owned_pods(state, owner).revisions
-    return short_hash if short_hash in labels and name not in labels else name
+def _label_own_revision(state: SimulationState, owner: ObjectKey, name: str) -> str:
+    """A DaemonSet's pods have only the hash, because its name may fill a label. Those of older logs have both."""
+    is_short = owner[0] == "DaemonSet" and name not in owned_pods(state, owner).revisions
+    return name.rpartition("-")[2] if is_short else name
 
 
 def _name(

@@ -21,10 +21,10 @@ from scheduler.engine.controllers.creation import (
     record_event,
     spec_of,
 )
-from scheduler.engine.controllers.deployments import HASH, REVISION
+from scheduler.engine.controllers.deployments import REVISION
 from scheduler.engine.controllers.in_place import resume_imported_updates, update_pods_in_place
 from scheduler.engine.controllers.names import generate_name
-from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
+from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import apply_actions, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload, api_kind
 from scheduler.engine.objects.base import Manifest
@@ -34,10 +34,9 @@ from scheduler.engine.state.removal import is_held_claim
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.actions import PodCreation, ReconcileActions
 from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
+from scheduler.engine.workloads.pod_identity import HASH, REVISION_HASH
 from scheduler.engine.workloads.replica_set import plan_replica_set
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet, plan_stateful_set
-
-POD_INDEX, POD_NAME = "apps.kubernetes.io/pod-index", "statefulset.kubernetes.io/pod-name"
 
 
 def reconcile_replica_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
@@ -132,9 +131,8 @@ def _name_by_revision(workload: Workload) -> str:
 def _create_stateful_pod(
     state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, new: PodCreation
 ) -> None:
-    labels = {POD_NAME: new.name, POD_INDEX: new.name.rpartition("-")[2]}
     claims = list_claim_templates(workload)
-    create_pod_at_revision(state, policies, key, workload, new.revision, new.name, labels, claims)
+    create_pod_at_revision(state, policies, key, workload, new.revision, new.name, {}, claims)
 
 
 def create_pod_at_revision(

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 
-from scheduler.engine.controllers.deployments import HASH
 from scheduler.engine.controllers.revisions import find_revision, list_revisions
 from scheduler.engine.objects import ObjectKey, ReplicaSet, UnitedDeployment, Workload, merge_patch
 from scheduler.engine.objects.base import Manifest
@@ -21,6 +20,7 @@ from scheduler.engine.uniteddeployment.templates import (
     list_containers,
 )
 from scheduler.engine.workloads.in_place import read_in_place_policy
+from scheduler.engine.workloads.pod_identity import HASH
 
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"
 

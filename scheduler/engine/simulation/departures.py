@@ -7,14 +7,19 @@ from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.job_failures import JOB_BACKOFF, count_failed_exit
-from scheduler.engine.state.job_status import COMPLETED_INDEXES, add_index, is_indexed
+from scheduler.engine.state.job_status import (
+    COMPLETED_INDEXES,
+    add_index,
+    get_pod_index,
+    is_indexed,
+    set_completed_indexes,
+)
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import remove_stopped_pod
 from scheduler.engine.values.endings import read_exit_code
-from scheduler.engine.workloads.indexes import count_indexes, format_indexes
 
 
 def end_due_pods(state: SimulationState) -> None:
@@ -44,9 +49,8 @@ def _find_job(state: SimulationState, pod: Pod) -> Workload | None:
 
 def _count_success(state: SimulationState, job: Workload, pod: Pod) -> None:
     fields: Manifest = {"status": {"succeeded": read_status_count(status_of(job), "succeeded") + 1}}
-    if is_indexed(job):
-        indexes = add_index(job, COMPLETED_INDEXES, pod)
-        fields["status"] = {"succeeded": count_indexes(indexes), COMPLETED_INDEXES: format_indexes(indexes) or None}
+    if is_indexed(job) and get_pod_index(pod):
+        fields["status"] = set_completed_indexes(job, add_index(job, COMPLETED_INDEXES, pod))
     if JOB_BACKOFF in job.annotations:
         fields["metadata"] = {"annotations": {JOB_BACKOFF: None}}
     patch(state, "Job", job, fields)

@@ -11,7 +11,8 @@ from scheduler.engine.state.job_status import (
     COMPLETED_INDEXES,
     FAILED_INDEXES,
     add_index,
-    is_indexed,
+    count_failed_indexes,
+    get_pod_index,
     read_indexes,
     set_condition,
 )
@@ -21,7 +22,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.defaults import get_default_backoff_limit
 from scheduler.engine.values.endings import read_job_ending
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.engine.workloads.indexes import INDEX_LABEL, count_indexes, format_indexes
+from scheduler.engine.workloads.indexes import count_indexes, format_indexes
 
 JOB_BACKOFF = "podium.dev/backoff"
 """A Job's annotation with the number of its failures since the last success, and the time of the last one."""
@@ -195,15 +196,15 @@ def _exhausts_index(state: SimulationState, job: Workload, pod: Pod) -> bool:
     if not isinstance(limit := job.spec.backoff_limit_per_index, int):
         return False
     pods = iterate_controlled_pods(state, get_key("Job", job))
-    index = pod.labels.get(INDEX_LABEL)
-    return sum(has_failed(other) and other.labels.get(INDEX_LABEL) == index for other in pods) > limit
+    index = get_pod_index(pod)
+    return sum(has_failed(other) and get_pod_index(other) == index for other in pods) > limit
 
 
 def find_failure(job: Workload) -> tuple[str, str] | None:
     """Return the reason and the message with which a Job fails for its failed pods, if it does."""
     if _count_failures(job) and _judge_loss(job, _Ruling("Count", reads_exit_code=False), 0):
         return "BackoffLimitExceeded", "Job has reached the specified backoff limit"
-    failed = count_indexes(read_indexes(job, FAILED_INDEXES)) if is_indexed(job) else 0
+    failed = count_failed_indexes(job)
     if failed > read_field(job.spec.max_failed_indexes, int, failed):
         return "MaxFailedIndexesExceeded", "Job has exceeded the specified maximal number of failed indexes"
     if failed and failed + count_indexes(read_indexes(job, COMPLETED_INDEXES)) >= (job.spec.completions or 0):

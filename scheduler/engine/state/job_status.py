@@ -1,12 +1,15 @@
 """Reads and writes the conditions and indexes in a Job's status. Source: v1.34.1 pkg/controller/job."""
 
+import sys
+
 from scheduler.engine.clock import SECOND_US, format_second, parse_time
 from scheduler.engine.objects import Pod, Workload
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.hooks import HELM_HOOK
 from scheduler.engine.values.endings import read_job_ending
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.engine.workloads.indexes import INDEX_LABEL, format_indexes, parse_indexes
+from scheduler.engine.workloads.indexes import INDEX_LABEL, count_indexes, format_indexes, parse_indexes
+from scheduler.engine.workloads.job import resolve_completions
 
 COMPLETED_INDEXES, FAILED_INDEXES = "completedIndexes", "failedIndexes"
 
@@ -21,19 +24,40 @@ def set_condition(job: Workload, name: str, reason: str, message: str, at_us: in
 
 
 def is_indexed(job: Workload) -> bool:
-    return job.spec.completion_mode == "Indexed" and job.spec.completions is not None and bool(read_job_ending(job))
+    return job.spec.completion_mode == "Indexed" and _get_completions(job) is not None
+
+
+def _get_completions(job: Workload) -> int | None:
+    return resolve_completions(job.spec.completions, job.spec.parallelism)
+
+
+def get_pod_index(pod: Pod) -> str:
+    """Return the completion index, or "". Before Kubernetes 1.28, it was only in the annotation."""
+    return pod.annotations.get(INDEX_LABEL) or pod.labels.get(INDEX_LABEL, "")
 
 
 def read_indexes(job: Workload, field: str) -> list[range]:
-    return parse_indexes((job.status or {}).get(field), job.spec.completions or 0)
+    return parse_indexes((job.status or {}).get(field), _get_completions(job) or 0)
 
 
 def add_index(job: Workload, field: str, pod: Pod) -> list[range]:
     """Return the indexes of a field of the status, and that of the pod if it is one of the Job's."""
     indexes = read_indexes(job, field)
-    index = parse_whole_number(pod.labels.get(INDEX_LABEL, ""))
+    index = parse_whole_number(get_pod_index(pod))
     added = [] if index is None else [range(index, index + 1)]
-    return parse_indexes(format_indexes([*indexes, *added]), job.spec.completions or 0)
+    return parse_indexes(format_indexes([*indexes, *added]), _get_completions(job) or 0)
+
+
+def set_completed_indexes(job: Workload, indexes: list[range]) -> Manifest:
+    """Return the patch of the status. The successes of pods without an index, as in older logs, still count."""
+    status = job.status or {}
+    listed = count_indexes(parse_indexes(status.get(COMPLETED_INDEXES), sys.maxsize))
+    unlisted = max(read_field(status.get("succeeded"), int, 0) - listed, 0)
+    return {"succeeded": count_indexes(indexes) + unlisted, COMPLETED_INDEXES: format_indexes(indexes) or None}
+
+
+def count_failed_indexes(job: Workload) -> int:
+    return count_indexes(read_indexes(job, FAILED_INDEXES)) if is_indexed(job) else 0
 
 
 def find_expiry_us(job: Workload) -> int | None:

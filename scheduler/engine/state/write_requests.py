@@ -15,7 +15,6 @@ from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 
 _OWNER_LEVELS = 4
-_COMPLETION_INDEX, _REVISION_HASH = "batch.kubernetes.io/job-completion-index", "controller-revision-hash"
 
 
 def build_stored_manifest(state: SimulationState, key: ObjectKey) -> Manifest:
@@ -93,18 +92,7 @@ def _add_unsimulated_fields(state: SimulationState, owner: ObjectKey | None, man
 
 
 def _guess_pod_fields(kind: str, controller: Workload, name: str) -> Manifest:
-    labels, annotations, spec = {}, {}, {}
-    if kind == "Job":
-        labels = {"job-name": controller.name, "controller-uid": controller.uid or "uid"}
-        labels |= {f"batch.kubernetes.io/{label}": text for label, text in labels.items()}
-        if controller.spec.completion_mode == "Indexed":
-            labels[_COMPLETION_INDEX] = annotations[_COMPLETION_INDEX] = "0"
-            spec["hostname"] = f"{controller.name}-0"
-    elif kind == "DaemonSet":
-        labels = {_REVISION_HASH: "hash", "pod-template-generation": "1"}
-    elif api_kind(kind) == "StatefulSet":
-        labels = {"statefulset.kubernetes.io/pod-name": name, "apps.kubernetes.io/pod-index": name.rpartition("-")[2]}
-        labels[_REVISION_HASH] = "hash"
-        spec = {"hostname": name, "subdomain": controller.spec.service_name or ""}
-    metadata = {"generateName": f"{controller.name}-", "labels": labels, "annotations": annotations}
-    return {"metadata": metadata, "spec": spec}
+    """Return fields that only policies read. A label belongs in `build_pod`, where the scheduler sees it too."""
+    is_stateful = api_kind(kind) == "StatefulSet"
+    spec = {"hostname": name, "subdomain": controller.spec.service_name or ""} if is_stateful else {}
+    return {"metadata": {"generateName": f"{controller.name}-", "labels": {}, "annotations": {}}, "spec": spec}

@@ -8,14 +8,7 @@ from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import OWNER_KI
 from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import SAFE_TO_EVICT, SCALE_DOWN_DISABLED
 from scheduler.engine.autoscalers.karpenter.do_not_disrupt import DO_NOT_DISRUPT
 from scheduler.engine.autoscalers.karpenter.labels import OTHER_PROVIDERS, RESTRICTED_DOMAINS
-from scheduler.engine.controllers.deployments import (
-    DESIRED_REPLICAS_ANNOTATION,
-    HASH,
-    MAX_REPLICAS_ANNOTATION,
-    REVISION,
-)
-from scheduler.engine.controllers.pod_views import REVISION_HASH
-from scheduler.engine.controllers.sets import POD_INDEX, POD_NAME
+from scheduler.engine.controllers.deployments import DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION, REVISION
 from scheduler.engine.objects.karpenter import (
     CAPACITY_TYPE_LABEL,
     CAPACITY_TYPES,
@@ -36,6 +29,16 @@ from scheduler.engine.volumes.csi import IN_TREE
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.engine.workloads.clone_set import INSTANCE_ID, SPECIFIED_DELETE
 from scheduler.engine.workloads.deletion_order import DELETION_COST
+from scheduler.engine.workloads.indexes import INDEX_LABEL
+from scheduler.engine.workloads.pod_identity import (
+    HASH,
+    JOB_NAME_LABELS,
+    JOB_UID_LABELS,
+    POD_INDEX,
+    POD_NAME,
+    REVISION_HASH,
+    TEMPLATE_GENERATION,
+)
 from scheduler.manifests.warnings import CREATED_BY_ITSELF, HOSTNAME
 
 
@@ -195,6 +198,8 @@ NAMING_KEYS = {
     "metadata.name": "node",
     NAMESPACE_NAME_LABEL: "namespace",
     POD_NAME: "pod",
+    **dict.fromkeys(JOB_NAME_LABELS, "job"),
+    **dict.fromkeys(JOB_UID_LABELS, "uid"),
     SUBSET_LABEL: "subset",
     POOL_LABEL: "nodepool",
     **{kind.node_label: kind.name.lower() for kind in TABLE if kind.type is NodeClass},
@@ -205,6 +210,7 @@ WELL_KNOWN_KEYS = frozenset().union(
     zones.LABELS,
     POD_SECURITY_KEYS,
     (HASH, REVISION_HASH, POD_INDEX, RESERVED_LABEL, REVISION_LABEL, INSTANCE_ID, SPECIFIED_DELETE),
+    (INDEX_LABEL, TEMPLATE_GENERATION),
     _words("app kubernetes.io/os kubernetes.io/arch nvidia.com/gpu CriticalAddonsOnly"),
     _words("name instance component version part-of managed-by", "app.kubernetes.io/"),
     _words("control-plane master worker", "node-role.kubernetes.io/"),
@@ -233,7 +239,7 @@ KEY_SUFFIXES = ("not-ready", "uninitialized", "pool")
 """Other keys keep such a beginning or ending, by which autoscalers know a provider's labels or a start-up taint."""
 
 NUMBER_ANNOTATIONS = frozenset(
-    {DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION, REVISION, DELETION_COST, EXIT_CODE_ANNOTATION}
+    {DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION, REVISION, DELETION_COST, EXIT_CODE_ANNOTATION, INDEX_LABEL}
 )
 NAME_ANNOTATIONS = {
     **dict.fromkeys((MIRROR, claims.BIND_COMPLETED, *IS_DEFAULT), "value"),

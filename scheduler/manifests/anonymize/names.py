@@ -10,13 +10,14 @@ import msgspec
 
 from scheduler.engine.autoscalers.presence import identify_autoscaler
 from scheduler.engine.cluster.devices import IMPLICIT_RESOURCE
-from scheduler.engine.controllers.sets import POD_INDEX
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.plugins.dynamic_resources.unsupported import CLAIM_QUOTA, DEVICE_QUOTA
 from scheduler.engine.plugins.image_locality import normalized_image_name
 from scheduler.engine.plugins.node_ports import ANY_ADDRESS
 from scheduler.engine.volumes import zones
 from scheduler.engine.workloads.clone_set import INSTANCE_ID
+from scheduler.engine.workloads.indexes import INDEX_LABEL
+from scheduler.engine.workloads.pod_identity import POD_INDEX, TEMPLATE_GENERATION
 from scheduler.manifests.anonymize import allowlist as kept
 from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
 
@@ -40,7 +41,7 @@ class Names:
 
     def __init__(self, keys: Collection[ObjectKey]) -> None:
         self._of: defaultdict[str, Pseudonyms] = defaultdict(Pseudonyms)
-        self._numeric_keys = {POD_INDEX}
+        self._numeric_keys = {POD_INDEX, INDEX_LABEL, TEMPLATE_GENERATION}
         self._addresses: dict[str, str] = {}
         self._claim_prefixes: dict[str, str] = {}
         self._numbered: dict[str, dict[str, str]] = {"pod": {}, "pvc": self._claim_prefixes}

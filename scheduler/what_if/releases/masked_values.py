@@ -2,7 +2,6 @@
 
 from scheduler.analysis import operators
 from scheduler.analysis.workloads import summarize_workload
-from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.objects import KINDS, ControllerRevision, ObjectKey, ReplicaSet
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import Digests, follow_path, list_values, read_digests
@@ -13,6 +12,7 @@ from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.workloads.pod_identity import REVISION_HASH
 from scheduler.what_if.question import Release
 
 

@@ -125,12 +125,13 @@ def test_completed_pods_stay_hold_no_room_and_are_no_problem(kube, admin_client)
     assert list_statuses(kube) == ["Completed" for pod in pods if pod["spec"]["nodeName"] != node]
 
 
-def test_a_job_that_no_client_has_written_keeps_only_its_counts(kube):
+def test_a_job_that_no_client_has_written_keeps_only_its_counts_and_indexes(kube):
     job = build_job("sleep 1", annotations={DURATION: "5s"}, activeDeadlineSeconds=1, ttlSecondsAfterFinished=0)
     services.objects_apply(kube.cluster.pk, [job | {"spec": job["spec"] | INDEXED}])
     kube.run()
     state = store.state_at(kube.cluster.pk)
-    assert state.cluster.get("Job", "default", "sum").status == {"active": 0, "ready": 0, "succeeded": 2}
+    status = state.cluster.get("Job", "default", "sum").status
+    assert status == {"active": 0, "ready": 0, "succeeded": 2, "completedIndexes": "0,1"}
     assert not state.pods
 
 
