@@ -11,6 +11,7 @@ from scheduler.engine.objects import Pod
 from scheduler.engine.runtime.diagnosis import RejectedNodes
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.workloads.pod_identity import REPLICA_LABELS
 
 _Kinds = frozenset[tuple[ReasonCode, str]]
 
@@ -48,7 +49,9 @@ class ReasonFinder:
         """
         info = PodInfo(pod)
         has_own = pod.spec.resource_claims or pod.nominated_node_name or info.has_volumes
-        shape = pod.key if has_own else (info.kind, info.priority, pod.spec.scheduler_name, controller_of(pod))
+        labels = tuple(label for label in info.kind.labels if label[0] not in REPLICA_LABELS)
+        shared = info.namespace, labels, info.shape, info.priority, pod.spec.scheduler_name, controller_of(pod)
+        shape = pod.key if has_own else shared
         if shape not in self._found:
             if self.is_exhausted:
                 return None

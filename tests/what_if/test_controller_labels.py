@@ -3,6 +3,7 @@
 import pytest
 
 from scheduler.analysis.more_replicas import count_more_replicas
+from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.anonymize import anonymise_input
@@ -63,6 +64,14 @@ def test_a_release_and_the_room_for_more_replicas_see_the_same_labels(kind, labe
     manifest |= {"apiVersion": "apps.kruise.io/v1alpha1"} if kind == "CloneSet" else {}
     assert find(ask(NODES, "apply", [manifest]), "web").after == 2
     assert count_more_replicas(load([*NODES, manifest]), key, [key]).number == 2
+
+
+@pytest.mark.parametrize(("kind", "spec"), [("CloneSet", {}), ("Job", INDEXED)])
+def test_replicas_with_labels_of_their_own_share_one_search_for_their_reason(kind, spec):
+    world = start([a_workload(kind, 6, template=a_template(cpu="999"), **spec)])
+    rejections = world.simulation.new_cycle(world.pods[0], all_nodes=True).run_filters().trace.rejections
+    finder = ReasonFinder(world.simulation, attempts=1)
+    assert [finder.find(pod, rejections).plugin for pod in world.pods] == ["NodeResourcesFit"] * 6
 
 
 def test_a_daemon_sets_generation_counts_its_templates():

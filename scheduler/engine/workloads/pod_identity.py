@@ -16,6 +16,8 @@ POD_INDEX, POD_NAME = "apps.kubernetes.io/pod-index", "statefulset.kubernetes.io
 TEMPLATE_GENERATION = "pod-template-generation"
 JOB_NAME_LABELS = ("batch.kubernetes.io/job-name", "job-name")
 JOB_UID_LABELS = ("batch.kubernetes.io/controller-uid", "controller-uid")
+REPLICA_LABELS = frozenset({POD_INDEX, POD_NAME, INSTANCE_ID, INDEX_LABEL})
+"""The labels whose value differs for each pod of a workload."""
 _GENERATION_ANNOTATION = "deprecated.daemonset.template.generation"
 _MAX_LABEL_LENGTH = 63
 _INDEX_VARIABLE = {
