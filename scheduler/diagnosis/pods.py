@@ -84,6 +84,8 @@ from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.workloads.clone_set import INSTANCE_ID
+from scheduler.engine.workloads.indexes import INDEX_LABEL
 
 
 class Outcome(StrEnum):
@@ -380,7 +382,7 @@ class Diagnoser:
             return self._diagnose_ended(pod)
         if pod.node_name and (is_pending(pod) or _is_unready(pod) or list_waiting_containers(pod)):
             return self._diagnose_assigned(pod)
-        shape = identify_shape(pod)
+        shape = identify_shape(pod, self.state)
         if shape not in self._by_shape:
             self._by_shape[shape] = self._diagnose_shape(pod, cycle)
         reported = tuple(self.reports.list_for_pod(pod, has_node=self.reports.is_bound_by_cluster(pod)))
@@ -636,13 +638,20 @@ def _describe_unknown(evidence: Evidence, pod: Pod, found: Diagnosis) -> RootCau
     return replace(cause, text=f"Not simulated: {cause.text}", subject=group.key, title=title, variant=group.name)
 
 
-def identify_shape(pod: Pod) -> Hashable:
+def identify_shape(pod: Pod, state: SimulationState | None = None) -> Hashable:
     """Return a cache key that is equal for pods with the same diagnosis.
 
     A pod with claims or a nominated node gets its own key. Other volumes, such as tokens, have random names and are
-    ignored.
+    ignored. With `state`, so are a completion index and an instance ID that no rule tells apart.
     """
     info = PodInfo(pod)
     if info.has_volumes or pod.spec.resource_claims or pod.nominated_node_name:
         return pod.key
-    return info.kind, controller_of(pod), msgspec.json.encode(msgspec.structs.replace(pod.spec, volumes=None))
+    spec = msgspec.json.encode(msgspec.structs.replace(pod.spec, volumes=None))
+    unread = {key for key in (INDEX_LABEL, INSTANCE_ID) if key in pod.labels and f'"{key}"'.encode() not in spec}
+    if state is None or not unread:
+        return info.kind, controller_of(pod), spec
+    namespace = state.cluster.get("Namespace", "", info.namespace)
+    repelling = state.cluster.peek_snapshot().find_terms(info, namespace.labels if namespace else {}, "required-anti")
+    labels = tuple(label for label in info.kind.labels if label[0] not in unread)
+    return info.namespace, labels, pod.is_terminating, frozenset(key for key, _ in repelling), controller_of(pod), spec

@@ -67,7 +67,7 @@ def mention_rivals(evidence: Evidence, run: DryRun, pod: Pod, diagnosis: Diagnos
     if cause is None or not cause.progress.is_problem:
         return diagnosis
     rivals = evidence.remember(
-        ("rivals", identify_shape(settled)),
+        ("rivals", identify_shape(settled, after)),
         lambda: find_blockers(after, settled, [other for key in run.bound if (other := after.pod(key))]),
     )
     if not rivals:

@@ -5,6 +5,7 @@ import pytest
 from scheduler.analysis.more_replicas import count_more_replicas
 from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.workloads import summarize_workload
+from scheduler.diagnosis.pods import identify_shape
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.anonymize import anonymise_input
 from tests.engine.pod_label_cases import CASES, INDEX, REVISION, build, check_pod
@@ -72,6 +73,15 @@ def test_replicas_with_labels_of_their_own_share_one_search_for_their_reason(kin
     rejections = world.simulation.new_cycle(world.pods[0], all_nodes=True).run_filters().trace.rejections
     finder = ReasonFinder(world.simulation, attempts=1)
     assert [finder.find(pod, rejections).plugin for pod in world.pods] == ["NodeResourcesFit"] * 6
+
+
+def test_indexes_share_a_diagnosis_unless_a_rule_tells_them_apart():
+    term = {"topologyKey": HOSTNAME, "labelSelector": {"matchLabels": {INDEX: "0"}}}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    rival = running(workload("ReplicaSet", "rival", cpu="1m", affinity=affinity), "n0")
+    for others, rules, shapes in (([], {}, 1), (rival, {}, 2), ([], {"affinity": affinity}, 6)):
+        world = start([*others, workload("Job", "web", cpu="999", fields=INDEXED, **rules)])
+        assert len({identify_shape(pod, world.simulation) for pod in world.pods if not pod.node_name}) == shapes
 
 
 def test_a_daemon_sets_generation_counts_its_templates():
