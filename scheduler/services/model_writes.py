@@ -82,7 +82,8 @@ def update_row(row: ObjectModel, values: _Values, base: Manifest | None) -> Obje
 
 def update_rows(rows: models.QuerySet[Any], values: _Values) -> int:
     """Set columns of the rows to values or expressions, and return the number of rows."""
-    check_columns(rows.model, [rows.model._meta.get_field(name).attname for name in values])
+    fields = map(rows.model._meta.get_field, values)
+    check_columns(rows.model, [getattr(field, "attname", field.name) for field in fields])  # `pods` has no attname
     computed = {name: value for name, value in values.items() if hasattr(value, "resolve_expression")}
     number = 0
     with lock_rows(rows) as cluster_ids:

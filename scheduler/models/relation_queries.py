@@ -1,0 +1,62 @@
+"""Corrects the queries in which Django 5.2 assumes that a relation has one column, and a manager on its other side."""
+
+# django-stubs does not declare the methods for select masks.
+# mypy: disable-error-code="misc"
+
+from typing import Any, Self, TypeVar
+
+from django.db import models
+from django.db.models.sql import Query
+
+from scheduler.models.relations import add_relation_columns, list_relations
+
+_Row = TypeVar("_Row", bound=models.Model)
+
+
+class _RelationQuery(Query):
+    def trim_start(self, names_with_path: Any) -> tuple[str, bool]:
+        """Tie the subquery of `exclude(pods__name=…)` to the outer row's ID. Django would compare only the cluster."""
+        self.set_select([self.get_meta().pk.get_col(self.get_initial_alias())])
+        return "pk", False
+
+    def _get_only_select_mask(self, opts: Any, mask: dict[str, Any], select_mask: Any = None) -> Any:
+        """Make `only("node")` load the columns that name the node."""
+        with_columns = {name: mask.get(name, {}) for name in add_relation_columns(opts.model, mask)}
+        return super()._get_only_select_mask(opts, with_columns, select_mask)
+
+    def _get_defer_select_mask(self, opts: Any, mask: dict[str, Any], select_mask: Any = None) -> Any:
+        """Keep `defer("manifest")` from deferring every relation, and make `defer("node__manifest")` take effect."""
+        selected = super()._get_defer_select_mask(opts, mask, select_mask)
+        for relation in list_relations(opts.model):
+            selected[relation] = {}
+            if deferred := mask.get(relation.name):
+                self._get_defer_select_mask(relation.remote_field.model._meta, deferred, selected[relation])
+        return selected
+
+
+class RelationQuerySet(models.QuerySet[_Row]):
+    """The queryset of a model with a `NameRelation`. For `prefetch_related()`, it also acts as the related manager."""
+
+    # A queryset that is derived from this one inherits neither.
+    _member_key: dict[str, Any] = {}
+    _is_prefetched = False
+
+    def __init__(self, model: Any = None, query: Any = None, using: Any = None, hints: Any = None) -> None:
+        super().__init__(model, query or _RelationQuery(model), using, hints)
+
+    def all(self) -> Self:
+        return self if self._is_prefetched and self._result_cache is not None else super().all()
+
+    def _select_members(self, key: dict[str, Any]) -> Self:
+        members = self.filter(**key)
+        members._member_key = key
+        return members
+
+    def get_queryset(self) -> Self:
+        """Return the queryset in which Django stores prefetched rows."""
+        self._is_prefetched = True
+        return self
+
+    def _apply_rel_filters(self, queryset: Self) -> Self:
+        """Do the same for the queryset of a `Prefetch`."""
+        return queryset.filter(**self._member_key).get_queryset()
