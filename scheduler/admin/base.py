@@ -21,6 +21,7 @@ from scheduler.admin.lists import ListAdmin, ModelAdmin, format_sentence, withou
 from scheduler.admin.navigation import find_current_cluster
 from scheduler.admin.read_only import ReadOnlyForm, viewed
 from scheduler.admin.redirects import ReturningAdmin, link
+from scheduler.admin.relation_links import LinkingAdmin
 from scheduler.admin.undoing import record_commit, render_undo_buttons
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import age, count, join_words
@@ -126,7 +127,7 @@ class ServiceAdmin(ReturningAdmin):
             return HttpResponseRedirect(request.get_full_path())
 
 
-class ObjectAdmin(ServiceAdmin, DrawerAdmin):
+class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
     """Base admin page for the Kubernetes objects of a cluster. Each row holds one manifest."""
 
     list_select_related = ("cluster",)

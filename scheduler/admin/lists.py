@@ -52,7 +52,8 @@ class ListAdmin(ModelAdmin):
 
     def lookup_allowed(self, lookup: str, value: str, request: Any = None) -> bool:
         """Django filters by any column that the address names, which would search inside masked values."""
-        if lookup.partition("__")[0] in _UNMASKED_COLUMNS and not (request and may_view_sensitive(request.user)):
+        is_sensitive = any(part in _UNMASKED_COLUMNS for part in lookup.split("__"))
+        if is_sensitive and not (request and may_view_sensitive(request.user)):
             return False
         return super().lookup_allowed(lookup, value, request)
 

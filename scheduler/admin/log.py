@@ -1,5 +1,6 @@
 """Read-only admin pages for events, checkpoints, queue entries and import jobs."""
 
+from collections.abc import Iterator
 from typing import Any, get_args
 
 from django.contrib import admin
@@ -15,6 +16,7 @@ from django.utils.safestring import SafeString
 from scheduler.admin.base import ReadOnlyAdmin
 from scheduler.admin.event_undo import render_edit_buttons
 from scheduler.admin.fields import to_yaml
+from scheduler.admin.relation_links import Linker, LinkingAdmin
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cycle.decision import Outcome
 from scheduler.engine.events import EventPayload
@@ -147,7 +149,7 @@ class CheckpointAdmin(ReadOnlyAdmin):
 
 
 @admin.register(QueueEntry)
-class QueueEntryAdmin(ReadOnlyAdmin):
+class QueueEntryAdmin(ReadOnlyAdmin, LinkingAdmin):
     nothing = "No pending pods."
     list_display = ("pod", "cluster", "queue", "priority", "attempts", "refused_by", "gating_plugin")
     list_filter = ("cluster", "queue")
@@ -159,6 +161,9 @@ class QueueEntryAdmin(ReadOnlyAdmin):
         "consecutive_errors", "refused_by", "waits_for", "gating_plugin",
     )  # fmt: skip
     readonly_fields = ("since", "first_tried", "expires", "refused_by", "waits_for")
+
+    def iterate_related(self, row: QueueEntry, linker: Linker) -> Iterator[tuple[str, str]]:
+        yield "Pod", linker.link_row(row.queued_pod, row.pod)
 
     @admin.display(description="Queued since", ordering="timestamp_us")
     def since(self, entry: QueueEntry) -> str:

@@ -1,7 +1,7 @@
 """Admin page for nodes: a form for labels, taints and resources, and a list with kubectl's columns."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from copy import copy
 from typing import Any
 
@@ -20,6 +20,7 @@ from scheduler.admin.form_errors import is_below
 from scheduler.admin.forms import ManifestForm, build_count_field
 from scheduler.admin.node_actions import NodeActions, describe_deletion
 from scheduler.admin.placement import fold_fields
+from scheduler.admin.relation_links import Linker
 from scheduler.admin.rows import Rows
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_cpu
@@ -187,7 +188,7 @@ class NodeAdmin(NodeActions):
     form = NodeForm
     identity = ("cluster", "name")
     list_display = (
-        "name", "cluster", "standing", "roles", "age", "version", "zone", "cpu", "memory_share", "pods",
+        "name", "cluster", "standing", "roles", "age", "version", "zone", "cpu", "memory_share", "pod_usage",
         "tainted", "board",
     )  # fmt: skip
     search_help_text = "Search by name, label (pool=general) or taint."
@@ -239,6 +240,9 @@ class NodeAdmin(NodeActions):
         return share(format_bytes(node.requested_memory), node.requested_memory, node.memory)
 
     @admin.display(description="Pods", ordering="pod_count")
+    def pod_usage(self, node: Any) -> Any:  # Django would sort a column named `pods` by that relation
+        return node.linker.link_pods(node, self.pods(node))
+
     def pods(self, node: Node) -> str:
         return f"{node.pod_count}/{node.max_pods}"
 
@@ -247,6 +251,9 @@ class NodeAdmin(NodeActions):
         """Return the node's taints as HTML that can wrap after `/`, `=`, `:` and `.`."""
         text = node.taints.replace(",", ", ").replace(",  ", ", ")
         return format_html_join(mark_safe("<wbr>"), "{}", ((part,) for part in re.split(r"(?<=[/=:.])", text)))
+
+    def iterate_related(self, row: Node, linker: Linker) -> Iterator[tuple[str, str]]:
+        yield "Pods", linker.link_pods(row, "list")
 
     def consequences(self, rows: list[Node]) -> list[str]:
         return describe_deletion(rows)

@@ -1,5 +1,6 @@
 """Admin page for every kind that has no page of its own. Workloads have a form, and the rest is edited as YAML."""
 
+from collections.abc import Iterator
 from typing import Any
 
 from django.contrib import admin
@@ -11,8 +12,12 @@ from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import ManifestForm
 from scheduler.admin.navigation import GROUP, KIND_GROUPS, read_filter
 from scheduler.admin.priorities import NewPriorityClassForm
+from scheduler.admin.relation_filters import OwnerFilter
+from scheduler.admin.relation_links import Linker
 from scheduler.admin.scale_action import ScaleAction
 from scheduler.admin.workloads import ADDABLE_KINDS, build_workload_form, has_pod_template, list_workload_fieldsets
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.drafts import choose_name, list_names
@@ -77,13 +82,18 @@ def _find_workload_kind(request: HttpRequest, row: KubeObject | None) -> str:
     return kind if kind in ADDABLE_KINDS else ""
 
 
+def _link_controller(row: KubeObject, linker: Linker) -> str:
+    return linker.link_row(row.united_deployment or row.controller, f"{row.owner_kind}/{row.owner_name}")
+
+
 @admin.register(KubeObject)
 class KubeObjectAdmin(ScaleAction):
     form = KubeObjectForm
     plural = "Other objects"
     identity = ("cluster", "kind", "namespace", "name")
-    list_display = ("name", "kind", "namespace", "cluster", "age", "board")
-    list_filter = ("cluster", _GroupFilter, ("kind", NamedValues), ("namespace", NamedValues))
+    list_display = ("name", "kind", "namespace", "cluster", "age", "controller_link", "pods_link", "board")
+    list_filter = ("cluster", _GroupFilter, OwnerFilter, ("kind", NamedValues), ("namespace", NamedValues))
+    list_prefetch = ("controller", "united_deployment")
     search_fields = ("name", "kind", "namespace", "labels")
 
     def changelist_view(self, request: HttpRequest, extra_context: Any = None) -> HttpResponse:
@@ -105,6 +115,22 @@ class KubeObjectAdmin(ScaleAction):
     @admin.display(description="Value")
     def value(self, obj: KubeObject) -> Any:
         return obj.manifest.get("value", 0)
+
+    @admin.display(description="Controller", ordering="owner_name")
+    def controller_link(self, obj: Any) -> str | None:
+        return _link_controller(obj, obj.linker) if obj.owner_name else None
+
+    @admin.display(description="Pods")
+    def pods_link(self, obj: Any) -> Any:
+        return obj.linker.link_pods(obj, "pods") if get_kind(obj.kind).is_workload else None
+
+    def iterate_related(self, row: KubeObject, linker: Linker) -> Iterator[tuple[str, str]]:
+        if row.owner_name:
+            yield "Controller", _link_controller(row, linker)
+        if number := row.controlled_objects.count():
+            yield "Controls", linker.link_controlled(row, count(number, "object"))
+        if get_kind(row.kind).is_workload or row.controlled_pods.exists():
+            yield "Pods", linker.link_pods(row, "list")
 
     def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
         if kind := _find_workload_kind(request, obj):

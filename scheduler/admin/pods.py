@@ -1,6 +1,7 @@
 """Admin page for pods: a form for containers, tolerations and labels, and a list with kubectl's columns."""
 
 import re
+from collections.abc import Iterator
 from typing import Any
 
 from django import forms
@@ -17,12 +18,16 @@ from scheduler.admin.forms import build_count_field
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
 from scheduler.admin.pod_actions import PodActions, find_top_owners
 from scheduler.admin.redirects import link
+from scheduler.admin.relation_filters import NodeFilter, WorkloadFilter, ZoneFilter
+from scheduler.admin.relation_links import Linker
 from scheduler.engine.formatting import count
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.kinds import build_key
 from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.drafts import choose_name, draft_pod_spec
 from scheduler.models import Event, Pod, QueueEntry
 from scheduler.selectors.cycle_numbers import count_in_run
+from scheduler.services.projection.tables import table_of
 
 CONTAINERS = ("spec", "containers")
 SHOWN = re.compile(r"spec\.containers(\[\d+\](\.(name|image|resources\.requests\b.*))?)?")
@@ -84,10 +89,11 @@ class QueueFilter(admin.SimpleListFilter):
 class PodAdmin(PodActions):
     form = PodForm
     list_display = (
-        "name", "namespace", "cluster", "status", "lane", "age", "node_name", "priority", "attempts", "top_owner",
+        "name", "namespace", "cluster", "status", "lane", "age", "node_link", "priority", "attempts", "top_owner",
         "board",
     )  # fmt: skip
-    list_filter = ("cluster", "status", QueueFilter, ("namespace", NamedValues))
+    list_filter = ("cluster", "status", QueueFilter, NodeFilter, ZoneFilter, ("namespace", NamedValues), WorkloadFilter)
+    list_prefetch = ("node",)
     search_fields = ("name", "namespace", "node_name", "owner", "labels")
     search_help_text = "Search by name, namespace, node, label (app=web) or direct owner, such as a ReplicaSet."
     fieldsets = (
@@ -103,10 +109,14 @@ class PodAdmin(PodActions):
     def lane(self, obj: Pod) -> str | None:
         return QueueEntry.Queue(obj.queue).label if obj.queue else None
 
+    @admin.display(description="Node", ordering="node_name")
+    def node_link(self, obj: Any) -> Any:
+        return obj.linker.link_row(obj.node, obj.node_name)
+
     def get_changelist_instance(self, request: HttpRequest) -> Any:
         """Build the list page, and look up the top-level owners of its pods with one read per cluster."""
         changelist = super().get_changelist_instance(request)
-        owners = find_top_owners(changelist.result_list)
+        owners = _link_top_owners(list(changelist.result_list), Linker(request))
         for pod in changelist.result_list:
             pod.top_owner = owners.get(pod.pk)
         return changelist
@@ -118,6 +128,17 @@ class PodAdmin(PodActions):
     @admin.display(description="Why")
     def board(self, obj: Pod) -> SafeString:
         return link(self.page_of(obj), "explain" if obj.node_name else "why")
+
+    def iterate_related(self, row: Pod, linker: Linker) -> Iterator[tuple[str, str]]:
+        if row.node_name:
+            yield "Node", linker.link_row(row.node, row.node_name)
+        for entry in row.queue_entries:
+            yield "Queue", linker.link_row(entry, entry.get_queue_display())
+        if row.owner:
+            controller = linker.link_row(row.controller, row.owner)
+            yield "Controller", controller
+            if (owner := _link_top_owners([row], linker)[row.pk]) != controller:
+                yield "Owner", owner
 
     def consequences(self, rows: list[Pod]) -> list[str]:
         owned = sum(bool(pod.owner) for pod in rows)
@@ -134,3 +155,18 @@ class PodAdmin(PodActions):
         if last is not None:
             links.append((f"Cycle {count_in_run(obj.cluster_id, obj.cluster.seq, last)}", f"{board}cycles/{last}/"))
         return [*links, ("Board", board)]
+
+
+def _link_top_owners(pods: list[Pod], linker: Linker) -> dict[int, str]:
+    """Return a link to the top-level owner of each pod that has one, by the pod's ID, with one query per table."""
+    owners, places = find_top_owners(pods), {}
+    for pod in pods:
+        if pod.pk in owners:
+            kind, _, name = owners[pod.pk].partition("/")
+            places[pod.pk] = pod.cluster_id, build_key(kind, pod.namespace, name)
+    keys = {key for _, key in places.values()}
+    candidates = models.Q(cluster__in={pod.cluster_id for pod in pods}, name__in={name for _, _, name in keys})
+    tables: set[Any] = {table_of(kind) for kind, _, _ in keys}
+    rows = (row for table in tables for row in table.objects.filter(candidates).defer("manifest").order_by())
+    stored = {(row.cluster_id, row.object_key): row for row in rows}
+    return {pk: linker.link_row(stored.get(place), owners[pk]) for pk, place in places.items()}

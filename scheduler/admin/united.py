@@ -2,7 +2,7 @@
 the rest.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from django import forms
@@ -13,6 +13,7 @@ from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.containers import ContainerRows
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
+from scheduler.admin.relation_links import Linker
 from scheduler.admin.rows import WAS, Rows
 from scheduler.admin.scale_action import ScaleAction
 from scheduler.admin.subsets import SubsetRows, mark_count_conflict
@@ -157,9 +158,18 @@ class UnitedDeploymentAdmin(ScaleAction):
     form = UnitedDeploymentForm
     plural = "UnitedDeployments"
     noun = "UnitedDeployment"
-    list_display = ("name", "namespace", "cluster", "replicas", "age", "board")
+    list_display = ("name", "namespace", "cluster", "replicas", "age", "pods_link", "board")
     list_filter = ("cluster", ("namespace", NamedValues))
     search_fields = ("name", "namespace", "labels")
+
+    @admin.display(description="Pods")
+    def pods_link(self, obj: Any) -> Any:
+        return obj.linker.link_pods(obj, "pods")
+
+    def iterate_related(self, row: UnitedDeployment, linker: Linker) -> Iterator[tuple[str, str]]:
+        for workload in row.subsets.defer("manifest"):
+            yield f"Subset {workload.subset_name}", linker.link_row(workload, f"{workload.kind}/{workload.name}")
+        yield "Pods", linker.link_pods(row, "list")
 
     def get_fieldsets(self, request: Any, obj: Any = None) -> Any:
         """Return the fieldsets. Only the add form offers the workload kind, because changing it would replace

@@ -1,0 +1,134 @@
+"""List filters along the models' relations. They take names, and offer only those of clusters that the user can see."""
+
+from collections import defaultdict
+from functools import cache
+from typing import Any
+
+from django.contrib import admin
+from django.contrib.admin.options import IncorrectLookupParameters
+from django.db.models import Q, QuerySet, Value
+from django.http import HttpRequest
+
+from scheduler import store
+from scheduler.admin.filters import CLUSTER
+from scheduler.admin.navigation import KIND_GROUPS
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.kinds import build_key
+from scheduler.engine.state.owner_chains import list_owners
+from scheduler.engine.values.integers import parse_whole_number
+from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
+from scheduler.services.restrictions import get_visible_clusters
+
+_MAX_WORKLOADS = 30  # about the height of a page of pods
+
+
+def _select_visible(model: Any, request: HttpRequest) -> QuerySet[Any]:
+    """Return the model's rows in the selected cluster, or else in all visible ones."""
+    rows: QuerySet[Any] = model.objects.filter(cluster__in=get_visible_clusters(request.user).values("pk")).order_by()
+    cluster_id = parse_whole_number(request.GET.get(CLUSTER, ""))
+    return rows if cluster_id is None else rows.filter(cluster=cluster_id)
+
+
+class _NameFilter(admin.SimpleListFilter):
+    """A filter that a link can set to any name. Without choices, it shows only while it is set."""
+
+    def lookups(self, request: HttpRequest, model_admin: Any) -> list[tuple[str, str]]:
+        names = self._list_names(request)
+        if (selected := self.value()) and selected not in names:
+            names.insert(0, selected)
+        return [(name, self._format_name(name)) for name in names]
+
+    def queryset(self, request: HttpRequest, queryset: QuerySet[Any]) -> QuerySet[Any]:
+        return queryset.filter(self._build_condition(name)) if (name := self.value()) is not None else queryset
+
+    def _list_names(self, request: HttpRequest) -> list[str]:
+        return []
+
+    def _format_name(self, name: str) -> str:
+        return name
+
+    def _build_condition(self, name: str) -> Q:
+        return Q((str(self.parameter_name), name))
+
+
+class NodeFilter(_NameFilter):
+    title = "node"
+    parameter_name = "node__name"
+
+
+class ZoneFilter(_NameFilter):
+    title = "zone"
+    parameter_name = "node__zone"
+
+    def _list_names(self, request: HttpRequest) -> list[str]:
+        return sorted(_select_visible(Node, request).exclude(zone="").values_list("zone", flat=True).distinct())
+
+
+class OwnerFilter(_NameFilter):
+    """Selects the objects whose controller is `Kind/namespace/name`."""
+
+    title = parameter_name = "owner"
+
+    def _format_name(self, name: str) -> str:
+        return name.replace("//", "/").replace("/", " ", 1)
+
+    def _build_condition(self, name: str) -> Q:
+        kind, namespace, owner = _parse_key(name)
+        return Q(owner_kind=kind, owner_namespace=namespace, owner_name=owner)
+
+
+class WorkloadFilter(OwnerFilter):
+    """Selects the pods below an owner at any depth. Like the Owner column, it passes owners that a dump lacks."""
+
+    title = parameter_name = "workload"
+    note = ""
+
+    def __init__(self, request: HttpRequest, *args: Any) -> None:
+        super().__init__(request, *args)
+        # Django's counts ask for the condition of every choice.
+        self._index_namespace = cache(lambda namespace: _index_controllers(_select_visible(Pod, request), namespace))
+
+    def _list_names(self, request: HttpRequest) -> list[str]:
+        """Offer the first workloads that no other controls, within the selected namespace and the search."""
+        wanted = Q(namespace=request.GET["namespace"]) if "namespace" in request.GET else Q()
+        for word in request.GET.get("q", "").split():
+            wanted &= Q(name__icontains=word) | Q(namespace__icontains=word)
+        kinds = KIND_GROUPS["workloads"].kinds
+        workloads = _select_visible(KubeObject, request).filter(kind__in=kinds).exclude(owner_kind__in=kinds)
+        united = _select_visible(UnitedDeployment, request).annotate(kind=Value("UnitedDeployment"))
+        first, second = (rows.filter(wanted).values_list("kind", "namespace", "name") for rows in (workloads, united))
+        keys = list(first.union(second).order_by("namespace", "name", "kind")[: _MAX_WORKLOADS + 1])
+        if len(keys) > _MAX_WORKLOADS:
+            self.note = "Search or choose a namespace to find the others."
+        return ["/".join(key) for key in keys[:_MAX_WORKLOADS]]
+
+    def _build_condition(self, name: str) -> Q:
+        key = _parse_key(name)
+        condition = Q(pk__in=())
+        for (cluster_id, namespace), controllers in self._index_namespace(key[1]).get(key, {}).items():
+            condition |= Q(cluster=cluster_id, namespace=namespace, owner__in=controllers)
+        return condition
+
+
+def _index_controllers(pods: QuerySet[Pod], namespace: str) -> dict[ObjectKey, dict[tuple[int, str], list[str]]]:
+    """For each owner, list the pods' controllers at or below it, by cluster and namespace. "" is every namespace."""
+    controllers = defaultdict(list)
+    owned = (pods.filter(namespace=namespace) if namespace else pods).exclude(owner="")
+    for cluster_id, *controller in owned.values_list("cluster", "namespace", "owner").distinct():
+        controllers[cluster_id].append(controller)
+    index: dict[ObjectKey, dict[tuple[int, str], list[str]]] = defaultdict(lambda: defaultdict(list))
+    for cluster_id, members in controllers.items():
+        with store.reading(cluster_id) as state:
+            for pod_namespace, owner in members:
+                kind, _, name = owner.partition("/")
+                for key in list_owners(state, (kind, pod_namespace, name)):
+                    index[build_key(*key)][cluster_id, pod_namespace].append(owner)
+    return index
+
+
+def _parse_key(text: str) -> ObjectKey:
+    try:
+        kind, namespace, name = text.split("/", 2)
+    except ValueError:
+        raise IncorrectLookupParameters(f"{text} is not Kind/namespace/name") from None
+    return kind, namespace, name
