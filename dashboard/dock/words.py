@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from dashboard.rows.bars import describe_amount
+from scheduler.engine.controllers.pod_reports import report_pod
 from scheduler.engine.formatting import format_compared, join_words
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pod_status import format_status
@@ -28,5 +29,5 @@ def describe_unreadiness(state: SimulationState, pod: Pod) -> str:
     """Return the status of a pod that is not ready, or else ""."""
     if is_ready(state, pod):
         return ""
-    status = format_status(pod)
+    status = format_status(report_pod(state, pod))
     return "not ready" if status == "Running" else status

@@ -10,6 +10,7 @@ import msgspec
 from django.db import models
 
 from scheduler.engine.commands import AddObject, LoadScenario
+from scheduler.engine.controllers.pod_reports import find_waiting_reason
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.events import ObjectAdded, PodMoved, PodUnqueued
 from scheduler.engine.objects import key_of
@@ -19,7 +20,7 @@ from scheduler.manifests.spool import Place, Spool
 from scheduler.models import Event, KubeObject, Node, Pod, QueueEntry, UnitedDeployment
 from scheduler.services import log
 from scheduler.services.projection import rows
-from scheduler.services.projection.prepare import usage_of
+from scheduler.services.projection.prepare import build_status_columns, usage_of
 from scheduler.services.sql import insert, insert_values, values
 
 BATCH = 500
@@ -122,11 +123,14 @@ class Staging:
         return row
 
     def _build_scheduling_columns(self, pod: str, seq: int) -> Columns:
-        """Return a pod's queue, attempts, message and last event number as columns, once
+        """Return a pod's status, queue, attempts, message and last event number as columns, once
         all objects have been added.
         """
         queued = self.simulation.queued(pod)
+        stored = self.simulation.pod(pod)
+        is_starting = stored is not None and find_waiting_reason(stored, lambda: self.simulation)
         return {
+            **(build_status_columns(self.simulation, pod) if is_starting else {}),
             "queue": queued.place if queued else "",
             "attempts": queued.entry.attempts if queued else 0,
             "message": self.simulation.last_message(pod),

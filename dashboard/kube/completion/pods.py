@@ -7,10 +7,9 @@ import msgspec
 from dashboard.kube.completion.conditions import build_condition, find_condition
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
-from scheduler.engine.controllers.kubelet import MOUNT_FAILED
+from scheduler.engine.controllers.pod_reports import find_waiting_reason
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.state import disruption
 from scheduler.engine.values.defaults import add_default_tolerations
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.values.requests import compute_qos_class
@@ -36,16 +35,23 @@ def complete_pod(pod: Manifest, moment: Moment) -> None:
     spec.setdefault("preemptionPolicy", "PreemptLowerPriority")
     add_default_tolerations(spec)
     status.setdefault("phase", "Running" if spec.get("nodeName") else "Pending")
+    decoded = None
     if "qosClass" not in status:
-        status["qosClass"] = compute_qos_class(msgspec.convert(pod, Pod))
+        decoded = msgspec.convert(pod, Pod)
+        status["qosClass"] = compute_qos_class(decoded)
     if not spec.get("nodeName"):
         _add_scheduling_failure(pod, moment)
     elif ending := _read_simulated_exit(pod):
-        _add_kubelet_status(pod, moment, ending)
-    elif status["phase"] == "Pending" and moment.state.cluster.get("Node", "", spec["nodeName"]) is None:
+        _add_kubelet_status(pod, ending)
+    elif "containerStatuses" in status or status["phase"] in _UNEXPLAINED_PHASES:
         return
-    elif "containerStatuses" not in status and status["phase"] not in _UNEXPLAINED_PHASES:
-        _add_kubelet_status(pod, moment, _COMPLETED if status["phase"] == "Succeeded" else None)
+    elif reason := find_waiting_reason(decoded or msgspec.convert(pod, Pod), lambda: moment.state):
+        _add_kubelet_status(pod, None, reason)
+    elif status["phase"] == "Succeeded":
+        if not status.keys() & {"reason", "initContainerStatuses"}:  # completed containers would hide what these say
+            _add_kubelet_status(pod, _COMPLETED)
+    elif status["phase"] != "Pending":
+        _add_kubelet_status(pod, None)
 
 
 def _read_simulated_exit(pod: Manifest) -> Manifest | None:
@@ -77,9 +83,9 @@ def _add_scheduling_failure(pod: Manifest, moment: Moment) -> None:
     pod["status"]["conditions"] = [*others, build_condition("PodScheduled", False, reason, message, since)]
 
 
-def _add_kubelet_status(pod: Manifest, moment: Moment, ending: Manifest | None) -> None:
+def _add_kubelet_status(pod: Manifest, ending: Manifest | None, waiting_reason: str = "") -> None:
     status, readiness = pod["status"], find_condition(pod, "Ready")
-    has_started = bool(ending) or _has_started(pod, readiness, moment)
+    has_started = not waiting_reason
     is_up = has_started and not ending and readiness.get("status", "True") == "True"
     started = readiness.get("lastTransitionTime") or status.get("startTime", "")
     state: Manifest = {"terminated": ending} if ending else {"running": {"startedAt": started} if started else {}}
@@ -89,7 +95,7 @@ def _add_kubelet_status(pod: Manifest, moment: Moment, ending: Manifest | None) 
         status.setdefault("podIPs", [{"ip": status.setdefault("podIP", address)}])
     else:
         status["phase"] = "Pending"
-        state = {"waiting": {"reason": "PodInitializing" if initializers else "ContainerCreating"}}
+        state = {"waiting": {"reason": waiting_reason}}
     is_initialized = has_started or not initializers
     holds = {"Initialized": is_initialized, "Ready": is_up, "ContainersReady": is_up, "PodScheduled": True}
     derived = {name: build_condition(name, value, since=started) for name, value in holds.items()}
@@ -101,13 +107,6 @@ def _add_kubelet_status(pod: Manifest, moment: Moment, ending: Manifest | None) 
             _describe_container(item, state if item.get("restartPolicy") == "Always" else finished, has_started)
             for item in initializers
         ]
-
-
-def _has_started(pod: Manifest, readiness: Manifest, moment: Moment) -> bool:
-    if pod["status"]["phase"] == "Pending" or readiness.get("reason") in ("FailedAttachVolume", MOUNT_FAILED):
-        return False
-    key = _get_key(pod)
-    return bool(readiness) or (key in moment.state.pods and disruption.has_started(moment.state, key))
 
 
 def _describe_container(container: Manifest, state: Manifest, is_up: bool) -> Manifest:

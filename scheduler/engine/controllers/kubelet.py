@@ -17,6 +17,7 @@ from scheduler.engine.volumes.provisioner import volume_name
 
 _ATTACH_FAILED = "FailedAttachVolume"
 MOUNT_FAILED = "FailedMount"
+VOLUME_FAILURES = (_ATTACH_FAILED, MOUNT_FAILED)
 _SCHEDULED = {"type": "PodScheduled", "status": "True"}
 
 

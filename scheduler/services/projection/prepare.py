@@ -6,12 +6,13 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.controllers.pod_reports import report_pod
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.services.projection import columns, rows
-from scheduler.services.projection.changes import Changes, PodKey
-from scheduler.services.projection.tables import Rows, by_namespace, table_of
+from scheduler.services.projection.changes import Changes, PodKey, pod_key
+from scheduler.services.projection.tables import Rows, by_namespace, chunks, table_of
 
 MAX_INT64 = 2**63 - 1  # the limit of a column, which two pods of 8Ei each would exceed
 
@@ -31,6 +32,8 @@ def prepare(
         (written.inserted if everything or key in changes.added else written.replaced).append(row)
     written.replaced += _merged_rows(cluster_id, changes)
     _update_pod_status(written, simulation, changes)
+    if not everything:
+        update_starting_pods(written, simulation, changes)
     _sum_nodes(written, simulation, set(nodes))
     written.patched = dict(_patched_manifests(cluster_id, changes))
     if changes.configuration is not None:
@@ -62,11 +65,32 @@ def _update_pod_status(written: Rows, simulation: Simulation, changes: Changes) 
         if pod is None:
             continue
         standing = {**updates, "queue": queued.place if queued else "", "message": simulation.last_message(name)}
+        standing |= build_status_columns(simulation, name)
         if row := inserted.get(key):
             for column, value in standing.items():
                 setattr(row, column, value)
         else:
-            written.moved[key] = rows.truncate_columns(Pod, {**columns.build_scheduling_columns(pod), **standing})
+            written.moved[key] = standing
+
+
+def build_status_columns(simulation: Simulation, pod: str) -> dict[str, Any]:
+    """Return a pod's node, nominated node, phase and status, as kubectl shows them in this state."""
+    return rows.truncate_columns(Pod, columns.build_scheduling_columns(report_pod(simulation, simulation.pods[pod])))
+
+
+def update_starting_pods(written: Rows, simulation: Simulation, changes: Changes) -> None:
+    """Add the pods whose status may change without an event of their own: with the settings, or with their node."""
+    nodes = [name for kind, _, name in changes.added | changes.deleted if kind == "Node"]
+    if not nodes and changes.configuration is None:
+        return
+    pending = Pod.objects.filter(cluster_id=written.cluster_id, phase="Pending").values_list("namespace", "name")
+    if changes.configuration is None:
+        keys = {key for chunk in chunks(nodes) for key in pending.filter(node_name__in=chunk).order_by()}
+    else:
+        keys = {*pending.exclude(node_name=""), *map(pod_key, simulation.work.readying)}
+    for key in keys - changes.pods.keys():
+        if (name := "/".join(key)) in simulation.pods:  # another writer may have added the row since
+            written.moved[key] = build_status_columns(simulation, name)
 
 
 def _sum_nodes(written: Rows, simulation: Simulation, touched: set[str]) -> None:
