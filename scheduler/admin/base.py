@@ -5,6 +5,7 @@ from contextlib import nullcontext
 from typing import Any
 
 from django.contrib import admin, messages
+from django.contrib.admin.utils import flatten_fieldsets
 from django.core.exceptions import PermissionDenied
 from django.db import models, transaction
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
@@ -45,6 +46,11 @@ LISTED = 50  # maximum number of objects on the delete confirmation page
 
 def actor_of(request: HttpRequest) -> str:
     return str(request.user.get_username())
+
+
+def list_model_fields(obj: Any) -> tuple[str, ...]:
+    """Return the fields that a form may copy to its instance. The others reach the row through the resulting event."""
+    return () if obj else ("cluster",)
 
 
 class ReadOnlyAdmin(ListAdmin):
@@ -148,9 +154,10 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
 
     def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
         """Return the form class, configured for this request: validate-only mode, the last save error, and masking."""
-        form = super().get_form(request, obj, change, **kwargs)
+        form = super().get_form(request, obj, change, **kwargs | {"fields": list_model_fields(obj)})
         values = {"checking": "_check" in request.POST, "fault": getattr(request, "podium_fault", "")}
         values |= {"masked": not may_view_sensitive(request.user), "is_in_drawer": is_in_drawer(request)}
+        values["field_order"] = flatten_fieldsets(self.get_fieldsets(request, obj))  # for the list of errors
         return type(form.__name__, (form,), values | {"user": request.user, "past": get_past_cluster(request)})
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:

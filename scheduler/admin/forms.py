@@ -474,9 +474,6 @@ class ManifestForm(ModelForm):
     def changed_data(self) -> list[str]:  # known after cleaning
         return self.edited
 
-    def _post_clean(self) -> None:
-        """Skip Django's model update and validation, because the row is written from the resulting event."""
-
 
 def _format_value(field: forms.Field, value: Any) -> Any:
     """Return the rows or the text with which a field shows a manifest's value."""

@@ -9,7 +9,7 @@ from django.http import HttpRequest, HttpResponse
 from django.utils.safestring import SafeString
 
 from scheduler import store
-from scheduler.admin.base import ServiceAdmin, actor_of, by_cluster
+from scheduler.admin.base import ServiceAdmin, actor_of, by_cluster, list_model_fields
 from scheduler.admin.fields import YamlField
 from scheduler.admin.forms import ModelForm
 from scheduler.admin.navigation import find_current_cluster
@@ -36,7 +36,12 @@ class ProfileForm(ModelForm):
 
     class Meta:
         model = Profile
-        fields = ("cluster", "scheduler_name")
+        fields = ("cluster",)
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        if self.instance.pk:
+            self.initial.update(scheduler_name=self.instance.scheduler_name, configuration=self.instance.configuration)
 
     def clean(self) -> dict[str, Any]:
         cleaned = super().clean() or {}
@@ -51,9 +56,6 @@ class ProfileForm(ModelForm):
         except Invalid as error:
             self.add_error("configuration", str(error))
         return cleaned
-
-    def _post_clean(self) -> None:
-        """Skip Django's model update and validation, because the row is written from the resulting event."""
 
 
 def configuration_of(cluster_id: int) -> Configuration:
@@ -95,6 +97,9 @@ class ProfileAdmin(ServiceAdmin):
 
     def get_fields(self, request: HttpRequest, obj: Profile | None = None) -> Any:
         return ("scheduler_name", "configuration") if obj else ("cluster", "scheduler_name", "configuration")
+
+    def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
+        return super().get_form(request, obj, change, **kwargs | {"fields": list_model_fields(obj)})
 
     def changeform_view(
         self, request: HttpRequest, object_id: str | None = None, form_url: str = "", extra_context: Any = None
