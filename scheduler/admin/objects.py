@@ -129,7 +129,8 @@ class KubeObjectAdmin(ScaleAction):
             yield "Controller", _link_controller(row, linker)
         if number := row.controlled_objects.count():
             yield "Controls", linker.link_controlled(row, count(number, "object"))
-        if get_kind(row.kind).is_workload or row.controlled_pods.exists():
+        workloads = row.controlled_objects.filter(kind__in=KIND_GROUPS["workloads"].kinds)
+        if get_kind(row.kind).is_workload or workloads.exists() or row.controlled_pods.exists():
             yield "Pods", linker.link_pods(row, "list")
 
     def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:

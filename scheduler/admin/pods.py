@@ -92,7 +92,7 @@ class PodAdmin(PodActions):
         "name", "namespace", "cluster", "status", "lane", "age", "node_link", "priority", "attempts", "top_owner",
         "board",
     )  # fmt: skip
-    list_filter = ("cluster", "status", QueueFilter, NodeFilter, ZoneFilter, ("namespace", NamedValues), WorkloadFilter)
+    list_filter = ("cluster", NodeFilter, ZoneFilter, "status", QueueFilter, ("namespace", NamedValues), WorkloadFilter)
     list_prefetch = ("node",)
     search_fields = ("name", "namespace", "node_name", "owner", "labels")
     search_help_text = "Search by name, namespace, node, label (app=web) or direct owner, such as a ReplicaSet."
@@ -104,6 +104,11 @@ class PodAdmin(PodActions):
         fold_fields("Annotations", "annotations"),
         YAML,
     )
+
+    def get_list_filter(self, request: HttpRequest) -> list[Any]:
+        """The long list of workloads comes last, unless one is selected, which must be in sight."""
+        filters = super().get_list_filter(request)
+        return sorted(filters, key=lambda one: one is not WorkloadFilter) if "workload" in request.GET else filters
 
     @admin.display(description="Queue", ordering="queue")
     def lane(self, obj: Pod) -> str | None:

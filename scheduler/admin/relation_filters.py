@@ -39,7 +39,7 @@ class _NameFilter(admin.SimpleListFilter):
         return [(name, self._format_name(name)) for name in names]
 
     def queryset(self, request: HttpRequest, queryset: QuerySet[Any]) -> QuerySet[Any]:
-        return queryset.filter(self._build_condition(name)) if (name := self.value()) is not None else queryset
+        return queryset.filter(self._build_condition(name)) if (name := self.value()) else queryset
 
     def _list_names(self, request: HttpRequest) -> list[str]:
         return []
@@ -89,15 +89,18 @@ class WorkloadFilter(OwnerFilter):
         self._index_namespace = cache(lambda namespace: _index_controllers(_select_visible(Pod, request), namespace))
 
     def _list_names(self, request: HttpRequest) -> list[str]:
-        """Offer the first workloads that no other controls, within the selected namespace and the search."""
-        wanted = Q(namespace=request.GET["namespace"]) if "namespace" in request.GET else Q()
-        for word in request.GET.get("q", "").split():
-            wanted &= Q(name__icontains=word) | Q(namespace__icontains=word)
+        """Until one is selected, offer the first top-level owners."""
+        if self.value():
+            return []
         kinds = KIND_GROUPS["workloads"].kinds
-        workloads = _select_visible(KubeObject, request).filter(kind__in=kinds).exclude(owner_kind__in=kinds)
-        united = _select_visible(UnitedDeployment, request).annotate(kind=Value("UnitedDeployment"))
-        first, second = (rows.filter(wanted).values_list("kind", "namespace", "name") for rows in (workloads, united))
-        keys = list(first.union(second).order_by("namespace", "name", "kind")[: _MAX_WORKLOADS + 1])
+        workloads = _select_visible(KubeObject, request).filter(kind__in=kinds)
+        has_operator = ~Q(owner_kind__in=("", "Node", *kinds))  # such as a Rollout, which need not be stored
+        keys = _select_keys(request, workloads.filter(owner_kind="")).union(
+            _select_keys(request, _select_visible(UnitedDeployment, request).annotate(kind=Value("UnitedDeployment"))),
+            _select_keys(request, workloads.filter(has_operator), "owner_"),
+            _select_keys(request, _select_visible(Pod, request).filter(has_operator), "owner_"),
+        )
+        keys = keys.order_by("namespace", "name", "kind")[: _MAX_WORKLOADS + 1]
         if len(keys) > _MAX_WORKLOADS:
             self.note = "Search or choose a namespace to find the others."
         return ["/".join(key) for key in keys[:_MAX_WORKLOADS]]
@@ -108,6 +111,15 @@ class WorkloadFilter(OwnerFilter):
         for (cluster_id, namespace), controllers in self._index_namespace(key[1]).get(key, {}).items():
             condition |= Q(cluster=cluster_id, namespace=namespace, owner__in=controllers)
         return condition
+
+
+def _select_keys(request: HttpRequest, rows: QuerySet[Any], prefix: str = "") -> QuerySet[Any]:
+    """Select the keys in the columns with this prefix, within the list's namespace and search."""
+    if "namespace" in request.GET:
+        rows = rows.filter(namespace=request.GET["namespace"])
+    words = request.GET.get("q", "").split()
+    matches = (Q((f"{prefix}name__icontains", word)) | Q(namespace__icontains=word) for word in words)
+    return rows.filter(*matches).values_list(f"{prefix}kind", f"{prefix}namespace", f"{prefix}name")
 
 
 def _index_controllers(pods: QuerySet[Pod], namespace: str) -> dict[ObjectKey, dict[tuple[int, str], list[str]]]:
@@ -121,8 +133,8 @@ def _index_controllers(pods: QuerySet[Pod], namespace: str) -> dict[ObjectKey, d
         with store.reading(cluster_id) as state:
             for pod_namespace, owner in members:
                 kind, _, name = owner.partition("/")
-                for key in list_owners(state, (kind, pod_namespace, name)):
-                    index[build_key(*key)][cluster_id, pod_namespace].append(owner)
+                for owner_kind, _, owner_name in list_owners(state, (kind, pod_namespace, name)):
+                    index[build_key(owner_kind, pod_namespace, owner_name)][cluster_id, pod_namespace].append(owner)
     return index
 
 

@@ -123,5 +123,5 @@ def test_many_workloads_add_no_query_and_are_found_by_searching(cluster, viewer)
     response = viewer.get(PODS)
     assert len(list_choices(response, "workload")) == 30
     assert "to find the others" in response.text
-    assert list_choices(viewer.get(PODS, {"q": "app-34"}), "workload") == ["StatefulSet default/app-34"]
+    assert list_choices(viewer.get(PODS, {"q": "app-34"}), "workload") == ["Database default/app-34"]
     assert list_choices(viewer.get(PODS, {"namespace": "shop"}), "workload") == ["ReplicaSet shop/web-1"]
