@@ -40,8 +40,8 @@ def values(table: type[models.Model], given: dict[str, Any]) -> list[Any]:
     """Return a row for `insert_values`: the `given` values (by attribute, JSON as text)
     and defaults, in column order.
     """
-    columns = defaults_of(table) | given
-    return [columns[name] for name, _, _ in columns_of(table)]
+    defaults = defaults_of(table)
+    return list(map(given.get, defaults, defaults.values()))
 
 
 def values_of(row: models.Model) -> Values:
