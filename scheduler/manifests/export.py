@@ -17,7 +17,8 @@ def cluster_objects(cluster: Cluster) -> Iterator[dict[str, Any]]:
     """Yield a cluster's stored manifests, table by table, in the order in which they were added."""
     added = _find_additions(cluster.pk)
     for model in TABLES:
-        rows: QuerySet[Any] = model._default_manager.filter(cluster=cluster).order_by("pk")
+        members = model._default_manager.filter(cluster=cluster).values("pk")  # so that IDs are sorted, not manifests
+        rows: QuerySet[Any] = model._default_manager.filter(pk__in=members).order_by("pk")
         ids = _sort_ids(rows, added) if added else []
         if ids == sorted(ids):
             yield from rows.values_list("manifest", flat=True).iterator(chunk_size=_BATCH)
@@ -50,5 +51,5 @@ def _sort_ids(rows: QuerySet[Any], added: dict[str, int]) -> list[int]:
 def _load_in_order(rows: QuerySet[Any], ids: list[int]) -> Iterator[dict[str, Any]]:
     for start in range(0, len(ids), _BATCH):
         batch = ids[start : start + _BATCH]
-        manifests = dict(rows.filter(pk__in=batch).values_list("pk", "manifest"))
+        manifests = dict(rows.model.objects.filter(pk__in=batch).order_by().values_list("pk", "manifest"))
         yield from (manifests[row_id] for row_id in batch if row_id in manifests)

@@ -297,3 +297,9 @@ def test_a_fixture_brings_the_relations(tmp_path, omitted):
     if omitted:
         rebuild(cluster.pk)
     check_relations(cluster)
+
+
+@pytest.mark.sqlite_only
+def test_a_join_does_not_scan_the_cluster_for_each_row():
+    for rows in (Pod.objects.filter(node__zone="a")[:50], QueueEntry.objects.filter(queued_pod__status="Pending")):
+        assert "(cluster_id=?)" not in rows.explain()
