@@ -74,7 +74,7 @@ def save(row, **values):
 
 def test_the_reference_drains_a_node_without_the_models():
     page, names = Path(__file__).parents[3] / "docs/reference/python-api.md", {}
-    exec(re.findall(r"```python\n(.*?)```", page.read_text(), re.DOTALL)[1], names)
+    exec(re.findall(r"```python\n(.*?)```", page.read_text(), re.DOTALL)[2], names)
     assert names["run"].deleted.keys() & names["run"].bound.keys()
 
 
