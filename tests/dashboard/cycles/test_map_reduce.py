@@ -54,7 +54,7 @@ def test_it_says_when_scoring_ran_in_process_or_was_not_recorded(monkeypatch, dj
     monkeypatch.setattr(execution, "load_report", lambda *_: None)
     view = get(cluster)["view"]
     assert [span["worker"] for span in view["ranges"]] == [""] * 8
-    assert view["execution"].startswith("No tasks were recorded")
+    assert view["execution"].startswith("No tasks are on record")
 
 
 def test_each_layer_appears_with_its_phase():
