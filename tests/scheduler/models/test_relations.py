@@ -6,6 +6,7 @@ from io import StringIO
 
 import pytest
 from asgiref.sync import async_to_sync
+from django import forms
 from django.core.management import call_command
 from django.core.paginator import Paginator
 from django.db.models import Count, Exists, F, FilteredRelation, OuterRef, Prefetch, Q, QuerySet, Subquery
@@ -303,3 +304,16 @@ def test_a_fixture_brings_the_relations(tmp_path, omitted):
 def test_a_join_does_not_scan_the_cluster_for_each_row():
     for rows in (Pod.objects.filter(node__zone="a")[:50], QueueEntry.objects.filter(queued_pod__status="Pending")):
         assert "(cluster_id=?)" not in rows.explain()
+
+
+def test_a_model_form_can_declare_the_node():
+    class PodForm(forms.ModelForm):
+        node = forms.ModelChoiceField(Node.objects.all())
+
+        class Meta:
+            model = Pod
+            fields = ["cluster", "name", "node"]
+
+    node = Node.objects.create(cluster=Cluster.objects.create(name="form"), name="a")
+    PodForm({"cluster": node.cluster_id, "name": "web", "node": node.pk}).save()
+    assert node.pods.get().name == "web"
