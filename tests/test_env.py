@@ -249,6 +249,7 @@ def test_celery_ignores_another_applications_broker(tmp_path):
     assert output.split() == [*["redis://127.0.0.1:1/2"] * 3, "None"]
 
 
+@pytest.mark.slow
 def test_the_pool_keeps_retrying_at_short_intervals(monkeypatch):
     """The pool's clock is simulated: every scheduled attempt runs at once, and fails."""
     monkeypatch.setenv("DB", "postgresql:///podium")

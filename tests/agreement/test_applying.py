@@ -49,6 +49,7 @@ def get_row(cluster):
     return KubeObject.objects.get(cluster=cluster, name="web")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_only_a_change_to_an_immutable_field_is_refused(case, admin_user):
     old, change, field = CASES[case]
@@ -57,7 +58,7 @@ def test_only_a_change_to_an_immutable_field_is_refused(case, admin_user):
     assert f"{field}: field is immutable" in response.text if field else response.status_code == 200
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sample_cases(list(CASES), every=3))
 def test_an_immutable_field_is_refused_everywhere(case, capsys, tmp_path, admin_client, admin_user):
     old, change, field = CASES[case]

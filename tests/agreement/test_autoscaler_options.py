@@ -128,6 +128,7 @@ def test_the_settings_form_saves_them_and_keeps_what_the_status_reported(capsys,
     assert summarize(load("shop")) == (None, ())
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("field", ["mode", "launch_us", "node_groups", "instance_types"])
 def test_a_bad_field_of_the_settings_form_saves_nothing(admin_client, cluster, field):
     value = SimpleUploadedFile("a.json", b"[1]") if field == "instance_types" else "2h"

@@ -25,7 +25,7 @@ NEAR_DB = {
 }
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.sqlite_only
 @pytest.mark.parametrize(
@@ -64,7 +64,7 @@ def test_the_claims_of_further_replicas_count_against_quotas():
     assert (capacity.replicas, capacity.room, capacity.limit) == ({"n1": 2}, {"n1": 8}, "quota")
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.sqlite_only
 @pytest.mark.parametrize(

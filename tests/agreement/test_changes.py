@@ -168,13 +168,13 @@ class Answers:
                 )
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_generated_change_gets_one_verdict(seed, tmp_path, admin_client):
     Answers(generate_case(seed), tmp_path, admin_client).check_agreement()
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_change_under_a_policy_a_limit_or_an_autoscaler_gets_one_verdict(seed, tmp_path, admin_client):
     Answers(generate_ruled_case(seed), tmp_path, admin_client).check_agreement()

@@ -136,7 +136,7 @@ def play(tmp_path, capsys):
     return play_case
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_generated_change_gives_each_workload_one_count(seed, tmp_path, capsys):
     assert list(Doors(generate_case(seed), tmp_path, capsys).list_disputes()) == []
@@ -146,6 +146,7 @@ def by_name(doors):
     return {f"{kind}/{name}": count for (kind, _, name), count in doors.counts.items()}
 
 
+@pytest.mark.slow
 def test_an_outage_is_counted_as_kubernetes_and_the_operators_count_it(play):
     late = build.tolerating(300)
     job = build.workload("Job", "export", None, "100m", {"parallelism": 3, "backoffLimit": 0}, **late)
@@ -180,6 +181,7 @@ def test_an_outage_is_counted_as_kubernetes_and_the_operators_count_it(play):
     assert "has failed" in doors.client.get("/c/shop/workloads/Job/default/export/").text
 
 
+@pytest.mark.slow
 def test_equal_names_get_their_kind_and_older_harm_is_counted_apart(play):
     broken = run_pods(build.deployment("broken", 2, "1m"), ["a1", "b1"])
     broken[-1]["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}
@@ -190,7 +192,7 @@ def test_equal_names_get_their_kind_and_older_harm_is_counted_apart(play):
     assert "Its pod is replaced only once it is confirmed gone" in doors.forecast.details
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("instances", [5, 2])
 def test_a_release_changes_a_databases_count_and_names_its_stand_in(play, instances):
     doors = play(run_database(ZONES), {"kind": "apply", "manifest": json.dumps(build_database(instances))})

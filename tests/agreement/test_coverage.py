@@ -96,6 +96,7 @@ def test_pruning_and_restarting_keep_what_a_mirror_lacks(api, capsys):
     assert drain(capsys, "--cluster", "prod")["verdict"] == "unknown"
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize("is_mirror", [True, False], ids=["mirror's warning", "import's omission"])
 def test_a_sentence_that_a_release_stored_is_still_an_omission(is_mirror, capsys, tmp_path):
@@ -126,6 +127,7 @@ def test_an_object_with_a_misspelt_kind_is_an_omission(capsys, tmp_path):
     assert drain(capsys, *written(tmp_path, [*build_objects(), misspelt]))["verdict"] == "unknown"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("annotations", "verdict"), [(None, "ok"), (USES_SPREAD, "unknown")])
 def test_a_kind_that_old_roles_and_dumps_lack_matters_only_where_pods_use_it(
     api, annotations, verdict, capsys, tmp_path

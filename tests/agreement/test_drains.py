@@ -65,7 +65,7 @@ def check_drain(capsys, client, user, cluster, verdict):
     return titles
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_a_drain_has_one_verdict_and_a_deletion_is_judged_by_the_same_rules(case, capsys, admin_client, admin_user):
     objects, drain, deletion = CASES[case]
@@ -75,6 +75,7 @@ def test_a_drain_has_one_verdict_and_a_deletion_is_judged_by_the_same_rules(case
     assert f"Verdict: {deletion[0]}." in read_admin(admin_client, "delete_selected")
 
 
+@pytest.mark.slow
 def test_what_the_input_lacks_makes_every_preview_unknown(capsys, admin_client, admin_user):
     cluster = services.cluster_create("shop", [*NODES, *WEB])
     with store.reading(cluster.pk) as state:
@@ -85,6 +86,7 @@ def test_what_the_input_lacks_makes_every_preview_unknown(capsys, admin_client, 
     assert read_page(admin_client, "delete")[0] == "unknown"
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_the_warnings_of_an_earlier_releases_mirror_hold_for_its_branch(capsys, admin_client, admin_user):
     mirror, branch = (services.cluster_create(name, [*NODES, *WEB]) for name in ("live", "shop"))

@@ -240,6 +240,7 @@ def build_secret_web(replicas, secret):
     return with_container(deployment("web", replicas), env=[{"name": "TOKEN", "value": secret}])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("resource", ["pods", "deployments"])
 def test_run_does_not_reveal_a_masked_value_to_a_policy(resource, tmp_path):
     spec = "object.spec" if resource == "pods" else "object.spec.template.spec"
@@ -372,6 +373,7 @@ def test_a_policy_denies_a_copy_too(tmp_path):
 THREE_REPLICAS = [*NODES, *running(deployment("web", 3), *"aab"), build_autoscaler(deployment("web", 3), 3, 4)]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("replicas", "verdict", "ready"), [(20, "ok", 4), (4, "ok", 4), (1, "fails", 3), (0, "ok", 0)])
 def test_an_autoscaler_keeps_the_replicas_within_its_bounds(replicas, verdict, ready, tmp_path):
     result = ask(THREE_REPLICAS, "apply", [deployment("web", replicas)])

@@ -54,6 +54,7 @@ def finish_job():
     return WhatIfJob.objects.latest("pk")
 
 
+@pytest.mark.slow
 def test_every_way_in_refuses_too_many_offerings(
     capsys, tmp_path, monkeypatch, admin_client, admin_user, cluster, home, sent
 ):

@@ -9,7 +9,7 @@ from tests.agreement.moment_check import check_moment
 SEEDS = [*range(12), 16, 30, 32, 36, 48, 55, 63, 87, 387, 413, 473, 485, 570, 837, 850, 5397, 5623, 5646, 10326, 10527]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_answers_agree_with_the_rest_of_the_run(seed, tmp_path):
     result = check_moment(seed, tmp_path)
@@ -17,6 +17,7 @@ def test_answers_agree_with_the_rest_of_the_run(seed, tmp_path):
     assert not result.totals["certain but hedged"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("seed", "kind"), [(9, "told to change"), (30, "called fine")])
 def test_the_check_notices_a_diagnosis_that_ignores_what_is_under_way(seed, kind, tmp_path, monkeypatch):
     monkeypatch.setattr(problems, "find_motion", lambda *arguments: None)

@@ -19,6 +19,7 @@ from tests.what_if.manifests import deployment, pod
 from tests.what_if.node_pools import a_cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("waited_seconds", "is_doubted"), [(60, False), (3600, True)])
 def test_a_pod_that_has_long_waited_for_its_node_casts_doubt_on_a_raised_limit(
     capsys, tmp_path, waited_seconds, is_doubted

@@ -61,7 +61,7 @@ def is_schedulable(cluster):
         return bool(state.new_cycle(state.pods["default/new"]).run().node)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_a_pod_fits_on_every_copy_of_a_node_or_on_none(case, capsys, admin_client, admin_user):
     objects, fits = CASES[case]

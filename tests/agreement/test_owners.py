@@ -36,7 +36,7 @@ def list_names(rows):
     return [(row["kind"], row["name"]) for row in rows]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.sqlite_only
 @pytest.mark.parametrize(

@@ -197,6 +197,7 @@ def test_a_stored_run_that_is_cut_short_has_no_problem():
     assert list_problems(cluster) == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("controllers", [False, True])
 @pytest.mark.parametrize("case", ["a slow drain", "a blocked drain"])
 def test_a_drain_is_a_problem_only_if_it_is_stuck(case, controllers):

@@ -169,6 +169,7 @@ def test_a_stateful_set_cannot_reserve_pods(case):
         create_cluster(case, build_united(case))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sample_cases(VALID, 60), ids=str)
 def test_every_command_and_tool_answers(case, api, capsys, tmp_path):
     manifests = list(cluster_objects(create_cluster(case, build_united(case))))
@@ -210,6 +211,7 @@ def is_crossed(route):
     return is_admin or is_global_operation or "cluster" in route.parameters
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sample_cases(VALID[21:] + VALID[:21], 60), ids=str)
 def test_every_page_and_api_operation_answers(case, monkeypatch):
     create_cluster(case, build_united(case))
@@ -228,6 +230,7 @@ def test_every_page_and_api_operation_answers(case, monkeypatch):
             assert status < (400 if is_own_page else 500), (method, url)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sample_cases(VALID, 60), ids=str)
 def test_ready_and_desired_replicas_are_the_same_everywhere(case, capsys, tmp_path):
     cluster, client = create_cluster(case, build_united(case)), connect("administrator", "admin")
@@ -276,6 +279,7 @@ def test_an_anonymised_copy_keeps_its_running_pods(case, capsys, tmp_path):
     assert ({pod.manifest["metadata"]["uid"] for pod in running.all()}, len(before)) == (before, case.ready)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sample_cases([case for case in VALID if case.strategy == "fixed"], 24), ids=str)
 def test_one_fixed_subset_gets_the_verdicts_of_the_plain_workload(case, capsys, tmp_path):
     def collect_verdicts(name, build):

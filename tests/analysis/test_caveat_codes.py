@@ -4,6 +4,8 @@ import ast
 from collections import Counter
 from pathlib import Path
 
+import pytest
+
 from scheduler.analysis.caveat_codes import CAVEAT_GROUPS
 from scheduler.analysis.caveats import Level
 from scheduler.what_if.headings import TODAYS_NODES
@@ -38,6 +40,7 @@ def list_calls():
                 yield path, node, level
 
 
+@pytest.mark.slow
 def test_the_table_has_exactly_the_codes_and_levels_in_use():
     used, indirect = set(INDIRECT_USES), []
     for path, call, level in list_calls():

@@ -49,6 +49,7 @@ def by_trying(cycle, name, place) -> Flip | None:
     return None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("each_tie", [False, True], ids=["one draw", "a draw at each tie"])
 def test_the_smallest_change_is_the_one_that_trying_every_weight_finds(each_tie):
     chance, found = random.Random(7), {"none": 0, "more": 0, "less": 0, "tie": 0}
@@ -67,6 +68,7 @@ def test_the_smallest_change_is_the_one_that_trying_every_weight_finds(each_tie)
     assert min(found.values()) > 1, found
 
 
+@pytest.mark.slow
 def test_what_is_computed_comes_true_when_the_cycle_runs_again():
     chance, seen = random.Random(3), 0
     for number in range(25):

@@ -128,12 +128,14 @@ IRRELEVANT = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", HEADLINES)
 def test_the_headline_names_the_cause(case):
     manifests, expected = HEADLINES[case]
     assert expected in summarize(manifests).headline
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", IRRELEVANT)
 def test_an_irrelevant_fact_is_not_blamed(case):
     summary = summarize(IRRELEVANT[case])
@@ -141,6 +143,7 @@ def test_an_irrelevant_fact_is_not_blamed(case):
     assert not [word for word in ("probably", "Ready", "uncordoned", "scaled", "rollout") if word in text]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("case", "kinds"),
     [

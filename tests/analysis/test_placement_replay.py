@@ -83,6 +83,7 @@ CAUSES = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CAUSES)
 def test_the_replay_names_the_cause(case):
     manifests, expected = CAUSES[case]
@@ -125,6 +126,7 @@ def test_only_the_newest_pods_of_a_large_workload_are_replayed(monkeypatch):
     assert "Only the newest 2 pods are scheduled again, and no changes are tried." in summary.details
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("settings", "starts"), [(Settings(), ["Turn", "Raise"]), (CLASSIC, ["Raise"])])
 def test_packing_that_is_outweighed_gets_profile_changes(settings, starts):
     configuration = set_strategy(DEFAULT_DOCUMENT, "MostAllocated", settings.behavior)

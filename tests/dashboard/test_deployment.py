@@ -69,6 +69,7 @@ def sub_path(settings):
     set_script_prefix("/")
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 async def test_every_link_stays_under_the_sub_path(sub_path, admin_client):
     cluster = await sync_to_async(a_cluster)(nodes=1, pods=2, bound=0, name="demo")
@@ -90,6 +91,7 @@ async def test_every_link_stays_under_the_sub_path(sub_path, admin_client):
     await socket.leave()
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 async def test_nul_in_a_url_matches_nothing():
     await sync_to_async(a_cluster)(nodes=1, pods=1, bound=0, name="demo")

@@ -34,6 +34,7 @@ def test_the_status_line_knows_what_comes_next_among_many_pods(tmp_path, admin_c
     assert "Step to see" not in admin_client.get("/c/test/status/").text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kind", "path"), [("Deployment", "workloads/Deployment"), ("UnitedDeployment", "uniteddeployments")]
 )

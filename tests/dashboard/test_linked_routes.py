@@ -75,10 +75,12 @@ def is_linked(route):
     return bool(re.search(rf"""[/}}'"`]{re.escape(ending)}[?'"`{{]""", read_linking_text()))
 
 
+@pytest.mark.slow
 def test_something_links_to_each_live_route():
     assert [route.name for route in LIVE if not is_linked(route)] == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("route", COMPAT, ids=lambda route: route.name)
 def test_nothing_links_to_a_compat_route(route):
     assert not is_linked(route)

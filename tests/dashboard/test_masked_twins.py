@@ -111,6 +111,7 @@ def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, adminis
     assert first_trusted != second_trusted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["policy", "guess"])
 def test_only_an_administrator_learns_a_value_from_an_analysis(name, reader, administrator):
     def observe(cluster):
@@ -145,7 +146,7 @@ def test_a_result_that_read_the_values_of_its_release_is_only_for_its_author(rea
     assert Cluster.objects.count() == 1
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("rules", [twins.PROBE, twins.build_dead_webhook()], ids=["policy", "webhook"])
 def test_an_operator_learns_no_value_from_an_edit(rules, operator):
     def observe(cluster):

@@ -18,6 +18,7 @@ from tests.what_if.manifests import (
 )
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize("name", NAMES)
 def test_a_budget_with_such_a_name_can_be_shown_exported_and_deleted(name):

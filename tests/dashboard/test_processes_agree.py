@@ -177,6 +177,7 @@ def test_a_preview_that_ran_out_of_time_is_tried_again(monkeypatch):
         assert ("did not finish" in preview.why_not) == (seconds < 0)
 
 
+@pytest.mark.slow
 def test_a_mirrors_board_follows_its_pruned_log(admin_client, restart):
     feed = Feed()
     change_randomly(feed, random.Random(1), {}, 14)

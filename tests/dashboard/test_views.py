@@ -234,6 +234,7 @@ def test_the_clock_can_be_moved(writer, cluster):
     assert cluster.now_us == before + 5_000_000
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("text", "status", "words"),
     [
@@ -437,12 +438,14 @@ def test_a_command_that_cannot_be_done_now_is_no_warning(cluster, caplog):
     assert [record for record in caplog.records if record.name == "django.request"] == []
 
 
+@pytest.mark.slow
 def test_only_a_pod_that_was_refused_is_asked_why_it_was_not_retried(browser, cluster):
     placed = browser.get("/c/demo/pods/default/web-0/").content.decode()
     waiting = browser.get("/c/demo/pods/default/big/").content.decode()
     assert (placed.count('id="hints"'), waiting.count('id="hints"')) == (0, 1)
 
 
+@pytest.mark.slow
 def test_a_pod_page_leads_to_every_score_of_its_last_attempt(browser, cluster):
     page = browser.get("/c/demo/pods/default/big/").content.decode()
     [last, *_] = browser.get("/c/demo/pods/default/big/").context["one"].records

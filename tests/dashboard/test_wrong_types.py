@@ -29,7 +29,7 @@ def fill_fields(manifest, part, schema, value):
                 fill_fields(manifest, inner, schema.inner[name], value)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("nested", [False, True])
 @pytest.mark.parametrize("value", ["3", 3, [3, None], {"a": []}], ids=repr)
 def test_pages_open_whatever_unchecked_fields_hold(admin_client, value, nested):
@@ -52,6 +52,7 @@ def test_pages_open_whatever_unchecked_fields_hold(admin_client, value, nested):
         assert b"".join(response), url
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("count", "shown"), [(3, 3), ("3", 3), (None, 0), ("often", None), ([3], None)])
 def test_an_unreadable_restart_count_is_unknown_rather_than_zero(admin_client, count, shown):
     pod = a_pod("web") | {"status": {"containerStatuses": [{"name": "main", "restartCount": count}]}}

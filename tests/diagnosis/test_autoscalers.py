@@ -217,6 +217,7 @@ def tell(finding):
     return " ".join(item["text"] for item in (*finding["chain"], *finding["evidence"]))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("with_types", [True, False])
 @pytest.mark.parametrize("name", RECORDED)
 def test_a_dump_of_the_real_karpenter_gets_its_true_cause(diagnose, name, with_types):
@@ -295,6 +296,7 @@ def test_without_instance_types_only_karpenter_can_tell_that_a_pod_is_too_large(
     assert "--instance-types" in tell(finding)
 
 
+@pytest.mark.slow
 def test_a_fix_that_needs_an_unknown_instance_type_is_inconclusive(diagnose):
     remedy = diagnose(roomy().change_pods(nodeSelector={ARCH: "arm64"}), "--fixes", with_types=False)["remedies"][0]
     assert (remedy["title"], remedy["works"]) == ("Allow kubernetes.io/arch=arm64 in NodePool general", None)
@@ -355,6 +357,7 @@ def test_only_a_pod_whose_node_is_really_coming_needs_no_fix(call, seconds, outc
     assert bool(report["fixes"]) == bool(seconds)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", RECORDED)
 def test_an_anonymised_report_has_the_same_status_and_no_names(call, name):
     report = call("diagnose", Dump(name), "--anonymise", "--fixes", "-o", "json")

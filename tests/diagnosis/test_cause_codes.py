@@ -228,6 +228,7 @@ def list_values(expression, function):
     return COMPUTED[ast.unparse(expression)]
 
 
+@pytest.mark.slow
 def test_the_table_has_one_row_for_each_code_in_the_source():
     functions = (found for tree in SOURCES for found in ast.walk(tree) if isinstance(found, ast.FunctionDef))
     calls = set(list_calls("RootCause", "replace"))

@@ -240,6 +240,7 @@ def test_explain_names_the_same_root_cause(diagnose, capsys, tmp_path, name):
     assert finding["chain"][-1]["text"] in run(capsys, "explain", *written(tmp_path, objects), "--pod", key).out
 
 
+@pytest.mark.slow
 def test_unchecked_fields_of_any_type_do_not_crash(capsys, tmp_path):
     def list_slots(value):
         for key, inner in (

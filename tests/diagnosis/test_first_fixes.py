@@ -68,6 +68,7 @@ def test_a_workaround_is_not_called_a_fix(answer):
     assert line.startswith("Workaround: Change required pod affinity")
 
 
+@pytest.mark.slow
 def test_a_partner_is_scaled_only_if_its_pods_are_too_few():
     assert list_first(CASES["too few partners"][0]) == ["Scale Deployment `default/w` from 2 to **3**."]
     stopped = [node(), workload(name="w", replicas=0), workload(replicas=3, affinity=near("w"))]
@@ -133,7 +134,7 @@ def test_only_the_node_that_the_cause_names_gets_the_label():
     assert not any("`a`" in title for title in titles)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["diagnose", "explain"])
 @pytest.mark.parametrize(("names", "second"), [("mn", "Label n with"), ("m", "Add one node like m, but with")])
 def test_two_subsets_do_not_get_the_same_node(capsys, tmp_path, command, names, second):
@@ -150,6 +151,7 @@ RIVALS = [
 ]
 
 
+@pytest.mark.slow
 def test_two_fixes_do_not_count_on_the_same_room():
     assert list_first(RIVALS) == ["Label `a` with `site=x`.", "Add one node like `a`, but with `rack=y`."]
     assert list_first([node(cpu="8"), *RIVALS[1:]]) == ["Label `a` with `site=x`.", "Label `a` with `rack=y`."]
@@ -175,6 +177,7 @@ def test_older_pods_go_first_in_a_trial():
     assert (tried.result.outcome, dict(tried.result.also)) == ("no help", {"default/u": "b", "default/v": "b"})
 
 
+@pytest.mark.slow
 def test_the_room_that_one_problem_needs_is_not_given_to_the_next(answer):
     cluster = [node(), node("b", unschedulable=True), workload(name="v", cpu="2", replicas=4)]
     text = answer([*cluster, workload(cpu="2", nodeSelector={HOST: "b"})])
@@ -199,5 +202,6 @@ def test_a_pod_is_not_given_the_conflict_of_the_pod_that_it_waits_for(capsys, tm
     assert lines[1].startswith("It waits for Deployment default/x, which cannot be scheduled")
 
 
+@pytest.mark.slow
 def test_a_fix_that_needs_a_lucky_tie_is_not_promised():
     assert check_first_fixes(973)[1] == []

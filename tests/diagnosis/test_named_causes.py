@@ -55,6 +55,7 @@ def test_other_victims_are_no_placeholders(answer, image, priority):
     assert "Fix: Add one node" in text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", ["spread that counts Jobs", "spread that counts a stranger"])
 def test_a_spread_names_the_pods_in_the_full_domain_and_stops_counting_them(answer, case):
     text = answer(CASES[case][0])
@@ -110,6 +111,7 @@ def tie_replica(api_version=KRUISE, **fields):
     return [*nodes, *storage, database | {"apiVersion": api_version}, replica]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "patch"),
     [

@@ -72,6 +72,7 @@ def read_operation(tried):
     return json.loads(operations)[-1]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_request_from_a_subsets_patch_is_changed_there(kind):
     tried = try_fix(settle(build_united(kind=kind, b=LARGE)), "request")
@@ -134,6 +135,7 @@ def test_a_withdrawn_pod_keeps_its_cause_and_fix(kind, is_dump):
     assert try_fix(state, "add-node").result.nodes == ("a1", "a2", "b1", "b1-copy")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("manifest", "command", "code", "text"),
     [
@@ -153,6 +155,7 @@ def test_commands_answer_by_subset(capsys, tmp_path, manifest, command, code, te
     assert ran.status == code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("manifest", "verdict", "text"), [(FULL, "fails", "Add one node like b1"), (RESERVED, "ok", "are reserved")]
 )

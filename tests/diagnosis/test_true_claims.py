@@ -41,6 +41,7 @@ def diagnose(capsys, tmp_path):
     return call
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("name", "pattern"),
     [

@@ -145,7 +145,7 @@ def remove_and_add(cluster, old, new):
     cluster._add_to_node(PodInfo(new.pod))
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_life_has_the_same_events_without_the_caches(seed, monkeypatch):
     cached = [events for _, events in iterate_life(seed)]
@@ -161,7 +161,7 @@ def test_a_life_has_the_same_events_without_the_caches(seed, monkeypatch):
             assert events == expected
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS[:3])
 def test_the_budget_index_agrees_with_a_scan_after_every_change(seed):
     for state, _ in iterate_life(seed):
@@ -182,7 +182,7 @@ def check_snapshot(snapshot, number):
         assert counts.tolist() == [sum(info.labels["app"] == app for info in node.pods) for node in snapshot.infos]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS[:3])
 def test_the_indexes_of_a_snapshot_agree_with_a_scan_after_every_change(seed):
     for number, (state, _) in enumerate(iterate_life(seed)):

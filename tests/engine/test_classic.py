@@ -71,6 +71,7 @@ def test_recordings_are_equal_and_explained(version):
                 assert (evaluate(steps.raw), evaluate(steps.normalized)) == (raw[-1], cycle.scores.normalized[name][-1])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("file", sorted((VECTORS / "queue").iterdir()), ids=lambda file: file.name)
 def test_the_queue_behaves_as_observed(file):
     observations = list(list_observations(json.loads(gzip.decompress(file.read_bytes()))))

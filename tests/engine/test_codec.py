@@ -188,6 +188,7 @@ def test_an_undo_folds_from_the_state_it_goes_back_to():
     assert codec.encode_checkpoint(folded) == codec.encode_checkpoint(scenario.simulation)
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(scripts())
 def test_whatever_happens_a_checkpoint_changes_nothing(script):

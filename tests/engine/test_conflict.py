@@ -236,6 +236,7 @@ def test_a_near_toleration_names_the_field_that_differs():
     assert party.text.endswith("its effect is `NoExecute` where the taint has `NoSchedule`.")
 
 
+@pytest.mark.slow
 def test_the_constraints_reject_exactly_the_nodes_that_the_filters_reject():
     chance = random.Random(5)
     for _ in range(80):
@@ -252,6 +253,7 @@ def test_the_constraints_reject_exactly_the_nodes_that_the_filters_reject():
         assert (find_conflict(cycle) is None) == bool(len(cycle.feasible))
 
 
+@pytest.mark.slow
 def test_the_cover_is_the_smallest():
     chance = random.Random(3)
     for _ in range(100):

@@ -82,6 +82,7 @@ def test_an_annotation_that_should_be_a_number_counts_as_none():
     assert len(world.pods) == 3
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["cloneSet", "deployment", "statefulSet", "advancedStatefulSet"])
 @pytest.mark.parametrize(
     "change",

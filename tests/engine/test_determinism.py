@@ -65,6 +65,7 @@ def test_another_process_with_another_hash_seed_gives_the_same_log():
     assert found.stdout.strip() == digest(a_busy_week())
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None, derandomize=True)
 @given(scripts())
 def test_every_invariant_holds_after_every_command_and_the_fold_is_the_life(script):
@@ -76,6 +77,7 @@ def test_every_invariant_holds_after_every_command_and_the_fold_is_the_life(scri
     assert codec.encode_log(lived(script)) == codec.encode_log(log)
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None, derandomize=True)
 @given(scripts())
 def test_asking_hints_once_for_pods_that_are_alike_changes_nothing(script):

@@ -1,5 +1,6 @@
 """A fork of a simulation lives on exactly as the original would, and leaves the original as it was."""
 
+import pytest
 from hypothesis import given, settings
 
 from scheduler.engine.settings import Settings
@@ -10,6 +11,7 @@ from tests.engine.random_commands import lived, perform, scripts
 from tests.engine.scenario import START_US
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(scripts())
 def test_whatever_happens_a_fork_lives_on_as_the_original_would(script):

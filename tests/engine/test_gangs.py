@@ -221,6 +221,7 @@ def test_the_last_pod_of_a_gang_retries_the_others():
     assert dry_run(waiting, [AddObject("Pod", last)]).after.last_message("default/p0").startswith(UNKNOWN)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("cpu", "verdict", "added"), [(3, "unknown", 4), (5, "fails", 0)])
 def test_a_scale_up_finds_the_fewest_nodes_with_which_a_gang_may_fit(cpu, verdict, added):
     result = ask([*nodes(4), a_group(5), deployment("train", 5, cpu, **MEMBER)], "scale-up", like=("n0",))

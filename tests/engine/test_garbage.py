@@ -39,6 +39,7 @@ def own(manifest, *owners, uid="1", **metadata):
     return merge_patch(manifest, {"metadata": {"ownerReferences": references, **metadata}})
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", CASES)
 def test_a_deletion_leaves_what_kubernetes_leaves(name):
     steps, left = CASES[name]
@@ -47,6 +48,7 @@ def test_a_deletion_leaves_what_kubernetes_leaves(name):
     assert encode_checkpoint(world.folded()) == world.checkpoint()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", [name for name, (steps, _) in CASES.items() if steps[-1].action == "delete"])
 def test_deletions_are_completed_when_controllers_start(name):
     steps, left = CASES[name]

@@ -76,6 +76,7 @@ operations = st.lists(
 )
 
 
+@pytest.mark.slow
 @given(operations)
 def test_it_always_yields_the_least_and_never_loses_one(steps):
     heap, model = a_heap(), {}

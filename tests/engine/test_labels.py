@@ -14,6 +14,7 @@ def selector_of(row):
     return labels.label_selector(msgspec.convert(row["selector"], objects.LabelSelector | None))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("row", rows("tables", "label_selectors"), ids=lambda row: str(row.get("text", "selector")))
 def test_label_selectors(row):
     if not row["valid"]:

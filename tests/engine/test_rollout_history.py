@@ -21,6 +21,7 @@ def read_history(world):
     return {number: one.annotations.get(CAUSE) for number, one in history.items()}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("kind", "second"), [("Deployment", "two"), ("DaemonSet", "one"), ("StatefulSet", "one")])
 def test_a_rollback_becomes_the_latest_revision_and_only_a_replica_set_takes_a_later_cause(kind, second):
     world = World()

@@ -2,6 +2,7 @@
 
 from fractions import Fraction
 
+import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
@@ -34,6 +35,7 @@ def test_rounding_goes_away_from_zero_by_less_than_one(text):
         assert 0 <= rounded - exact < Fraction(1, 1000)
 
 
+@pytest.mark.slow
 @given(QUANTITY, QUANTITY)
 def test_adding_and_subtracting_undo_each_other(a, b):
     total = quantity.add(a, b)
@@ -54,11 +56,13 @@ SELECTOR = st.lists(
 ).map(lambda found: labels.EVERYTHING.with_requirements(*found))
 
 
+@pytest.mark.slow
 @given(SELECTOR, st.dictionaries(NAME, VALUE, max_size=4))
 def test_a_selector_read_back_from_its_text_matches_the_same(selector, given_labels):
     assert labels.parse(str(selector)).matches(given_labels) is selector.matches(given_labels)
 
 
+@pytest.mark.slow
 @given(SELECTOR, SELECTOR, st.dictionaries(NAME, VALUE, max_size=4))
 def test_requirements_are_anded(one, other, given_labels):
     both = one.with_requirements(*other.requirements)
@@ -76,6 +80,7 @@ TOLERATION = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(TAINTS, st.lists(TOLERATION, max_size=3), TOLERATION)
 def test_one_more_toleration_never_makes_a_node_worse(tainted, tolerations, more):
     before, after = (taints.first_untolerated(tainted, some) for some in (tolerations, [*tolerations, more]))
@@ -92,6 +97,7 @@ def test_tolerating_everything_tolerates_everything(tainted):
 REQUESTS = st.dictionaries(st.sampled_from(["cpu", "memory"]), st.integers(0, 50).map(lambda units: f"{units * 100}m"))
 
 
+@pytest.mark.slow
 @given(st.lists(REQUESTS, max_size=3), st.lists(st.tuples(st.booleans(), REQUESTS), max_size=4))
 def test_a_pod_needs_at_least_what_runs_and_at_most_everything(containers, init):
     total = requests.scheduler_units(requests.aggregate_requests(containers, init))

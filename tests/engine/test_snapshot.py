@@ -138,6 +138,7 @@ BEGINNING = (
 """So that every script, however short, changes a cluster that somebody holds and another one has looked at."""
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.lists(operations, max_size=25))
 def test_what_is_kept_up_equals_what_is_counted_anew(script):

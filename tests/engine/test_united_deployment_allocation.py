@@ -44,6 +44,7 @@ def allocated(manifest, current):
 CURRENT = st.dictionaries(st.sampled_from(NAMES), st.integers(0, 9))
 
 
+@pytest.mark.slow
 @given(deployments(bounded=False), CURRENT)
 def test_the_specific_allocator_gives_out_everything_and_nothing_more(manifest, current):
     ud, allocation = allocated(manifest, current)
@@ -55,6 +56,7 @@ def test_the_specific_allocator_gives_out_everything_and_nothing_more(manifest, 
     assert not free or max(free) - min(free) <= 1
 
 
+@pytest.mark.slow
 @given(deployments(bounded=True), CURRENT)
 def test_bounds_hold_and_are_filled_from_the_front(manifest, current):
     ud, allocation = allocated(manifest, current)
@@ -66,6 +68,7 @@ def test_bounds_hold_and_are_filled_from_the_front(manifest, current):
         assert given_out == ud.spec.replicas
 
 
+@pytest.mark.slow
 @given(deployments(bounded=False) | deployments(bounded=True), CURRENT)
 def test_the_steps_add_up_to_the_result(manifest, current):
     ud, allocation = allocated(manifest, current)
@@ -80,6 +83,7 @@ def test_the_steps_add_up_to_the_result(manifest, current):
     assert sums == allocation.replicas
 
 
+@pytest.mark.slow
 @given(deployments(bounded=False), CURRENT)
 def test_a_partition_is_never_above_the_replicas(manifest, current):
     ud, allocation = allocated(manifest, current)

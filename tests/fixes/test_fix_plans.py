@@ -41,6 +41,7 @@ def test_the_fixes_that_work_on_a_real_control_plane_fit(case):
     assert "$ecret" not in json.dumps(fixes)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("case", "kind", "parts"),
     [

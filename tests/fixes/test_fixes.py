@@ -189,6 +189,7 @@ CASES: dict[str, tuple[list[Manifest], str, list[str]]] = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", CASES)
 def test_at_least_one_verified_fix_is_found(name):
     manifests, best, kinds = CASES[name]

@@ -93,6 +93,7 @@ def _claimed(site: Site, name: str) -> None:
     volumes.append({"name": name, "persistentVolumeClaim": {"claimName": name}})
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "hindrances",
     [

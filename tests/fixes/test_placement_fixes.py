@@ -108,6 +108,7 @@ BUDGET = {
 SCRATCH = {"volumes": [{"name": "tmp", "emptyDir": {}}]}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kept", "start", "risk"),
     [

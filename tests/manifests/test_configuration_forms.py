@@ -99,6 +99,7 @@ def test_each_form_gives_the_same_profile_everywhere(write, form):
     assert Profiles.from_configuration(Document("", "").read(FORMS[form])).by_name == expected
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("plain_static")
 def test_a_named_profile_runs_beside_the_default_one_everywhere(write, admin_client, admin_user):
     text = FORMS["aks"].replace("default-scheduler", "packing")

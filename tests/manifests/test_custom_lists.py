@@ -129,6 +129,7 @@ def test_a_dump_carries_the_reduced_objects_and_the_gaps_to_diagnose(api, capsys
     )
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 def test_a_cluster_scoped_resource_is_stored_and_named_without_a_namespace(api, capsys):
     serve(

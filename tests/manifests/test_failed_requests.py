@@ -39,6 +39,7 @@ def add_budgets(api):
     api.lists[BUDGETS] = [BUDGET | {"metadata": {"name": name, "namespace": "default"}} for name in "abc"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("fault", [RESET, CUT_OFF])
 def test_get_is_repeated_ten_times_after_a_reset(api, fault):
     api.once[PODS, 2] = [fault] * 10
@@ -78,7 +79,7 @@ def test_read_ends_if_the_server_fails_altogether(api):
         read(api)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.parametrize("path", [EVENTS, BUDGETS, WEBHOOKS])
 @pytest.mark.sqlite_only

@@ -105,6 +105,7 @@ def test_values_of_a_wrong_type_are_left_to_others(spec: Any) -> None:
     assert unknown_fields({"apiVersion": "v1", "kind": "Pod", "spec": spec}) == []
 
 
+@pytest.mark.slow
 def test_demos_and_samples_have_no_unknown_field() -> None:
     demos = [*demo_manifests(), *rollout_manifests(), *build_classic_manifests()]
     assert all(type_of(one) is not None for one in demos)

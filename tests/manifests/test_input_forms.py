@@ -178,6 +178,7 @@ def test_oversized_and_truncated_archives_are_refused():
     assert "truncated" in faults(as_tar(BUNDLE)[:1024])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pack", [as_tar, as_zip])
 def test_damaged_archives_give_errors_instead_of_exceptions(pack):
     rng, errors = random.Random(1), 0

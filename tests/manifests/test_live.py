@@ -165,7 +165,7 @@ def test_a_broken_optional_group_is_a_warning(api):
     assert [one.objects for one in read(api).warnings] == [("clonesets.apps.kruise.io",)]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("discovery", "is_missed"),
     [(404, False), (["deviceclasses"], False), (["devicetaintrules"], True), (403, True), (503, True), (200, True)],

@@ -189,6 +189,7 @@ def test_a_rejected_token_is_explained_without_quoting_it(path, provider):
     assert "refresh-0" not in str(refused.value)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("source", ["data", "system"])
 def test_the_provider_is_verified(api, path, provider, authority, monkeypatch, source):
     api.configure(user=provider.build_user(idp_certificate_authority=None), **{"insecure-skip-tls-verify": True})

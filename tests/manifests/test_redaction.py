@@ -152,6 +152,7 @@ def test_annotations_that_anonymising_needs_are_kept():
     assert redact_manifest(copy.deepcopy(node)) == node
 
 
+@pytest.mark.slow
 def test_redaction_changes_no_finding_of_a_real_cluster(capsys, tmp_path):
     objects = json.loads(gzip.decompress((Path(__file__).parents[1] / "data/real-1.36/all.json.gz").read_bytes()))[
         "items"

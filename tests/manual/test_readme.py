@@ -73,6 +73,7 @@ def test_a_headline_score_stands_once_in_the_evidence_and_the_readme_agrees(page
     assert [score for score in scores if len(re.findall(rf"\b{re.escape(score)}\b", text)) != 1] == []
 
 
+@pytest.mark.slow
 def test_the_documented_numbers_of_recordings_are_those_of_the_checkout():
     page, vectors = (ROOT / "docs/evidence/accuracy.md").read_text(), ROOT / "tests/vectors"
     cases = Counter(
@@ -113,6 +114,7 @@ def test_every_link_leads_to_a_file_and_its_heading():
     assert [f"{page}: {target}#{anchor}" for page, target, anchor in links if is_broken(target, anchor)] == []
 
 
+@pytest.mark.slow
 def test_every_path_under_docs_that_a_source_file_or_page_names_exists():
     files = [file for folder in SOURCE_FOLDERS for file in (ROOT / folder).rglob("*") if file.suffix in SOURCE_SUFFIXES]
     files.remove(ROOT / "scheduler/engine/operators/table.yaml")  # it cites the docs of other projects

@@ -130,6 +130,7 @@ def test_the_original_manifest_changes_nothing(name):
     assert running == list_running(world)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("rewrite", [list, anonymise, add_defaults, drop_revisions])
 @pytest.mark.parametrize("name", ["cloneset-by-hand", "statefulset-by-hand", "deployment-scale"])
 def test_a_rollback_finds_the_imported_revision(name, rewrite):

@@ -30,6 +30,7 @@ def assert_doubt(result, doubt):
     assert doubt in " ".join(result.unknowns)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("node_class", "release", "doubt"),
     [

@@ -122,6 +122,7 @@ def test_the_expander_chooses_the_group_or_makes_the_count_an_estimate(args, add
     assert (result.verdict, count_added(result), "about" in result.condition) == ("ok", added, is_estimate)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("args", "version", "most", "verdict"),
     [

@@ -77,6 +77,7 @@ MASTERS, BROKERS = rule({f"{ELASTIC}/node-master": "true"}), rule({"strimzi.io/b
 POSTGRES = rule({"app.kubernetes.io/name": "postgresql"}, "additionalPodAntiAffinity")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("manifest", "verdict"),
     [

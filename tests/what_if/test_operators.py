@@ -92,6 +92,7 @@ THREE_PODS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("build", THREE_PODS.values(), ids=THREE_PODS)
 def test_a_new_resource_gets_its_pods(build):
     assert judged(ask(zoned_nodes(), "apply", [build(3)]), "web") == ("ok", "created", 0, 3)

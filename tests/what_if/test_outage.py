@@ -232,6 +232,7 @@ def test_a_toleration_of_more_than_a_month_is_no_recovery():
     assert ask([*zoned_nodes(), *web(**tolerating(31 * 86_400))], "outage", **LOSE_A).verdict == "fails"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("nodes", "limit", "holds"),
     [

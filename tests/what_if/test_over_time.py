@@ -69,6 +69,7 @@ def test_restarts_pack_around_the_pod_that_stays(kind):
     assert read_caveats(result, "never-moved") == "With every profile, some pods never moved: Pod default/bare."
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("field", "strategy", "placed"),
     [
@@ -183,6 +184,7 @@ def test_a_preset_keeps_what_it_does_not_set():
     )
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "ReplicaSet"])
 def test_a_replay_ends_as_the_first_seed_does(kind):
     state = load([*zoned_nodes(2), workload(kind, "web", 3, "700m"), deployment("api", 3, "300m")])
@@ -225,7 +227,7 @@ def test_only_a_clear_saving_without_drawbacks_is_recommended(metrics, chosen, t
     assert text in summary
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("number", sample_cases(range(9), every=9))
 def test_a_recorded_trace_has_the_real_placements_and_metrics(number):
     case = list(cases_of(ROOT / "traces/mixed-day/real.json.gz"))[number]

@@ -185,6 +185,7 @@ def test_a_daemon_set_that_selects_azures_labels_takes_room_on_new_nodes(label, 
     assert decide([*an_azure_cluster(), agent], *WEB) == "fails"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("label", "value", "class_spec", "verdict"),
     [

@@ -50,6 +50,7 @@ def test_scale_up_compares_node_types():
     assert {"small": 4} in [one.like for one in result.candidates]
 
 
+@pytest.mark.slow
 def test_scale_up_mixes_zones_for_a_spread_workload():
     objects = [*zoned_nodes(cpu="1"), deployment("web", 9, **spread("web"))]
     assert ask(objects, "scale-up", like=("a1",)).verdict == "fails"
@@ -151,6 +152,7 @@ def test_scale_down_stays_within_a_jobs_backoff_limit():
     assert (result.verdict, len(result.nodes_removed)) == ("ok", 1)
 
 
+@pytest.mark.slow
 def test_a_large_cluster_gets_the_same_answers_in_batches(monkeypatch):
     monkeypatch.setattr("scheduler.what_if.baseline.LARGE_PODS", 10)
     nodes = zoned_nodes(per_zone=22)

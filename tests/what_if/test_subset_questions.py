@@ -72,6 +72,7 @@ def test_the_room_for_more_replicas_follows_the_allocation(ask, settings, room):
     assert [row["more_replicas"] for row in answer["workloads"]] == [room]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("release", "verdict", "text"),
     [
@@ -149,6 +150,7 @@ def test_a_release_names_the_claims_that_replicas_abandon(ask, settings, ordinal
     assert ("starts empty" in answer) == bool(ordinals)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("label", "settings", "title"),
     [

@@ -29,6 +29,7 @@ def test_the_sample_describes_the_demo():
     assert "postgres-1" in [pod["metadata"]["name"] for pod in pods if pod["spec"].get("nodeName") == DRAINING]
 
 
+@pytest.mark.slow
 def test_stepping_the_demo_shows_a_scale_up_and_a_pool_at_its_limit():
     call_command("demo", "--autoscaled")
     cluster = Cluster.objects.get(name="autoscaled", is_demo=True)

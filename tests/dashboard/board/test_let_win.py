@@ -72,6 +72,7 @@ def test_another_node_replaces_the_choice_and_the_drawn_one_undoes_it(admin_clie
     assert list_edits(cluster) == []
 
 
+@pytest.mark.sweep
 @EVERY_DRAW
 def test_the_forecast_compares_the_choice_with_the_draw_that_was_shown(admin_client, keyed):
     cluster = create_tie(keyed=keyed)

@@ -237,6 +237,7 @@ def test_what_is_no_number_of_an_event_is_told(admin_client, form, field, number
     assert "must be an event number" in answer.content.decode()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seconds", ["00000000011111111111", "²", "0", "-1", "9" * 5000])
 def test_a_backoff_is_a_number_of_seconds(admin_client, seconds):
     cluster = a_cluster()
@@ -256,6 +257,7 @@ def test_profiles_saves_the_settings_and_keeps_the_controllers(admin_client, is_
     assert (settings.controllers, settings.ready_us) == (is_on, 2_000_000)
 
 
+@pytest.mark.slow
 def test_settings_are_disabled_before_the_snapshot_and_a_mirror_changes_only_its_autoscalers(admin_client):
     def list_disabled(client, address):
         return [bool(word) for word in re.findall(r'<fieldset class="time[^"]*"( disabled)?', client.get(address).text)]

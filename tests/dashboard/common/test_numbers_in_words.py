@@ -53,6 +53,7 @@ def texts(pattern: re.Pattern[str], *places: str) -> list[str]:
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pattern", "places"),
     [

@@ -92,6 +92,7 @@ def test_pages_count_cycles_within_their_run_and_addresses_keep_the_numbers_of_t
     assert admin_client.get(f"{base}cycles/1/?of=run").url == f"{base}cycles/2/"
 
 
+@pytest.mark.slow
 def test_the_count_follows_any_series_of_undos_and_redos():
     cluster, choices = a_cluster(pods=12), Random(1)
     runs = {cluster.seq: []}  # the log's numbers of the cycles that lead to each event

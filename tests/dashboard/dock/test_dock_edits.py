@@ -38,6 +38,7 @@ def a_deployment_with(**spec):
     return a_deployment(2, template=template)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "workload",
     [
@@ -139,6 +140,7 @@ def test_a_lost_or_drained_zone_is_one_edit_that_moves_its_replicas(admin_client
         assert list_lost_nodes(state) == lost
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("allowed", [0, 1])
 def test_only_a_drain_that_stays_blocked_offers_to_evict_anyway(admin_client, allowed):
     selector = {"matchLabels": {"app": "web"}}
@@ -183,6 +185,7 @@ def test_an_edit_needs_the_permission_of_its_model(db):
     assert client.post("/c/demo/evict-anyway/").status_code == 403
 
 
+@pytest.mark.slow
 def test_lose_writes_the_events_of_an_outages_try(admin_client):
     cluster = DEMOS["autoscaled"]()
     settle(cluster)

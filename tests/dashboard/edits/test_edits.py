@@ -130,6 +130,7 @@ def compare(browser):
     return browser.get("/c/test/what-if/compare/?origin=1", follow=True).context["result"].verdict
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("size", "lacking"), [({"cpu": "2"}, ""), ({"cpu": "1"}, "cpu"), ({"pods": "1"}, "pod slots")])
 def test_a_node_that_shrinks_below_its_pods_is_unknown(cluster, size, lacking):
     settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
@@ -176,6 +177,7 @@ def test_a_daemon_set_counts_a_tainted_node_until_its_pods_change(tmp_path):
     assert count_desired(services.node_delete(cluster.pk, "b")) == 1
 
 
+@pytest.mark.slow
 def test_a_stalled_rollout_is_not_hidden_by_its_ready_replicas(cluster, browser):
     quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"}, "spec": {"hard": {"pods": "3"}}}
     services.object_create(cluster.pk, quota)
@@ -247,6 +249,7 @@ def test_a_run_that_is_too_large_is_unknown(cluster):
     assert Pod.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_reset_leaves_the_page_of_a_removed_object_and_can_be_undone(cluster, browser):
     before = list(cluster_objects(cluster))
     services.object_create(cluster.pk, a_node("c"))
@@ -261,6 +264,7 @@ def test_reset_leaves_the_page_of_a_removed_object_and_can_be_undone(cluster, br
     assert list_actions(cluster) == ["Add c"]
 
 
+@pytest.mark.slow
 def test_a_long_run_has_a_page_that_runs_or_cancels_it(cluster, browser, monkeypatch):
     monkeypatch.setattr(settling, "WAIT_SECONDS", -1)
     address = scale(browser, 5).request["PATH_INFO"]
@@ -285,6 +289,7 @@ def test_an_undo_ends_a_run_which_has_reported_its_progress(cluster, monkeypatch
     assert (Edit.objects.get().progress, read_log(cluster).is_changed) == ("7 pods scheduled", False)
 
 
+@pytest.mark.slow
 def test_an_edit_on_the_board_runs_nothing(cluster, browser):
     def finish(committed):
         fields = {"last": committed.last_seq, "next": "/c/test/"}
@@ -321,6 +326,7 @@ def test_a_branch_has_its_parents_edits_and_that_of_a_mirror_has_none(cluster, b
     assert list_actions(branch) == ["Cordon b"]
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_the_migration_finds_the_snapshot_and_the_edits_in_a_log(cluster):
     key, snapshot, autoscaled = cluster.pk, read_log(cluster).snapshot_seq, autoscaled_create()

@@ -26,6 +26,7 @@ def read_lanes(client, name="test"):
     return picture and [(lane["name"], lane.get("tag"), lane["note"]) for lane in picture["lanes"]]
 
 
+@pytest.mark.slow
 def test_both_ends_are_those_of_run(tour, admin_client):
     services.node_delete(tour.pk, "node-b2")
     rows = read_rows(admin_client, "tour")
@@ -66,6 +67,7 @@ def test_a_large_cluster_leads_with_the_nodes_that_differ(tmp_path, admin_client
     assert read_lanes(admin_client) == [("web", "with the edit", "9 placed"), ("", "without", "no pods")]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("cpu", "chance"), [(4, "by chance"), (64, "")])
 def test_only_a_tie_is_called_chance(tmp_path, admin_client, cpu, chance):
     cluster = import_objects(tmp_path, [build.node("old", "a", 4), build.deployment("web", 1, "1")])
@@ -76,6 +78,7 @@ def test_only_a_tie_is_called_chance(tmp_path, admin_client, cpu, chance):
     assert read_lanes(admin_client) == [("web", chance or None, "1 pod goes elsewhere")]
 
 
+@pytest.mark.slow
 def test_a_forecast_keeps_the_scale_of_the_board(tour, admin_client):
     services.nodes_cordon(tour.pk, ["node-a3"])
     rows = admin_client.get("/c/tour/edits/forecast/rows.json").json()["nodes"]

@@ -31,6 +31,7 @@ def drain(cluster, node):
     services.nodes_drain(cluster.pk, [node], ignore_budgets=False, graceful=True, requeues=False)
 
 
+@pytest.mark.slow
 def test_a_cordon_names_what_the_other_nodes_lack():
     tour = DEMOS["tour"]()
     services.nodes_cordon(tour.pk, ["node-b3"])
@@ -95,6 +96,7 @@ def test_a_failure_hides_neither_a_blocker_nor_a_lesser_harm(tmp_path):
     assert "would" not in outcome.played_heading + outcome.played_details
 
 
+@pytest.mark.slow
 def test_an_autoscalers_nodes_are_a_condition_before_the_run_and_a_fact_after_it():
     cluster = DEMOS["autoscaled"]()
     workloads_scale(cluster.pk, [("Deployment", "shop", "storefront")], 12)

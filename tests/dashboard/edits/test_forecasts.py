@@ -41,6 +41,7 @@ def read_answer(cluster):
     return outcome.verdict, outcome.heading
 
 
+@pytest.mark.slow
 def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(tour, admin_client):
     admin_client.post("/c/tour/nodes/node-a3/", {"form": "cordon"})
     assert read_bar(admin_client, "tour").startswith("No pod would be affected. Edit 1, Cordon node-a3")
@@ -50,6 +51,7 @@ def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(to
     assert admin_client.get("/c/tour/edits/compare/").context["result"].verdict == "ok"
 
 
+@pytest.mark.slow
 def test_compare_needs_an_edit_and_covers_all_of_them(tour, admin_client):
     assert "no edit to compare" in admin_client.get("/c/tour/edits/compare/").text
     services.object_create(tour.pk, a_node("extra"))
@@ -63,6 +65,7 @@ def test_compare_needs_an_edit_and_covers_all_of_them(tour, admin_client):
     assert admin_client.get(f"/c/tour/edits/compare/?since={last.first_seq}").context["effects"] == []
 
 
+@pytest.mark.slow
 def test_an_edit_in_the_past_is_not_credited_with_later_edits_and_names_those_that_it_spoils(tour):
     services.take_step(tour.pk)
     services.object_create(tour.pk, a_node("extra"))
@@ -117,6 +120,7 @@ def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
     assert load_edit_warnings(cluster) == []
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_a_doubt_outlasts_run_and_an_edit_in_the_past(tmp_path, admin_client):
     cluster = import_objects(tmp_path, [*WEB_ON_A, *policy("params.allows", "pods", operations=("CREATE",))])
@@ -165,6 +169,7 @@ def test_a_run_that_is_too_large_is_unknown(cluster, browser):
     assert browser.get("/c/test/edits/compare/").context["result"].verdict == "unknown"
 
 
+@pytest.mark.slow
 def test_subsets_that_preempt_and_withdraw_for_ever_do_not_keep_a_run_going(tmp_path):
     case = generate_case(36)
     cluster = import_objects(tmp_path, case.objects)
@@ -173,6 +178,7 @@ def test_subsets_that_preempt_and_withdraw_for_ever_do_not_keep_a_run_going(tmp_
     assert forecast_last(cluster).end_us is not None
 
 
+@pytest.mark.slow
 def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(cluster, browser):
     workloads_scale(cluster.pk, [WEB], 2)
     services.nodes_cordon(cluster.pk, ["a"])
@@ -184,6 +190,7 @@ def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(clus
     assert "keyed" not in text
 
 
+@pytest.mark.slow
 def test_a_page_never_waits_for_the_forecast_and_says_that_the_edit_has_not_run(cluster, browser, monkeypatch):
     monkeypatch.setattr("scheduler.services.forecasts.play_edits", None)
     page = browser.post("/c/test/workloads/Deployment/default/web/scale/", {"replicas": 3}, follow=True)
@@ -191,6 +198,7 @@ def test_a_page_never_waits_for_the_forecast_and_says_that_the_edit_has_not_run(
     assert "not run yet" in browser.get("/c/test/problems/").text
 
 
+@pytest.mark.slow
 def test_a_bulk_action_of_the_admin_gets_one_forecast(cluster, browser):
     workloads_scale(cluster.pk, [WEB], 16)
     fields = {
@@ -206,6 +214,7 @@ def test_a_bulk_action_of_the_admin_gets_one_forecast(cluster, browser):
     )
 
 
+@pytest.mark.slow
 def test_a_forecast_shows_no_masked_value_and_still_sees_that_one_has_changed(reader, administrator):
     def observe(cluster):
         use_keyed_draws(cluster.pk, "")
@@ -236,6 +245,7 @@ def test_a_forecast_shows_no_masked_value_and_still_sees_that_one_has_changed(re
     ]
 
 
+@pytest.mark.slow
 def test_a_policy_does_not_reveal_a_masked_value_through_a_forecast(reader, administrator):
     def observe(cluster):
         workloads_scale(cluster.pk, [WEB], 3)
@@ -262,6 +272,7 @@ def test_a_lifecycle_hook_that_would_hold_the_update_is_a_doubt(tmp_path):
     assert "inPlaceUpdate hook" in outcome.text
 
 
+@pytest.mark.slow
 def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
     cluster = DEMOS["rollout"]()
     finish_run(cluster)
@@ -271,6 +282,7 @@ def test_a_long_wait_is_named_and_a_shrunk_workload_claims_no_old_size():
     assert read_answer(cluster)[1].startswith("`shop/storefront` would shrink to **2 replicas**")
 
 
+@pytest.mark.slow
 def test_a_new_node_is_not_credited_with_what_another_edit_schedules(tmp_path, admin_client):
     closed = a_node("a") | {"spec": {"unschedulable": True}}
     cluster = import_objects(tmp_path, [closed, a_pod("first", cpu="3"), a_pod("second", cpu="3")])
@@ -281,6 +293,7 @@ def test_a_new_node_is_not_credited_with_what_another_edit_schedules(tmp_path, a
     assert ("would be scheduled" in page, "With extra" in page) == (True, False)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("namespace", ["kube-system", "shop"])
 def test_a_namespace_that_has_objects_is_not_assumed_to_be_created(tmp_path, admin_client, namespace):
     cluster = import_objects(tmp_path, [a_node("a"), merge_patch(DEPLOYMENT, {"metadata": {"namespace": namespace}})])

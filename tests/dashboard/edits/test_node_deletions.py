@@ -19,6 +19,7 @@ def import_web(tmp_path, unavailable=1, **metadata):
     return import_objects(tmp_path, [*nodes, *web, build.budget("web", maxUnavailable=unavailable)])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("unavailable", "confirmed", "foreseen"),
     [
@@ -50,6 +51,7 @@ def test_a_nodes_finalizer_is_not_checked(tmp_path):
     assert "whether the finalizer example.com/drain drains a node first" in forecast_last(cluster).outcome.not_checked
 
 
+@pytest.mark.slow
 def test_problems_counts_a_workload_whose_new_pods_are_on_their_way(tmp_path, admin_client):
     def count_degraded():
         return admin_client.get("/c/test/problems/").context["counters"][1].number

@@ -54,7 +54,7 @@ def locate_drawer(client, cluster, path):
     return f"{address}?_drawer=1&at={cluster.seq}&rewind=1"
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "fields"),
     [
@@ -85,6 +85,7 @@ def test_a_form_continues_from_its_moment_and_undo_returns(cluster, operator, pa
     assert read_run(cluster) == old_run
 
 
+@pytest.mark.slow
 def test_the_drawer_reads_and_saves_objects_that_exist_only_in_the_past(cluster, operator):
     for path in ("nodes/node-1/", "workloads/StatefulSet/default/db/", "uniteddeployments/default/app/"):
         assert CANARY not in str(opened(operator, locate_drawer(operator, cluster, path)))
@@ -137,6 +138,7 @@ def test_a_step_on_another_cluster_commits_while_a_preview_of_the_past_is_open(c
     assert steps[0] > other.seq
 
 
+@pytest.mark.slow
 def test_no_form_of_the_past_writes_or_opens_a_transaction(cluster, operator):
     address, fields = scale_in_drawer(operator, cluster)
     pages = [f"{NODE}{verb}/?" for verb in ("drain", "delete", "clone", "edit")]
@@ -149,6 +151,7 @@ def test_no_form_of_the_past_writes_or_opens_a_transaction(cluster, operator):
     assert {query["sql"].split()[0] for query in queries} <= {"SELECT", "WITH", "DECLARE"}
 
 
+@pytest.mark.slow
 def test_a_form_of_the_past_is_checked_against_that_moment(cluster, operator):
     address = f"{page(Pod, 'add')}?_drawer=1&cluster=demo&at={cluster.seq}"
     form = opened(operator, address) | cluster.rewind | {"_check": 1}
@@ -163,6 +166,7 @@ def test_a_form_of_the_past_is_checked_against_that_moment(cluster, operator):
     )
 
 
+@pytest.mark.slow
 def test_a_pod_is_deleted_in_the_past_and_undo_returns(cluster, operator):
     name = Pod.objects.exclude(node_name="").first().name
     old_run, address = read_run(cluster), page(Pod, "delete", f"demo:Pod:default:{name}")
@@ -186,6 +190,7 @@ def test_a_stale_form_is_refused_and_can_be_sent_again(cluster, operator):
     assert Node.objects.count() == 6
 
 
+@pytest.mark.slow
 def test_an_invalid_or_empty_edit_stays_in_the_past_and_claims_nothing(cluster, operator):
     invalid = operator.post(f"{NODE}clone/", {"copies": "many"} | cluster.rewind)
     assert (fields_of(invalid)["copies"], invalid.context["at"]) == (["many"], cluster.seq)
@@ -211,6 +216,7 @@ def test_a_command_needs_the_head(cluster, operator):
     assert not Node.objects.filter(name="node-1").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("permission", ["change_node", "change_cluster"])
 def test_it_takes_the_rights_to_undo_and_to_edit(cluster, operator, permission):
     address, client = locate_drawer(operator, cluster, "nodes/node-1/"), Client(SERVER_NAME="localhost")
@@ -234,6 +240,7 @@ def test_a_rerun_starts_from_the_latest_profile_and_names_the_settings_that_it_d
     assert "Change settings" in skipped
 
 
+@pytest.mark.slow
 def test_a_mirror_offers_a_branch_of_the_moment(cluster, operator):
     Mirror.objects.create(cluster=cluster)
     assert "/edits/branch/" in operator.get(f"{NODE}?at={cluster.seq}").text

@@ -65,6 +65,7 @@ def test_restart_keeps_what_was_built_and_the_released_start_stays_the_snapshot(
     assert snapshot < browser.get(f"/c/test/position.json?to=back&at={built}").json()["at"] < built
 
 
+@pytest.mark.slow
 def test_reset_goes_to_the_start_and_offers_undo_until_the_next_step(cluster, browser):
     built = list(cluster_objects(cluster))
     run_to_end(cluster)
@@ -88,6 +89,7 @@ def test_before_the_first_step_reset_and_compare_name_the_snapshot(cluster, brow
     assert read_menu(browser).startswith("No edits")
 
 
+@pytest.mark.slow
 def test_a_chosen_start_deletes_nothing_and_can_be_undone(cluster, browser):
     built, middle = cluster.seq, services.take_step(cluster.pk)
     run_to_end(cluster)
@@ -100,6 +102,7 @@ def test_a_chosen_start_deletes_nothing_and_can_be_undone(cluster, browser):
     assert (find_restart(browser), read_log(cluster).reversal) == (built, None)
 
 
+@pytest.mark.slow
 def test_a_chosen_start_keeps_later_edits_out_of_it(cluster, browser):
     move_start(browser)
     services.nodes_cordon(cluster.pk, ["a"])
@@ -110,6 +113,7 @@ def test_a_chosen_start_keeps_later_edits_out_of_it(cluster, browser):
     assert list_actions(cluster) == BUILT
 
 
+@pytest.mark.slow
 def test_a_start_holds_only_in_the_runs_and_branches_that_have_it(cluster, browser):
     built, first = cluster.seq, services.take_step(cluster.pk)
     second = services.take_step(cluster.pk)
@@ -136,6 +140,7 @@ def test_a_branch_has_the_start_and_the_purposes_but_no_undo_of_its_parent(clust
     assert read_log(cluster).start_seq < start
 
 
+@pytest.mark.slow
 def test_a_start_cannot_precede_what_pruning_has_kept(cluster, browser):
     feed = Feed()
     feed.replace_pods(4)
@@ -171,6 +176,7 @@ def test_a_mirror_has_no_start_to_move(browser):
     assert "read-only" in list_messages(move_start(browser))[0]
 
 
+@pytest.mark.slow
 def test_undo_of_an_earlier_edit_repeats_the_later_ones_as_edits(cluster, browser):
     built, edits = list(cluster_objects(cluster)), read_log(cluster).edits
     run_to_end(cluster)
@@ -192,6 +198,7 @@ def test_an_edit_that_a_later_one_needs_is_not_undone(cluster, browser):
     assert (read_log(cluster).total, cluster.seq) == (5, head)
 
 
+@pytest.mark.slow
 def test_undo_of_an_edit_before_a_step_names_the_edits_that_it_takes_back(cluster, browser):
     services.take_step(cluster.pk)
     services.nodes_cordon(cluster.pk, ["b"])
@@ -204,6 +211,7 @@ def test_undo_of_an_edit_before_a_step_names_the_edits_that_it_takes_back(cluste
     assert (list_actions(cluster), read_log(cluster).reversal.text) == (BUILT[:2], "Undo took back edits 3 to 5.")
 
 
+@pytest.mark.slow
 def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_button(cluster, browser):
     services.objects_apply(cluster.pk, [a_pod("large", cpu="600")])
     save_forecast(cluster)
@@ -245,6 +253,7 @@ def test_a_skipped_edit_is_listed_with_its_reason_and_marks_the_button(cluster, 
     )
 
 
+@pytest.mark.slow
 def test_the_undo_of_a_reset_outlasts_a_move_of_the_start_and_a_second_reset(cluster, browser):
     run_to_end(cluster)
     services.objects_apply(cluster.pk, [a_pod("later")])

@@ -93,6 +93,7 @@ def test_a_mirror_is_read_only(kube):
     assert kube.get(PODS)["items"] == []
 
 
+@pytest.mark.slow
 def test_no_read_shows_a_masked_value(kube, masked):
     paths = [PODS, CONFIG_MAPS, "api/v1/events"]
     paths += [f"apis/apps/v1/{plural}" for plural in ("deployments", "replicasets", "controllerrevisions")]

@@ -80,6 +80,7 @@ def damage(value, draws):
     return copy
 
 
+@pytest.mark.slow
 def test_a_value_of_any_type_anywhere_gets_an_answer(kube):
     draws = random.Random(2)
     for path, manifest in ((PODS, build_pod("web")), (DEPLOYMENTS, build_deployment("web"))):
@@ -103,6 +104,7 @@ def build_variable(name, value):
     return {"spec": {"template": {"spec": {"containers": [{"name": "app", "env": [{"name": name, "value": value}]}]}}}}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("role", "character"), [("admin", "\\"), ("operator", "a")])
 def test_patches_cannot_grow_an_object_past_the_limit_even_if_its_values_are_masked(cluster, role, character):
     kube, path = KubeClient(create_user("ada", role), cluster), f"{DEPLOYMENTS}/web"

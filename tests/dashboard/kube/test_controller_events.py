@@ -115,6 +115,7 @@ def test_each_controller_has_its_own_name_and_words(kube):
     assert sources == {f"{name}-controller" for name in ("statefulset", "daemonset", "replication", "job")}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("spec", "pods"), [({}, 1), ({"completions": 3}, 3), ({"parallelism": 2}, 2)])
 def test_a_job_is_completed_once(kube, spec, pods):
     kube.create(JOBS, build_job(**spec))

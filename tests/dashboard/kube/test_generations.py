@@ -1,5 +1,7 @@
 """An object's generation follows from the log, of which a request decodes only what is new."""
 
+import pytest
+
 from dashboard.kube.completion import complete_objects, generations
 from dashboard.kube.moment import Moment
 from dashboard.kube.resources import parse_address
@@ -18,6 +20,7 @@ def read_generations(manifest):
     return manifest["metadata"]["generation"], manifest["status"].get("observedGeneration")
 
 
+@pytest.mark.slow
 def test_a_long_history_is_extended_and_gives_what_the_whole_log_does(db, monkeypatch):
     cluster = a_cluster(1, 0, 0, "lab", settings=Settings(controllers=True))
     kube, decoded, past = KubeClient(create_user("ada", "admin"), cluster), [], {}

@@ -45,6 +45,7 @@ def list_uids(kube, *paths):
     return [item["metadata"]["uid"] for path in paths for item in kube.get(path)["items"]]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("path", "body"), [(PODS, build_pod("a")), (CONFIG_MAPS, {"metadata": {"name": "a"}})])
 def test_a_client_never_sees_a_uid_twice_even_after_an_undo(kube, path, body):
     uids = []
@@ -86,7 +87,7 @@ def test_the_services_and_a_scenario_give_new_uids(kube):
         assert copy.retired_uids == {"uid-default-a": 3}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("keyed_draws", [False, True])
 def test_all_that_a_recreated_stateful_set_brings_is_new(db, keyed_draws):
     kube, uids = connect(controllers=True, keyed_draws=keyed_draws), []

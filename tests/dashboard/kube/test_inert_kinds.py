@@ -145,6 +145,7 @@ def record_release(kube, revision, status):
     kube.run()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("has_service", [False, True])
 def test_a_command_is_not_given_the_forecast_of_only_its_last_part(kube, has_service):
     record_release(kube, 1, "pending-install")
@@ -166,6 +167,7 @@ def test_a_rollback_is_named_as_one(kube):
     assert list_entries(kube) == ["Install Helm release", "Roll back Helm release"]
 
 
+@pytest.mark.slow
 def test_each_helm_command_is_one_entry_which_undo_takes_back_whole(kube, monkeypatch):
     monkeypatch.setattr("scheduler.selectors.edits._LISTED", 4)
 

@@ -47,6 +47,7 @@ def list_conditions(kube):
     return [(item["type"], item["reason"]) for item in conditions if item["status"] == "True"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("script", "options", "annotations", "warning"),
     [
@@ -138,6 +139,7 @@ def test_a_job_that_no_client_has_written_keeps_only_its_counts_and_indexes(kube
 FAILS_ON_3 = {"rules": [{"action": "FailJob", "onExitCodes": {"operator": "In", "values": [3]}}]}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("script", "spec", "reason", "failed", "kept"),
     [

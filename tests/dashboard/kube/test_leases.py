@@ -43,6 +43,7 @@ def test_an_invalid_lease_is_refused(kube, spec, code, text):
     assert (status["code"], text in status["message"]) == (code, True), status
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_an_idle_lease_outlasts_the_renewals_of_another_in_bounded_room(kube, monkeypatch, prompt_watches):
     monkeypatch.setattr(unlogged, "IN_EFFECT", 3)

@@ -277,6 +277,7 @@ PORT = build_container(ports=[{"containerPort": 80, "hostPort": 80}])
 GPU = build_container(resources={"limits": {"example.com/gpu": 1}})
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "effect", "status", "words"),
     [

@@ -18,7 +18,7 @@ def test_each_option_is_followed_or_refused(kube):
         assert describe_answer(response.status_code, response.json()) == case.answer, case
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("path", ["api/v1/pods", "api/v1/nodes", "api/v1/namespaces", DEPLOYMENTS])
 def test_later_pages_and_an_exact_version_have_what_the_first_page_saw(kube, path):
     start = kube.cluster.seq

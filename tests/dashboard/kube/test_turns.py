@@ -23,6 +23,7 @@ def do_nothing():
     pass
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lists_first", [True, False])
 def test_the_next_pod_follows_a_binding_or_a_failure_by_priority(kube, mine, lists_first):
     kube.create("apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "high"}, "value": 9})
@@ -61,6 +62,7 @@ def test_a_scheduler_that_lets_a_turn_pass_delays_only_its_own_pods(kube, mine, 
     assert list(map(summarize, batches)) == [[("ADDED", "x")], [], [("ADDED", "y"), ("ADDED", "a")]]
 
 
+@pytest.mark.slow
 def test_a_watch_resumes_from_a_turn_and_loses_no_pod(kube, mine):
     for name in "abc":
         kube.create(PODS, build_own_pod(name))
@@ -73,6 +75,7 @@ def test_a_watch_resumes_from_a_turn_and_loses_no_pod(kube, mine):
     assert summarize(resumed) == [("ADDED", "a"), ("DELETED", "b"), ("ADDED", "c")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("context", ["kube", "mine"])
 def test_a_pod_that_an_undo_takes_off_its_node_is_deleted_and_added(kube, request, context):
     kube.create(PODS, build_own_pod("a"))
@@ -82,6 +85,7 @@ def test_a_pod_that_an_undo_takes_off_its_node_is_deleted_and_added(kube, reques
     assert summarize(batches[1]) == [("DELETED", "a"), ("ADDED", "a")]
 
 
+@pytest.mark.slow
 def test_news_wakes_only_the_watches_that_it_can_concern(kube, mine, monkeypatch):
     switch_controllers(kube.cluster.pk, True)
     kube.create(DEPLOYMENTS, build_own_deployment("web", 1))

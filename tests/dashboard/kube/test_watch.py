@@ -42,6 +42,7 @@ def create_quota(kube, name):
     return kube.create(QUOTAS, {"metadata": {"name": name}, "spec": spec})
 
 
+@pytest.mark.slow
 def test_a_watch_follows_an_undo_and_an_edit_in_the_past(kube):
     cluster_id = kube.cluster.pk
     kube.create(PODS, build_pod("a"))
@@ -68,6 +69,7 @@ def test_a_watch_follows_an_undo_and_an_edit_in_the_past(kube):
     ]
 
 
+@pytest.mark.slow
 def test_an_object_that_is_made_again_is_deleted_and_added(kube):
     kube.create(CONFIG_MAPS, {"metadata": {"name": "a"}})
     first, since = read_seq(kube), mark(kube, CONFIG_MAPS)
@@ -81,6 +83,7 @@ def test_an_object_that_is_made_again_is_deleted_and_added(kube):
     assert [event["object"]["metadata"]["uid"] == "u" for event in events] == [False, True, True, False]
 
 
+@pytest.mark.slow
 def test_a_pod_is_sent_in_each_of_its_states_although_all_are_over(kube):
     since = mark(kube)
     kube.create(DEPLOYMENTS, build_deployment("web", 1))
@@ -108,6 +111,7 @@ def test_a_watch_resumes_after_any_event_even_amid_an_undo(kube, monkeypatch):
         assert resume(kube, PODS, event) == events[number:]
 
 
+@pytest.mark.slow
 def test_an_undo_deletes_in_order_what_an_earlier_one_has_restored(kube, monkeypatch):
     monkeypatch.setattr(following, "_PAGE_OBJECTS", 1)
     start = read_seq(kube)
@@ -120,6 +124,7 @@ def test_an_undo_deletes_in_order_what_an_earlier_one_has_restored(kube, monkeyp
     assert summarize(events) == [("DELETED", "a"), ("DELETED", "b")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", [CONFIG_MAPS, "api/v1/namespaces"])
 def test_a_first_list_can_be_resumed(kube, path):
     for name in "ba":
@@ -130,6 +135,7 @@ def test_a_first_list_can_be_resumed(kube, path):
         assert resume(kube, path, event) == events[number:]
 
 
+@pytest.mark.slow
 def test_an_attempt_or_an_undo_that_changes_nothing_of_a_pod_keeps_its_version(kube):
     kube.create(PODS, build_pod("large", "900"))
     kube.run()
@@ -148,6 +154,7 @@ def test_an_attempt_or_an_undo_that_changes_nothing_of_a_pod_keeps_its_version(k
     assert (get_version(kube.get(f"{PODS}/large")), read_seq(kube) > seq) == (version, True)
 
 
+@pytest.mark.slow
 def test_a_derived_change_has_a_version_that_resumes_and_that_a_write_accepts(kube):
     for name in "ab":
         create_quota(kube, name)
@@ -170,6 +177,7 @@ def test_a_derived_change_is_not_lost_when_the_watch_breaks_before_it(kube):
     assert [event["object"]["status"] for event in resume(kube, QUOTAS, events[0])] == [events[1]["object"]["status"]]
 
 
+@pytest.mark.slow
 def test_a_workload_follows_its_nodes_and_the_first_edit_of_its_cluster(db):
     daemons = build_deployment("agent") | {"kind": "DaemonSet", "status": {"numberReady": 5}}
     del daemons["spec"]["replicas"]
@@ -186,6 +194,7 @@ def test_a_workload_follows_its_nodes_and_the_first_edit_of_its_cluster(db):
     assert desired == [[], [2], [], [1]]
 
 
+@pytest.mark.slow
 def test_a_pod_starts_when_the_controllers_are_switched_off_and_not_after_an_undo_of_that(kube):
     kube.create(DEPLOYMENTS, build_deployment("web", 1))
     while not any("nodeName" in pod["spec"] for pod in kube.get(PODS)["items"]):
@@ -203,6 +212,7 @@ def test_podiums_own_reader_gets_what_is_stored_under_the_same_versions(kube):
     assert get_version(bound["object"]) == get_version(kube.get(f"{PODS}/a"))
 
 
+@pytest.mark.slow
 def test_a_watch_from_a_version_gets_what_it_missed(kube):
     for name in ("gone", "left", "same", "other"):
         kube.create(PODS, build_pod(name, labels={"app": "x" if name == "other" else "web"}))
@@ -221,6 +231,7 @@ def test_a_version_of_an_earlier_release_or_of_the_future_has_expired(kube, vers
     assert (event["type"], event["object"]["code"]) == ("ERROR", 410)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("query", "expected"),
     [
@@ -235,6 +246,7 @@ def test_initial_events_are_sent_as_asked(kube, query, expected):
     assert summarize(watch(kube, PODS, query)[0]) == expected
 
 
+@pytest.mark.slow
 def test_a_quiet_watch_gets_bookmarks_unbuffered(kube, monkeypatch):
     monkeypatch.setattr(watching, "_BOOKMARK_SECONDS", -1)
     since = mark(kube)
@@ -252,6 +264,7 @@ def test_a_quiet_watch_gets_bookmarks_unbuffered(kube, monkeypatch):
     assert run_watching(read_header) == "no"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("headers", [{}, TABLE])
 def test_a_watch_is_masked_and_ends_with_its_token(kube, headers):
     pod, viewer = build_pod("a"), KubeClient(create_user("vera", "viewer"), kube.cluster)

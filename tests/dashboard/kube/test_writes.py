@@ -36,6 +36,7 @@ def test_only_the_difference_is_stored(kube):
     assert manifest_of(kube.cluster.pk, ("Deployment", "default", "web")) == before
 
 
+@pytest.mark.slow
 def test_writing_back_what_was_read_does_nothing(kube):
     kube.create(DEPLOYMENTS, build_deployment("web"))
     kube.run()
@@ -61,6 +62,7 @@ def test_an_old_version_conflicts(kube):
     assert kube.send("PUT", WEB, old).json()["reason"] == "Conflict"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "patch", "code", "message"),
     [

@@ -74,6 +74,7 @@ def test_both_apis_show_the_same_events(kube):
         assert "<" not in [row[3] for row in rows]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "version", "numbers"),
     [(EVENTS, "v1", (10, 14, 15, 12, 3, 2, 4, 9)), (NEWER_EVENTS, "events.k8s.io/v1", (2, 4, 5, 6, 7, 8, 10, 11))],
@@ -93,6 +94,7 @@ def test_protobuf_loses_nothing_and_the_python_client_lists_it(kube, path, versi
     assert [event.reason for event in listed.items] == ["FailedScheduling", "Scheduled"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "selector", "names"),
     [
@@ -228,6 +230,7 @@ def test_the_pages_of_a_list_have_no_later_write(kube):
     assert list_names(kube, f"{EVENTS}?continue={token}") == ["b", "c"]
 
 
+@pytest.mark.slow
 @watches
 def test_a_watch_has_each_write_in_its_place_among_the_logs_events(kube):
     version = get_version(kube.get(EVENTS))
@@ -245,6 +248,7 @@ def test_a_watch_has_each_write_in_its_place_among_the_logs_events(kube):
         assert summarize(rest) == summarize(events[place + 1 :])
 
 
+@pytest.mark.slow
 @watches
 def test_endless_writes_stay_bounded_and_a_watch_sees_the_oldest_go(kube, monkeypatch):
     monkeypatch.setattr(unlogged, "IN_EFFECT", 3)

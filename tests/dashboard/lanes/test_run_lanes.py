@@ -51,6 +51,7 @@ def check_drawn_queues(client, cluster, **query):
         assert [drawn[queue] for queue in QUEUES] == [queued[queue] for queue in QUEUES], seq
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(100, 130 if IS_FULL else 101))
 def test_the_picture_has_the_queues_of_each_moment(admin_client, seed):
     cluster = DEMOS["tour"]()
@@ -85,6 +86,7 @@ def test_an_edit_in_the_past_replaces_the_lanes_and_the_old_run_keeps_its_own(ad
     assert list_notes(admin_client, cluster) == old
 
 
+@pytest.mark.slow
 def test_the_pods_that_a_saved_forecast_names_get_lanes(admin_client):
     cluster = DEMOS["tour"]()
     start = cluster.seq
@@ -113,6 +115,7 @@ def test_an_empty_cluster_has_no_bars(admin_client, query):
     assert not any(lane.get("bars") or lane.get("bands") for lane in lanes)
 
 
+@pytest.mark.slow
 def test_a_rollout_that_cannot_finish_says_so_and_a_rollback_and_scaling_are_told_apart(admin_client):
     cluster = finish(begin_rollout(4, cpu="64"))
     assert "stopped: 0 of 4 new pods placed, 2 Pending, 3 old left." in get(admin_client, cluster, "step")["next"]
@@ -125,6 +128,7 @@ def test_a_rollout_that_cannot_finish_says_so_and_a_rollback_and_scaling_are_tol
     assert list_notes(admin_client, cluster)["front"] == "none left"
 
 
+@pytest.mark.slow
 def test_a_replayed_outage_names_the_cause_of_its_evictions_and_one_time_for_each_step(admin_client):
     cluster = finish(DEMOS["rollout"]())
     steps = Analysis(store.borrow(cluster.pk)[1], Question("outage", nodes=("b-1", "b-2"))).run(Task(("",))).steps

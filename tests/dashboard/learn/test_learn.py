@@ -19,6 +19,7 @@ def browser(db):
     return Client(SERVER_NAME="localhost")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("slug", LESSONS)
 def test_the_answer_is_what_the_scheduler_does_and_can_be_guessed(slug):
     lesson = LESSONS[slug]
@@ -27,6 +28,7 @@ def test_the_answer_is_what_the_scheduler_does_and_can_be_guessed(slug):
     assert len(set(lesson.choices)) == len(lesson.choices) >= 2
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("slug", LESSONS)
 def test_the_answers_of_its_changes_are_what_the_scheduler_does(slug):
     for number, task in enumerate(LESSONS[slug].head.tasks):

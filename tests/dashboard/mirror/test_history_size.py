@@ -54,11 +54,13 @@ def test_the_oldest_history_goes_when_the_limit_is_passed(feed):
     feed.check()
 
 
+@pytest.mark.slow
 def test_a_long_excess_is_pruned_in_several_transactions(feed, monkeypatch):
     monkeypatch.setattr(retention, "_MAX_PRUNED_EVENTS", 100)
     assert grow(feed, 15).total <= 0.9 * LIMIT
 
 
+@pytest.mark.slow
 def test_pruning_ends_when_the_limit_is_removed_meanwhile(feed, monkeypatch):
     prune, cuts = retention.prune_history, []
 
@@ -72,6 +74,7 @@ def test_pruning_ends_when_the_limit_is_removed_meanwhile(feed, monkeypatch):
     assert (grow(feed, 20).total > LIMIT, len(cuts)) == (True, 1)
 
 
+@pytest.mark.slow
 def test_only_a_new_mirror_has_a_limit(feed):
     assert mirrors.create_mirror("new", "new").max_bytes == DEFAULT_MAX_BYTES
     added = import_module("scheduler.migrations.0019_mirror_size").Migration.operations[0]
@@ -107,6 +110,7 @@ def test_sqlite_reuses_the_freed_space(feed):
     assert measure_file() - full < LIMIT / 5  # twice the limit was written
 
 
+@pytest.mark.slow
 def test_the_page_shows_the_size_and_where_it_leads(admin_client, feed):
     def read_page():
         return " ".join(admin_client.get("/c/prod/mirror/").context["size"])
@@ -158,6 +162,7 @@ def test_the_cycles_page_counts_what_is_kept(admin_client, feed, monkeypatch):
     assert f"–{total} of {total}<" in admin_client.get("/c/prod/cycles/?page=9").text
 
 
+@pytest.mark.slow
 def test_the_queue_chart_is_right_after_pruning_and_for_a_part_of_the_log(admin_client, feed, monkeypatch):
     queue_counts.compute_queue_counts(feed.pk, grow(feed, 3).seq)
     head = grow(feed, 12).seq
@@ -170,6 +175,7 @@ def test_the_queue_chart_is_right_after_pruning_and_for_a_part_of_the_log(admin_
     assert f"The chart begins after event {head - 100}." in admin_client.get("/c/prod/queue/counts/").text
 
 
+@pytest.mark.slow
 def test_a_search_of_moves_continues_in_both_directions(admin_client, feed, monkeypatch):
     monkeypatch.setattr(queue_views, "_SEARCHED_EVENTS", 50)
     feed.replace_pods(20)

@@ -47,6 +47,7 @@ def feed():
     return feed
 
 
+@pytest.mark.slow
 def test_every_real_attempt_has_its_cycle_and_its_pod_page(admin_client, feed):
     for number, (name, words) in enumerate(CYCLES.items(), 1):
         cycle = admin_client.get(f"/c/prod/cycles/{number}.json").json()
@@ -67,6 +68,7 @@ def test_the_real_node_has_its_own_row_among_many(admin_client):
     assert (rows["bins"][rows["names"].index("n030")], sum(rows["bins"])) == (1, 600)
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_every_page_says_that_a_mirror_is_stale_and_needs_a_login(admin_client, browser, feed, capsys):
     assert "Live mirror" in admin_client.get("/c/prod/").text

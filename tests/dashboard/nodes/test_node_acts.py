@@ -120,6 +120,7 @@ def test_a_preview_of_no_pod_and_of_one_speaks_of_no_pod_and_of_one(lab):
     assert sentence("node-3") == (said, ["1 pod would stay Pending"])
 
 
+@pytest.mark.slow
 def test_what_is_only_foretold_is_called_so(lab, mira):
     page = mira.get("/c/lab/nodes/node-0/drain/").content.decode()
     assert "destinations below are only examples" in page
@@ -162,6 +163,7 @@ def test_a_drain_is_previewed_while_a_cycle_is_in_progress(lab):
     assert preview_of(lab, ignore_budgets=False).result.verdict == verdict == "fails"
 
 
+@pytest.mark.slow
 def test_the_preview_writes_nothing_and_is_held_to(mira, lab):
     before = Cluster.objects.get(pk=lab.pk).seq
     page = mira.get("/c/lab/nodes/node-0/drain/")

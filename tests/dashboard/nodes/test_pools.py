@@ -12,6 +12,7 @@ from tests.what_if.manifests import node, pod
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 
 
+@pytest.mark.slow
 def test_a_node_pool_at_its_limit_explains_a_waiting_pod(browser):
     autoscaled_create()
     context = browser.get("/c/autoscaled/pools/batch/").context

@@ -42,6 +42,7 @@ def test_the_problems_page_fetches_the_tried_fixes_of_a_pool(browser, load):
     assert (row.is_deferred, "Karpenter adds 1 node" in fragment) == (True, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("build", "kind"),
     [

@@ -81,6 +81,7 @@ def test_a_pod_without_its_claim_says_so(browser):
     assert "could not find ResourceClaim &quot;default/lost&quot;" in read(browser, "pods/default/third/")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "wanted",
     [

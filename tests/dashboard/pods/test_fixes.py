@@ -114,6 +114,7 @@ def test_the_past_is_tried_as_it_was(cluster, browser):
     assert {one["kind"] for one in then["fixes"] if one["outcome"] == "fits"} >= {"request", "move"}
 
 
+@pytest.mark.slow
 def test_a_branch_has_the_change_and_the_pod_goes_where_the_trial_went(cluster, browser):
     found = tried(cluster, browser).json()["fixes"]
     for kind in ("request", "add-node", "move"):
@@ -196,6 +197,7 @@ def test_what_is_wrong_with_a_branch_takes_it_back(cluster, browser, monkeypatch
     assert Cluster.objects.count() == 1
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("kinds", "more", "configuration"),
     [

@@ -10,6 +10,7 @@ from tests.scheduler.builders import a_cluster, a_pod
 pytestmark = pytest.mark.django_db
 
 
+@pytest.mark.slow
 def test_the_tour_names_what_woke_report_and_who_preempted_preview(browser):
     tour = DEMOS["tour"]()
     for _ in range(26):

@@ -28,6 +28,7 @@ def runs(monkeypatch):
     return made
 
 
+@pytest.mark.slow
 def test_a_page_says_that_it_lacks_the_dry_run_and_promises_nothing(admin_client, cluster, runs):
     page = admin_client.get(f"{PODS}default/web-50/").text
     assert WAITING in page
@@ -38,6 +39,7 @@ def test_a_page_says_that_it_lacks_the_dry_run_and_promises_nothing(admin_client
     assert runs == []
 
 
+@pytest.mark.slow
 def test_all_pods_share_one_dry_run_for_each_state(admin_client, cluster, runs):
     for path in ("default/web-50/?settle=1", "default/web-51/", "default/web-52.json", "default/web-53/issue.md"):
         page = admin_client.get(PODS + path).text
@@ -51,6 +53,7 @@ def test_all_pods_share_one_dry_run_for_each_state(admin_client, cluster, runs):
     assert len(runs) == 2
 
 
+@pytest.mark.slow
 def test_the_shared_dry_run_gives_each_pod_the_result_of_its_own(admin_client, cluster):
     for name in ("web-00", "web-39", "web-40", "web-59"):
         with store.reading(cluster.pk) as state:

@@ -24,6 +24,7 @@ def sentence(html):
     return re.sub(r"<[^>]+>", "", re.search(r"<h1[^>]*>(.*?)</h1>", html)[1])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("query", "told"),
     [

@@ -80,6 +80,7 @@ def test_every_number_of_every_attempt_equals_explain(browser, demo):
     assert scored > 0
 
 
+@pytest.mark.slow
 def test_all_nodes_can_be_sorted_and_a_feasible_one_has_its_instance_type(browser):
     typed = a_node("large", cpu="16", **{"node.kubernetes.io/instance-type": "m5.4xlarge"})
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[typed, a_node("tiny", cpu="100m"), a_pod("web")])
@@ -130,6 +131,7 @@ def test_a_gated_pod_gets_forecast_rows_and_a_finished_one_none(browser):
     assert browser.get("/c/why/pods/default/done/cycles/0/node-rows.json").status_code == 404
 
 
+@pytest.mark.slow
 def test_arrows_lead_through_the_attempts_of_pods_that_had_one_name_even_after_the_last_is_deleted(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[a_pod("db")])
     services.cycle_step(cluster.pk)
@@ -168,6 +170,7 @@ def create_victims():
     ]
 
 
+@pytest.mark.slow
 def test_a_pod_without_an_attempt_has_a_simulated_preemption_and_then_its_rows_have_each_start(browser):
     more = [a_node("a"), a_node("b"), *create_victims(), a_pod("high", cpu="4", priority=9), a_pod("low", cpu="4")]
     cluster, address = a_cluster(nodes=0, pods=0, bound=0, name="why", more=more), "/c/why/pods/default/high/"

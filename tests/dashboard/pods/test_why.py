@@ -114,6 +114,7 @@ def test_a_cordon_counts_once_and_nodes_that_the_pod_does_not_want_come_last(bro
     assert (nodes["names"][0], nodes["distance"]) == ("nvme", [1, 1, 1, 1])
 
 
+@pytest.mark.slow
 def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_since(browser, cluster):
     page = browser.get(POD).content.decode()
     assert ">Attempt 2 of 2</h2>" in page
@@ -284,6 +285,7 @@ def test_nodes_are_counted_by_what_is_free(resource, asked, free, expected):
     assert [bar["fits"] for bar in chart["bars"]] == [False] * (len(bars) - 1) + [True]
 
 
+@pytest.mark.slow
 def test_room_that_is_kept_for_a_nominated_pod_is_told_as_that(browser):
     nodes = [a_node("a", cpu="4"), a_node("b") | TAINT]
     pods = [a_pod("low", cpu="4", nodeName="a", priority=1), a_pod("high", cpu="3", priority=9), a_pod("next", cpu="2")]
@@ -383,6 +385,7 @@ ABSENT = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ABSENT)
 def test_nothing_leaks_of_what_a_pod_asks_for_and_nobody_has(browser, kind):
     spec = {**ABSENT[kind]}
@@ -417,6 +420,7 @@ def test_the_manifest_of_an_issue_schedules_alike(browser, secretive):
 # --- where it stands --------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     held = [a_pod(f"low-{at}", nodeName="a", cpu="2", priority=1) for at in range(2)]
     more = [a_node("a", cpu="4"), a_node("b", cpu="2"), *held, a_pod("high", cpu="4", priority=100)]
@@ -442,6 +446,7 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     )
 
 
+@pytest.mark.slow
 def test_what_an_attempt_would_find_now_is_told(browser, cluster):
     assert data(browser)["now"] == ""
     services.objects_apply(cluster.pk, [a_node("large", cpu="64")], actor="mira")
@@ -459,6 +464,7 @@ def test_what_an_attempt_would_find_now_is_told(browser, cluster):
     )
 
 
+@pytest.mark.slow
 def test_how_an_attempt_that_was_open_ended_later_is_told(browser):
     cluster = a_cluster(nodes=1, pods=1, bound=0, name="why")
     services.cycle_step_phase(cluster.pk)

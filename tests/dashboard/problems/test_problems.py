@@ -57,6 +57,7 @@ def test_every_pending_pod_of_a_real_cluster_is_listed(browser):
     assert "By its name" not in response.text  # waiting-for-provisioner is not the provisioner
 
 
+@pytest.mark.slow
 def test_page_suggests_the_fix_that_the_command_does(browser, capsys):
     services.cluster_create("c", [NODE, *(a_pod(name, "3") for name in "abc")])
     (finding,) = json.loads(run(capsys, "diagnose", "--cluster", "c", "--fixes", "-o", "json").out)["findings"]
@@ -74,6 +75,7 @@ def autoscaled():
     return DEMOS["autoscaled"]("autoscaled")
 
 
+@pytest.mark.slow
 def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
     response = browser.get("/c/autoscaled/problems/")
     assert [counter.number for counter in response.context["counters"]] == [0, 3, 4, 2]
@@ -105,6 +107,7 @@ def test_the_result_of_every_fix_is_what_its_trial_promised(admin_client, autosc
     assert "This fix no longer applies." in page.text
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_a_result_that_needs_a_doubtful_node_is_not_called_fixed(admin_client, autoscaled):
     with store.reading(autoscaled.pk) as state:
@@ -143,6 +146,7 @@ def test_releasing_the_pods_of_a_lost_node_is_no_help_without_room():
     assert ["No controller recreates `default/bare`." in remedy.risks for remedy in remedies] == [False, True, True]
 
 
+@pytest.mark.slow
 def test_the_report_stands_alone_and_has_the_map_and_the_tried_fixes(browser, autoscaled):
     response = browser.get("/c/autoscaled/problems/report.html")
     page = b"".join(response).decode()
@@ -201,6 +205,7 @@ def test_only_a_writer_enables_controllers(browser, admin_user):
     assert "Controllers enabled" in page
 
 
+@pytest.mark.slow
 def test_the_first_fixes_on_the_page_work_together_and_a_workaround_says_its_cost(browser):
     sites = [fix_cases.pod(name, nodeSelector={"site": name}) for name in "xy"]
     manifests = [fix_cases.node(), fix_cases.node("b"), *sites, fix_cases.pod("z", affinity=fix_cases.near("w"))]
@@ -222,6 +227,7 @@ def test_a_stateful_set_that_starts_in_order_is_no_problem():
         assert {finding.status for finding in get_audit(cluster).findings} <= {"waiting"}
 
 
+@pytest.mark.slow
 def test_the_fix_of_one_subset_partly_fixes_its_workload(browser):
     cluster = services.cluster_create("c", [build_node("c1"), build_united()])
     for _ in range(4):

@@ -33,6 +33,7 @@ def place(cluster):
     return Pod.objects.get(name="p").node_name
 
 
+@pytest.mark.slow
 def test_the_time_page_names_the_ignored_fields_before_it_changes_the_version(admin_client):
     cluster = create([a_node("n"), a_pod("p", topologySpreadConstraints=SPREAD)], "1.34")
     page = read(admin_client, "time/")
@@ -57,6 +58,7 @@ def test_saving_the_time_form_keeps_the_version_and_its_queue(admin_client):
     assert store.state_at(cluster.pk).settings == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "node"), [("Default", "empty"), ("Bin packing", "used")])
 def test_the_profile_form_edits_priorities(admin_client, name, node):
     cluster = create()
@@ -99,6 +101,7 @@ def test_a_what_if_strategy_becomes_a_priority(admin_client, monkeypatch):
     assert "MostRequestedPriority" in Profiles.from_configuration(configuration, V116).first.enabled("score")
 
 
+@pytest.mark.slow
 def test_no_page_offers_spread_constraints_or_promises_a_retry_on_any_event(admin_client):
     place(create([a_node("n"), a_pod("p", cpu="99")]))
     assert "Spread over zones" not in read(admin_client, "workloads/new/")

@@ -40,6 +40,7 @@ def test_the_whole_life_of_a_pod_newest_first(cluster):
     ]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("wanted", "causes"),
     [
@@ -105,6 +106,7 @@ def test_each_line_opens_its_moment_its_pod_and_its_cycle(browser, cluster):
     assert 'href="/c/demo/cycles/3/"' in browser.get("/c/demo/moves/?pod=default/big").content.decode()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("query", "sentence"),
     [
@@ -135,6 +137,7 @@ def test_the_same_as_data(browser, cluster):
     assert (told["older"], told["newer"]) == (None, None)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("query", ["lane=nowhere", "from=bound", "to=new", "before=x", "at=99999"])
 def test_what_does_not_exist_is_not_found(browser, cluster, query):
     assert browser.get(f"/c/demo/moves/?{query}").status_code == 404

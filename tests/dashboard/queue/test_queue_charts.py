@@ -47,6 +47,7 @@ def test_a_part_of_the_log_gives_the_counts_of_the_whole_at_every_event(cluster,
         assert compute_queue_counts(cluster.pk, seq).counts.tolist() == whole.counts[:, whole.seq > seq - 3].tolist()
 
 
+@pytest.mark.slow
 def test_what_was_undone_is_no_part_of_a_pods_way(cluster, admin_client):
     stays = load_stays(cluster, "default/big")
     assert [one.place for one in stays] == ["active", "in_flight", "unschedulable", "backoff", "active"]

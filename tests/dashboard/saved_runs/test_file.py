@@ -89,6 +89,7 @@ def test_masked_values_tokens_and_users_are_absent_even_for_an_administrator():
     assert html.count("\f") == int(response["X-Steps"])
 
 
+@pytest.mark.slow
 def test_the_cluster_is_left_out_unless_asked_for_and_is_that_of_the_start(played, file):
     told = save_run(played, file)
     assert "3 steps" in told
@@ -115,6 +116,7 @@ def test_a_part_has_whole_steps_and_claims_no_end(played, file):
     assert "assigned default/third" not in "".join(unpack(file.read_text())[0])
 
 
+@pytest.mark.slow
 def test_an_edit_keeps_its_marker_after_later_steps(client, file):
     cluster = create_cluster(a_node("a"), a_pod("web"))
     play(cluster)
@@ -127,6 +129,7 @@ def test_an_edit_keeps_its_marker_after_later_steps(client, file):
     assert "The run has ended. default/huge is Pending." in lines[-1]
 
 
+@pytest.mark.slow
 def test_the_lanes_keep_the_edits_that_made_the_start(file):
     cluster = create_cluster(a_node("a"))
     services.objects_apply(cluster.pk, [a_pod("web")])
@@ -147,6 +150,7 @@ def test_a_cluster_that_has_only_been_edited_is_told_how_to_run(file):
     assert client.get(f"/c/{cluster.name}/save-run/file/").status_code == 400
 
 
+@pytest.mark.slow
 def test_a_long_run_is_refused_with_a_range_that_fits(played, file, monkeypatch):
     monkeypatch.setattr(extent, "_MAX_STEPS", 2)
     with pytest.raises(CommandError, match="at most 2 steps") as refusal:
@@ -172,6 +176,7 @@ def test_bad_options_are_refused_and_keep_the_old_file(played, file):
     assert list(file.parent.iterdir()) == [file]
 
 
+@pytest.mark.slow
 def test_undone_steps_are_left_out(played, file):
     undone = list_events(played, "CycleStarted")[2]
     services.cluster_reset(played.pk, undone - 1)

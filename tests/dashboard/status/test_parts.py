@@ -61,6 +61,7 @@ def hide_token(text):
     return re.sub(r'value="\w{64}"', "", text)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("role", ["operator", "viewer"])
 def test_each_part_is_what_its_own_address_answers(ann, cluster, role):
     client, seq = log_in(create_user("bob", role, "class")), deploy(ann, cluster)
@@ -117,6 +118,7 @@ def test_a_live_write_is_announced_only_once_its_run_has_started(ann, cluster, m
     assert states == ["running", "running"]
 
 
+@pytest.mark.slow
 def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_queries):
     """They are those of the command, of the websocket and of the board's one request."""
     client = log_in(ann)

@@ -83,7 +83,7 @@ def reach_states(cluster, client):
     yield "end", ""
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("marker", ["Leaves 1 Pending", "Unknown", "Cut short", "1 edit skipped"])
 def test_no_state_on_any_kind_of_page_loses_a_marker(cluster, admin_client, monkeypatch, marker):
     edits = {

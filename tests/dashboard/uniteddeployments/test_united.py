@@ -43,6 +43,7 @@ def test_the_list_prints_the_columns_of_kubectl(browser, cluster):
     assert re.findall(r'<td class="n">(\d+)</td>', page)[:4] == ["4"] * 4
 
 
+@pytest.mark.slow
 def test_the_bar_of_the_list_names_its_parts(browser):
     made(*"abcdefghi", replicas=18)
     run(Cluster.objects.get(name="demo").pk, 30)
@@ -64,6 +65,7 @@ def test_a_long_name_keeps_its_ends_in_the_flow():
     assert max(map(len, shorten_names(alike))) <= LETTERS
 
 
+@pytest.mark.slow
 def test_where_no_pod_is_yet_the_page_says_what_is_planned(browser):
     cluster = made()
     answer = browser.get(ADDRESS)
@@ -76,6 +78,7 @@ def test_where_no_pod_is_yet_the_page_says_what_is_planned(browser):
     assert "the next reconcile makes no changes" in settled.content.decode()
 
 
+@pytest.mark.slow
 def test_a_page_shows_its_subsets_pods_and_events(browser, cluster):
     answer = browser.get(ADDRESS)
     found = {name: (row["pods"], row["ready"], row["change"]) for name, row in rows(answer).items()}
@@ -84,6 +87,7 @@ def test_a_page_shows_its_subsets_pods_and_events(browser, cluster):
     assert answer.context["groups"][0].title == "unchanged"
 
 
+@pytest.mark.slow
 def test_the_split_shows_existing_and_planned_pods(browser, cluster):
     """What there is and what is planned as bars and numbers; where both are the same, once."""
     page = browser.get(ADDRESS)
@@ -94,6 +98,7 @@ def test_the_split_shows_existing_and_planned_pods(browser, cluster):
     assert split.count("2 → 3") == 2
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_the_first_pass_is_told_by_the_moment_that_made_the_split(browser):
     """Its status counts the workloads that it makes only in the next pass: the history does not wait for that."""
@@ -120,6 +125,7 @@ def test_the_first_pass_is_told_by_the_moment_that_made_the_split(browser):
     assert between.startswith("`default/ud` has no pods yet")
 
 
+@pytest.mark.slow
 def test_every_number_of_a_subset_opens_its_arithmetic(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "7", "partition.b": "9", "sums": "b"})
     (row,) = [one for one in answer.context["rows"] if one["name"] == "b"]
@@ -150,6 +156,7 @@ def test_every_number_of_a_subset_opens_its_arithmetic(browser, cluster):
     assert row["reason"] == "an even share of 7 over 2 subsets (3), and the one left over"
 
 
+@pytest.mark.slow
 def test_the_status_of_a_pass_is_written_as_the_sums_that_its_numbers_are(browser, cluster):
     look = Event.objects.filter(cluster=cluster, kind="Reconciled", object_key="UnitedDeployment/default/ud")
     passes = [browser.get(f"{ADDRESS}plan.json", {"at": one.seq}).json()["phases"][-1]["rows"] for one in look]
@@ -157,6 +164,7 @@ def test_the_status_of_a_pass_is_written_as_the_sums_that_its_numbers_are(browse
     assert told["replicas"] == told["readyReplicas"] == told["updatedReplicas"] == "4 = 2 + 2"
 
 
+@pytest.mark.slow
 def test_workloads_that_cannot_make_their_pods_say_why(browser):
     """A CloneSet's revision is a label of its pods: with a name of 60 characters it is too long for one."""
     made("n" * 60, replicas=2)
@@ -191,6 +199,7 @@ def test_the_list_counts_pods_of_all_of_them_together(browser, cluster):
     assert "no pods are wanted" in browser.get("/c/demo/uniteddeployments/").content.decode()
 
 
+@pytest.mark.slow
 def test_the_list_counts_ready_pods_as_the_page_does_before_a_pass_has_written_them(browser):
     cluster = made()
     total = browser.get(ADDRESS).context["total"]
@@ -207,6 +216,7 @@ def test_the_list_counts_ready_pods_as_the_page_does_before_a_pass_has_written_t
     }
 
 
+@pytest.mark.slow
 def test_of_very_many_subsets_a_part_is_told_at_a_time(browser):
     names = tuple(f"pool-{number:03d}" for number in range(230))
     made(*names, controllers=False, replicas=460)
@@ -225,6 +235,7 @@ def test_of_very_many_subsets_a_part_is_told_at_a_time(browser):
     assert len(browser.get(f"{ADDRESS}subsets.csv").content.splitlines()) == 231
 
 
+@pytest.mark.slow
 def test_a_search_that_finds_no_subset_says_so_wherever_subsets_are_told(browser):
     made(*(f"pool-{number:03d}" for number in range(30)), replicas=30)
     run(Cluster.objects.get(name="demo").pk, 12)
@@ -236,6 +247,7 @@ def test_a_search_that_finds_no_subset_says_so_wherever_subsets_are_told(browser
     assert "these 0 subsets" not in page
 
 
+@pytest.mark.slow
 def test_of_many_subsets_those_that_are_alike_are_told_together(browser):
     made(*(f"pool-{number:03d}" for number in range(60)), replicas=90)
     answer = browser.get(ADDRESS)
@@ -284,6 +296,7 @@ def test_the_list_names_subsets_that_have_pods_before_those_that_have_none(brows
     assert [one["name"] for one in row["named"]] == ["a", "b", "c", "d", "e", "g"]
 
 
+@pytest.mark.slow
 def test_a_pod_that_would_wait_looks_another_way_than_one_that_would_land(browser, cluster):
     assert "data-waits" not in browser.get(ADDRESS, {"replicas": "5"}).content.decode()
     page = browser.get(ADDRESS, {"replicas": "200"}).content.decode()
@@ -291,6 +304,7 @@ def test_a_pod_that_would_wait_looks_another_way_than_one_that_would_land(browse
     assert '<div class="plan-line" data-op="add" data-pod>' in page
 
 
+@pytest.mark.slow
 def test_the_next_pass_shows_what_it_adopts_and_releases_and_then_does_it(browser):
     cluster = a_cluster(nodes=3, pods=0, bound=0, name="demo", settings=Settings(controllers=True))
     services.objects_apply(cluster.pk, [an_orphan(name="loose", replicas=2)])
@@ -324,6 +338,7 @@ def test_a_template_that_its_own_selector_does_not_match_is_told(browser):
     assert ENDLESS in browser.get(ADDRESS).context["notes"]
 
 
+@pytest.mark.slow
 def test_a_wish_is_planned_and_nothing_is_written(browser, cluster):
     seq = head(cluster)
     answer = browser.get(ADDRESS, {"replicas": "7"})
@@ -336,6 +351,7 @@ def test_a_wish_is_planned_and_nothing_is_written(browser, cluster):
     assert head(cluster) == seq
 
 
+@pytest.mark.slow
 def test_the_rehearsal_tells_the_nodes_that_the_pods_will_have_and_makes_up_no_names(browser, cluster, admin_client):
     lines = [line for one in browser.get(ADDRESS, {"replicas": "7"}).context["groups"] for line in one.lines]
     told = [(line.name, line.note) for line in lines if line.is_pod]
@@ -350,6 +366,7 @@ def test_the_rehearsal_tells_the_nodes_that_the_pods_will_have_and_makes_up_no_n
     assert len(told) == 3
 
 
+@pytest.mark.slow
 def test_pods_that_would_wait_are_told_with_the_decisive_reason(browser):
     cluster = made(cpu="3", replicas=3)
     run(cluster.pk, 12)
@@ -361,7 +378,7 @@ def test_pods_that_would_wait_are_told_with_the_decisive_reason(browser):
     assert {line.note.partition(" ")[2] for line in lines} == {message}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("wish", "field", "words"),
     [
@@ -380,11 +397,13 @@ def test_what_is_wrong_is_told_at_its_field_and_nothing_is_applied(browser, clus
     assert head(cluster) == seq
 
 
+@pytest.mark.slow
 def test_numbers_that_contradict_one_another_are_told_of_the_whole(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas.a": "9"})
     assert "The sum of the subsets&#x27; replicas 9 is greater than spec.replicas 4" in answer.content.decode()
 
 
+@pytest.mark.slow
 def test_a_plan_is_applied_as_an_event_of_the_person(cluster, admin_client):
     answer = admin_client.post(
         ADDRESS, {"replicas": "6", "partition.a": "1", "image": "app:2"}, SERVER_NAME="localhost"
@@ -396,6 +415,7 @@ def test_a_plan_is_applied_as_an_event_of_the_person(cluster, admin_client):
     assert (last.object_key, last.actor) == ("UnitedDeployment/default/ud", "admin")
 
 
+@pytest.mark.slow
 def test_writing_needs_the_permission(browser, cluster):
     seq = head(cluster)
     for form in ("apply", "reconcile", "controllers"):
@@ -403,6 +423,7 @@ def test_writing_needs_the_permission(browser, cluster):
     assert head(cluster) == seq
 
 
+@pytest.mark.slow
 def test_without_a_change_there_is_nothing_to_apply(cluster, admin_client):
     seq = head(cluster)
     page = admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
@@ -413,6 +434,7 @@ def test_without_a_change_there_is_nothing_to_apply(cluster, admin_client):
     assert head(cluster) == seq
 
 
+@pytest.mark.slow
 def test_nothing_can_be_written_in_the_past(cluster, admin_client):
     assert admin_client.post(f"{ADDRESS}?at=5", {"replicas": "9"}, SERVER_NAME="localhost").status_code == 403
     answer = admin_client.get(ADDRESS, {"at": "6", "replicas": "9"}, SERVER_NAME="localhost")
@@ -420,6 +442,7 @@ def test_nothing_can_be_written_in_the_past(cluster, admin_client):
     assert answer.context["flow"]["total"] == 9  # a preview writes nothing
 
 
+@pytest.mark.slow
 def test_controllers_are_turned_on_and_stepped_by_the_former_forms(admin_client):
     cluster = made(controllers=False)
     answer = admin_client.get(ADDRESS, SERVER_NAME="localhost")
@@ -443,6 +466,7 @@ def test_an_injected_failure_shows_where_slow_start_stops(browser):
     assert "its create fails" in answer.content.decode()
 
 
+@pytest.mark.slow
 def test_few_subsets_that_are_alike_are_told_in_one_line_of_the_plan(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "4", "image": "registry.example.com/app:2"})
     lines = [line.name for group in answer.context["groups"] for line in group.lines if not line.is_pod]
@@ -451,6 +475,7 @@ def test_few_subsets_that_are_alike_are_told_in_one_line_of_the_plan(browser, cl
     assert [line.name for line in _build_lines(made_up)] == ["a, b and c"]
 
 
+@pytest.mark.slow
 def test_what_was_not_there_is_told_in_the_frame_of_the_past(browser, cluster):
     for what in ("uniteddeployments/default/other", "pods/default/other", "nodes/other", "cycles/999"):
         answer = browser.get(f"/c/demo/{what}/?at=3")
@@ -460,6 +485,7 @@ def test_what_was_not_there_is_told_in_the_frame_of_the_past(browser, cluster):
     assert 'data-at="3"' not in browser.get("/c/demo/pods/default/other/").content.decode()
 
 
+@pytest.mark.slow
 def test_the_curve_has_a_column_for_every_number_with_the_allocators_answer(browser):
     made({"name": "a", "minReplicas": 2, "maxReplicas": 4}, {"name": "b", "maxReplicas": 2}, "c", replicas=7)
     columns = {one["replicas"]: one["short"] for one in browser.get(ADDRESS).context["curve"]["columns"]}
@@ -467,6 +493,7 @@ def test_the_curve_has_a_column_for_every_number_with_the_allocators_answer(brow
     assert (columns[4], columns[6], columns[7], columns[12]) == ("4 0 0", "4 2 0", "4 2 1", "4 2 6")
 
 
+@pytest.mark.slow
 def test_a_united_deployment_that_is_not_there_is_404(browser, cluster):
     assert browser.get("/c/demo/uniteddeployments/default/other/").status_code == 404
 
@@ -478,6 +505,7 @@ def bypassing_the_webhook(manifest: dict) -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 def test_numbers_that_contradict_one_another_are_told_in_the_controllers_words(browser):
     bypassing_the_webhook(a_united_deployment(4, ({"name": "a", "replicas": 3}, {"name": "b", "replicas": 3})))
     page = browser.get(ADDRESS).content.decode()
@@ -487,6 +515,7 @@ def test_numbers_that_contradict_one_another_are_told_in_the_controllers_words(b
     assert {one["replicas"] for one in columns if not one["is_wrong"]} == {6}
 
 
+@pytest.mark.slow
 def test_what_cannot_be_planned_is_said(browser):
     manifest = a_united_deployment(4)
     del manifest["spec"]["template"]
@@ -497,6 +526,7 @@ def test_what_cannot_be_planned_is_said(browser):
     assert browser.get("/c/demo/uniteddeployments/").status_code == 200
 
 
+@pytest.mark.slow
 def test_a_subset_that_left_the_topology_is_shown_until_it_is_deleted(browser, cluster):
     services.objects_apply(cluster.pk, [a_united_deployment(4, ("a",))])
     answer = browser.get(ADDRESS)
@@ -505,6 +535,7 @@ def test_a_subset_that_left_the_topology_is_shown_until_it_is_deleted(browser, c
     assert "to be deleted" in answer.content.decode()
 
 
+@pytest.mark.slow
 def test_an_undone_pass_leaves_no_events_behind(browser):
     cluster = made()
     services.controllers_step(cluster.pk)
@@ -513,6 +544,7 @@ def test_an_undone_pass_leaves_no_events_behind(browser):
     assert browser.get(ADDRESS).context["events"] == []
 
 
+@pytest.mark.slow
 def test_it_is_exported_in_either_version(browser, cluster):
     for version in ("v1alpha1", "v1beta1"):
         answer = browser.get(f"{ADDRESS}manifest.yaml", {"version": version})
@@ -523,18 +555,21 @@ def test_it_is_exported_in_either_version(browser, cluster):
     assert browser.get(f"{ADDRESS}manifest.yaml", {"version": "v9"}).status_code == 400
 
 
+@pytest.mark.slow
 def test_a_wish_without_measure_is_planned_but_not_rehearsed(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "999999999"})
     assert answer.context["rehearsed"].why_not == "The forecast is limited to 1,000 replicas."
     assert {name: row["planned"] for name, row in rows(answer).items()} == {"a": 499_999_999, "b": 500_000_000}
 
 
+@pytest.mark.slow
 def test_a_wish_of_many_new_pods_is_not_rehearsed_while_the_page_waits(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "305"})
     assert answer.context["rehearsed"].why_not == "The forecast is limited to 300 new pods."
     assert sum(row["planned"] for row in rows(answer).values()) == 305
 
 
+@pytest.mark.slow
 def test_the_list_tells_that_workloads_cannot_make_pods(browser):
     run(made("a", "n" * 60, "m" * 60).pk, 12)
     page = browser.get("/c/demo/uniteddeployments/")
@@ -542,6 +577,7 @@ def test_the_list_tells_that_workloads_cannot_make_pods(browser):
     assert "2 workloads cannot create pods" in page.content.decode()
 
 
+@pytest.mark.slow
 def test_the_list_tells_that_a_pass_failed_until_one_ends_well(browser):
     cluster = made(annotations={"podium.dev/fail-create": "b"})
     run(cluster.pk, 5)
@@ -551,6 +587,7 @@ def test_the_list_tells_that_a_pass_failed_until_one_ends_well(browser):
     assert "last reconcile failed" not in browser.get("/c/demo/uniteddeployments/").content.decode()
 
 
+@pytest.mark.slow
 def test_a_percentage_that_is_rounded_is_told_as_such(browser):
     made({"name": "a", "replicas": "30%"}, {"name": "b", "replicas": "25%"}, "c", replicas=10)
     page = browser.get(ADDRESS).content.decode()

@@ -17,6 +17,7 @@ from tests.what_if.node_pools import a_cluster
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
+@pytest.mark.slow
 def test_the_flow_foretells_until_there_are_pods(browser):
     cluster = made()
     before = browser.get(ADDRESS)
@@ -28,6 +29,7 @@ def test_the_flow_foretells_until_there_are_pods(browser):
     assert planned == real != []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("cpu_limit", "ending"),
     [
@@ -47,12 +49,14 @@ def test_the_smallest_of_many_subsets_are_one_band_and_each_a_row():
     assert len(drawn["rows"]) == 25
 
 
+@pytest.mark.slow
 def test_a_call_that_fails_promises_no_pods(browser):
     made(annotations={"podium.dev/fail-create": "b"})
     lines = [line for group in browser.get(ADDRESS).context["groups"] for line in group.lines]
     assert [(line.op, line.figure) for line in lines] == [("add", "+2 pods"), ("fail", "")]
 
 
+@pytest.mark.slow
 def test_pods_that_an_update_replaces_count_as_new(browser, monkeypatch):
     run(made().pk, 12)
     monkeypatch.setattr(rehearsal, "MAX_NEW_PODS", 3)
@@ -60,6 +64,7 @@ def test_pods_that_an_update_replaces_count_as_new(browser, monkeypatch):
     assert len(browser.get(ADDRESS, {"image": "app:2", "partition.a": "1"}).context["rehearsed"].made) == 3
 
 
+@pytest.mark.slow
 def test_the_flow_previews_new_deleted_and_old_pods(browser):
     run(made().pk, 12)
     lanes = browser.get(ADDRESS, {"image": "app:2", "partition.a": "1"}).context["flow"]["subsets"]
@@ -77,6 +82,7 @@ def list_own_pods(page):
     ]
 
 
+@pytest.mark.slow
 def test_the_bars_show_a_subsets_pods_now_or_after_the_forecast(browser):
     run(made().pk, 12)
     queries = ({}, {"replicas": "6"}, {"replicas": "2"}, {"image": "app:2"})
@@ -98,6 +104,7 @@ def test_the_heading_counts_ready_against_wanted_replicas(wanted, text):
     assert describe_replicas(Moment(0, 0, ""), ("", "ns", "ud"), rows, wanted) == (f"`ns/ud` {text}", [])
 
 
+@pytest.mark.slow
 def test_partitions_show_once_the_image_changes_or_one_is_set(browser):
     made()
     queries = ({}, {"replicas": "6"}, {"image": "app:2"}, {"partition.a": "1"})
@@ -112,12 +119,14 @@ def test_a_selected_subset_has_a_lane_and_many_nodes_and_pods_are_counted():
     assert groups == [("n0", 10), ("n1", 10), ("n2", 10), ("3 other nodes", 30)]
 
 
+@pytest.mark.slow
 def test_the_page_says_why_a_subset_is_short_unless_it_shows_a_plan(browser):
     run(made(cpu="500").pk, 12)
     assert b"In subset <code>a</code>, it needs 500 cpu" in browser.get(ADDRESS).content
     assert "findings" not in browser.get(ADDRESS, {"replicas": "0"}).context
 
 
+@pytest.mark.slow
 def test_a_lost_node_is_marked_also_among_folded_ones(browser):
     cluster = made()
     run(cluster.pk, 12)
@@ -137,6 +146,7 @@ def test_only_the_navigation_skips_to_a_lone_united_deployment(browser):
     assert browser.get(listing, {"lone": 1, "at": 1}).status_code == 200
 
 
+@pytest.mark.slow
 def test_a_subset_has_one_colour_in_the_flow_on_nodes_and_in_the_queue(browser):
     cluster = made()
     run(cluster.pk, 12)

@@ -32,6 +32,7 @@ def _in_zone(name: str) -> dict:
     return {"matchExpressions": [{"key": "zone", "operator": "In", "values": [name]}]}
 
 
+@pytest.mark.slow
 def test_a_subset_that_cannot_take_its_pods_is_seen_to_give_them_up_and_to_come_back(browser, adaptive):
     run(adaptive.pk, 20)
     answer = browser.get(ADDRESS)
@@ -54,6 +55,7 @@ def test_a_subset_that_cannot_take_its_pods_is_seen_to_give_them_up_and_to_come_
     assert browser.get(ADDRESS).context["ahead"] == []
 
 
+@pytest.mark.slow
 def test_a_split_that_a_timer_will_change_is_not_called_settled(browser, adaptive):
     """Six are wanted: `b` has no room beyond its maximum, and `a` gets no more than its ready pod while it is out."""
     run(adaptive.pk, 40)
@@ -80,6 +82,7 @@ def test_a_split_that_a_timer_will_change_is_not_called_settled(browser, adaptiv
     assert moment["plan_note"]["words"].startswith("the next reconcile makes no changes; 2 pods")
 
 
+@pytest.mark.slow
 def test_the_timeline_has_marks_where_a_subset_becomes_unschedulable_and_where_it_is_back(adaptive):
     run(adaptive.pk, 335)
     adaptive.refresh_from_db()
@@ -93,6 +96,7 @@ def test_the_timeline_has_marks_where_a_subset_becomes_unschedulable_and_where_i
     assert next(one for one in news if one["seq"] == held["seq"]) == held
 
 
+@pytest.mark.slow
 def test_statuses_that_controllers_write_are_no_marks_of_their_own(adaptive):
     run(adaptive.pk, 5)
     adaptive.refresh_from_db()
@@ -115,6 +119,7 @@ def pass_at(browser, seq: int) -> dict:
     }
 
 
+@pytest.mark.slow
 def test_a_pass_of_the_past_is_the_one_that_was(browser, adaptive):
     run(adaptive.pk, 40)
     looks = list(Event.objects.filter(cluster=adaptive, kind="Reconciled", object_key="UnitedDeployment/default/ud"))
@@ -138,6 +143,7 @@ def test_a_pass_of_the_past_is_the_one_that_was(browser, adaptive):
     assert (between.number, between.earlier) == (0, moved.seq)
 
 
+@pytest.mark.slow
 def test_passes_lead_to_one_another_and_leave_out_what_was_undone(browser, adaptive):
     services.controllers_step(adaptive.pk)
     undone = Event.objects.filter(cluster=adaptive, kind="Reconciled").latest("seq").seq
@@ -198,6 +204,7 @@ def test_why_a_subset_got_less_than_its_minimum_is_told(browser, adaptive):
     assert steps == [("a", "its minimum is 3"), ("b", "its minimum is 3, but only 1 was left")]
 
 
+@pytest.mark.slow
 def test_what_the_page_shows_is_given_as_data(browser, adaptive):
     run(adaptive.pk, 40)
     lines = browser.get(f"{ADDRESS}subsets.csv", {"replicas": "6"}).content.decode().splitlines()
@@ -214,7 +221,7 @@ def test_what_the_page_shows_is_given_as_data(browser, adaptive):
     assert browser.get("/c/demo/uniteddeployments/default/other/plan.json").status_code == 404
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["cloneSet", "deployment", "advancedStatefulSet"])
 @pytest.mark.sqlite_only
 def test_pods_are_told_apart_by_who_controls_them_and_not_by_their_names(browser, kind):
@@ -234,6 +241,7 @@ def test_pods_are_told_apart_by_who_controls_them_and_not_by_their_names(browser
         assert sorted(pod.subset for one in moments for pod in one.gone) == gone
 
 
+@pytest.mark.slow
 def test_the_first_sentence_says_that_the_last_pass_failed_until_one_succeeds(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="demo", settings=Settings(controllers=True))
     name = "a-name-that-leaves-no-room-in-a-label-for-the-hash-of-a-revision"

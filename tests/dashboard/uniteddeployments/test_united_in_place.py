@@ -10,6 +10,7 @@ from tests.scheduler.playing import run
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
 
 
+@pytest.mark.slow
 def test_the_plan_and_the_flow_show_it_and_pods_keep_their_other_fields(admin_client):
     strategy = {"rollingUpdate": {"podUpdatePolicy": "InPlaceOnly", "inPlaceUpdateStrategy": {"gracePeriodSeconds": 5}}}
     spec = {"template": change_container(workingDir="/app"), "updateStrategy": strategy}
@@ -29,6 +30,7 @@ def test_the_plan_and_the_flow_show_it_and_pods_keep_their_other_fields(admin_cl
     assert [(container["image"], container["workingDir"]) for container in containers] == [("app:2", "/app")] * 4
 
 
+@pytest.mark.slow
 def test_a_plan_counts_replacements_of_the_same_name(browser):
     run(made(kind="statefulSet").pk, 8)
     assert "It would replace 4 of them" in browser.get(ADDRESS, {"image": "app:2"}).context["sentence"]

@@ -22,6 +22,7 @@ def list_calls(step):
     return [(batch.action, [f"{item.text} {item.state}".strip() for item in batch.items]) for batch in step.batches]
 
 
+@pytest.mark.slow
 def test_the_strip_shows_the_next_reconcile_then_the_last_change_and_a_preview(browser):
     cluster = made("a", "b", "c")
     creates = [("create", ["a"]), ("create", ["b", "c"])]
@@ -55,12 +56,14 @@ def test_a_failure_among_many_subsets_stays_visible(browser):
     ]
 
 
+@pytest.mark.slow
 def test_an_update_that_a_failure_prevents_is_not_called_up_to_date(browser):
     run(made().pk, 12)
     groups = browser.get(ADDRESS, {"replicas": "8", "fail-update": "a"}).context["groups"]
     assert [(line.name, line.note) for line in groups[-1].lines] == [("b", "not written: the reconcile fails")]
 
 
+@pytest.mark.slow
 def test_the_generated_workload_is_the_stored_one_and_names_the_source_of_each_change(browser, admin_client):
     subset = {
         "name": "b",
@@ -102,6 +105,7 @@ def test_each_side_of_a_comparison_is_the_yaml_of_its_value(left, right):
     assert yaml.safe_load("\n".join(line.right for line in lines)) == {"spec": right}
 
 
+@pytest.mark.slow
 def test_folds_open_for_the_query_and_by_their_former_names(browser):
     made(controllers=False)
 

@@ -30,6 +30,7 @@ def rolled(admin_client) -> Cluster:
     return cluster
 
 
+@pytest.mark.slow
 def test_what_only_waits_for_its_partition_is_told_apart_from_what_is_under_way(browser, rolled):
     answer = browser.get(ADDRESS)
     assert answer.context["plan_summary"] == "no changes; 3 pods are held back by partitions"
@@ -79,6 +80,7 @@ def test_title_and_sentence_agree_at_every_moment_of_the_past(browser, rolled):
     assert {"Settled", "Held back", "In progress"} <= titles
 
 
+@pytest.mark.slow
 def test_while_pods_are_on_their_way_they_are_not_held_back(browser, rolled, admin_client):
     admin_client.post(ADDRESS, {"partition.b": "0"}, SERVER_NAME="localhost")
     run(rolled.pk, 1)
@@ -89,6 +91,7 @@ def test_while_pods_are_on_their_way_they_are_not_held_back(browser, rolled, adm
     assert browser.get(ADDRESS).context["plan_summary"] == "no changes; 1 pod is held back by partitions"
 
 
+@pytest.mark.slow
 def test_updated_pods_are_counted_of_those_asked_for(browser, rolled):
     counts = [one[1] for one in told(browser.get(ADDRESS)) if " updated" in one[1]]
     assert counts
@@ -96,6 +99,7 @@ def test_updated_pods_are_counted_of_those_asked_for(browser, rolled):
     assert any(text.endswith("of them created") for text in counts)
 
 
+@pytest.mark.slow
 def test_pods_that_would_go_are_named_with_their_nodes(browser, rolled):
     answer = browser.get(ADDRESS, {"replicas": "6"})
     there = dict(Pod.objects.values_list("name", "node_name"))
@@ -104,6 +108,7 @@ def test_pods_that_would_go_are_named_with_their_nodes(browser, rolled):
     assert all(line.note == f"on {there[line.name]}, would be deleted" for line in lost)
 
 
+@pytest.mark.slow
 def test_the_history_keeps_the_node_of_a_pod_that_went(browser, rolled):
     moments = [line["moment"] for line in browser.get(ADDRESS).context["moments"]]
     came = {pod.name: pod.node for one in moments for pod in one.made}
@@ -140,6 +145,7 @@ def step(browser, cluster):
     return browser.get("/c/demo/step.json").json()["last"]
 
 
+@pytest.mark.slow
 def test_a_removed_subset_keeps_its_lane_until_its_pods_stop(browser):
     cluster = made(replicas=2)
     run(cluster.pk, 5)
@@ -151,6 +157,7 @@ def test_a_removed_subset_keeps_its_lane_until_its_pods_stop(browser):
     assert read_lanes(browser) == {"b": ["", ""]}
 
 
+@pytest.mark.slow
 def test_pods_of_the_old_kind_are_shown_until_they_stop(browser):
     cluster = made(replicas=2)
     run(cluster.pk, 5)
@@ -162,6 +169,7 @@ def test_pods_of_the_old_kind_are_shown_until_they_stop(browser):
     assert read_lanes(browser)["a"] == ["terminating", "unready"]
 
 
+@pytest.mark.slow
 def test_a_step_names_only_the_subset_that_becomes_unschedulable(browser):
     strategy = {"type": "Adaptive", "adaptive": {"reserveUnschedulablePods": True}}
     cluster = made(in_zone("a", "nowhere"), "b", replicas=1, topology={"scheduleStrategy": strategy})
@@ -170,6 +178,7 @@ def test_a_step_names_only_the_subset_that_becomes_unschedulable(browser):
     assert read_lanes(browser) == {"a": ["reserved"], "b": []}
 
 
+@pytest.mark.slow
 def test_pods_are_held_back_also_in_a_subset_that_is_still_updating(browser, admin_client):
     cluster = made(replicas=8)
     run(cluster.pk, 12)
@@ -178,6 +187,7 @@ def test_pods_are_held_back_also_in_a_subset_that_is_still_updating(browser, adm
     assert "5 pods are held back" in browser.get(ADDRESS).context["sentence"]
 
 
+@pytest.mark.slow
 def test_the_overview_is_told_which_nodes_have_new_pods_and_which_only_old_ones(browser, rolled):
     images = [(pod.node_name, pod.manifest["spec"]["containers"][0]["image"]) for pod in Pod.objects.all()]
     new = {node for node, image in images if image == "app:2"}
@@ -205,6 +215,7 @@ def give_half_to_the_first_subset(spec):
     spec["topology"]["subsets"][0]["replicas"] = "50%"
 
 
+@pytest.mark.slow
 def test_the_preview_names_the_nodes_that_run_chooses_while_old_pods_terminate(admin_client):
     cluster = rollout_create()
     change_and_run(cluster, lambda spec: spec.update(replicas=10))
@@ -219,6 +230,7 @@ def test_the_preview_names_the_nodes_that_run_chooses_while_old_pods_terminate(a
     assert sorted(pod.node for pod in preview.made) == sorted(nodes)
 
 
+@pytest.mark.slow
 def test_fixed_drops_the_label_unschedulable_and_a_removed_subset_changes_no_colour(admin_client):
     cluster = rollout_create()
     change_and_run(cluster, lambda spec: spec["topology"]["subsets"][0].update(maxReplicas=5))

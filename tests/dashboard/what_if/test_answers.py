@@ -29,6 +29,7 @@ def test_a_scheduler_message_is_put_in_plain_words(message, plain):
     assert explain_fit_errors(message) == plain
 
 
+@pytest.mark.slow
 def test_a_page_names_its_controls_and_the_json_keeps_the_flags(operator):
     job = answer(operator, kind="drain", selector="b1")
     page = operator.get(f"{PAGE}{job.pk}/").text
@@ -37,6 +38,7 @@ def test_a_page_names_its_controls_and_the_json_keeps_the_flags(operator):
     assert '<a href="/c/shop/pods/default/bare/">Pod default/bare</a>' in page
 
 
+@pytest.mark.slow
 def test_the_heading_has_the_condition_of_an_ok(operator):
     job = answer(operator, kind="drain", selector="a1", surge="1")
     job.result["condition"] = "Karpenter adds 1 node"
@@ -44,6 +46,7 @@ def test_the_heading_has_the_condition_of_an_ok(operator):
     assert "ok</span> if Karpenter adds 1 node: " in operator.get(f"{PAGE}{job.pk}/").text
 
 
+@pytest.mark.slow
 def test_only_objects_of_the_cluster_are_links(operator):
     job = answer(operator, kind="drain", selector="a1", surge="1")
     page = operator.get(f"{PAGE}{job.pk}/").text
@@ -61,12 +64,14 @@ def test_the_report_has_the_pictures_and_the_cause_but_loads_nothing(operator):
     assert not any(text in report for text in ("<script", "href=", "@import"))
 
 
+@pytest.mark.slow
 def test_bricks_are_stored_for_the_page_but_are_not_in_the_json(operator):
     job = answer(operator, kind="outage", selector="a1")
     assert 'data-mark="arrives"' in operator.get(f"{PAGE}{job.pk}/").text
     assert "nodes" not in operator.get(f"{PAGE}{job.pk}/result.json").json()["pictures"]
 
 
+@pytest.mark.slow
 def test_a_result_from_before_pictures_still_opens(operator):
     job = answer(operator, kind="outage", selector="a1")
     del job.result["pictures"]
@@ -76,7 +81,7 @@ def test_a_result_from_before_pictures_still_opens(operator):
     assert operator.get(f"{PAGE}{job.pk}/report.html").status_code == 200
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "fields",
     [

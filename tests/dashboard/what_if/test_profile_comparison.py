@@ -29,6 +29,7 @@ def finish_job():
     return job
 
 
+@pytest.mark.slow
 def test_a_job_has_a_task_per_profile_and_seed_and_agrees_with_the_command(admin_user, admin_client, capsys, tmp_path):
     body = {"kind": "profile", "restarts": 1, "seeds": 2, "to": ["Bin packing", json.dumps(PACKING)]}
     assert ApiClient(admin_user).send("/clusters/shop/what-if", body).status_code == 202
@@ -46,6 +47,7 @@ def test_a_job_has_a_task_per_profile_and_seed_and_agrees_with_the_command(admin
         run(capsys, *arguments, "--seeds=1", "--to=headroom")
 
 
+@pytest.mark.slow
 def test_an_uploaded_trace_is_played_kept_and_replayed(operator):
     operator.post(START, FORM | {"seeds": 1, "scenario": SimpleUploadedFile("day.csv", TRACE.encode("utf-16"))})
     job = finish_job()
@@ -59,6 +61,7 @@ def test_an_uploaded_trace_is_played_kept_and_replayed(operator):
         assert state.configuration == job.result["sides"][1]["configuration"]
 
 
+@pytest.mark.slow
 def test_a_comparison_without_a_placement_recommends_and_plots_nothing(operator):
     trace = SimpleUploadedFile("huge.csv", f"{HEADER}huge,0,60,999,1Gi,0,\n".encode())
     operator.post(START, FORM | {"seeds": 1, "scenario": trace})
@@ -70,6 +73,7 @@ def test_a_comparison_without_a_placement_recommends_and_plots_nothing(operator)
     assert Cluster.objects.filter(name="shop-profile-current").exists()
 
 
+@pytest.mark.slow
 def test_a_scenarios_values_stay_private_and_its_edits_keep_unread_fields(admin_user, admin_client):
     secret = pod("secret")
     secret["spec"]["containers"][0]["env"] = [{"name": "KEY", "value": "hunter2"}]

@@ -32,6 +32,7 @@ def crowded():
     return services.cluster_create("shop", [node("n1"), big])
 
 
+@pytest.mark.slow
 def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crowded, operator):
     viewer = log_in(create_user("vera", "viewer"))
     fixes = viewer.get(f"/c/shop/problems/{get_audit(crowded).findings[0].id}/fix/").text
@@ -48,6 +49,7 @@ def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crow
     assert operator.post(replay).url == operator.post(replay).url == crowded.branches.get().get_absolute_url()
 
 
+@pytest.mark.slow
 def test_the_result_of_a_fix_counts_victims_that_are_gone_at_the_end_of_both_runs(operator, monkeypatch):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600.0)
     tour = DEMOS["tour"]()
@@ -66,6 +68,7 @@ def test_the_result_of_a_fix_counts_victims_that_are_gone_at_the_end_of_both_run
     assert (page.context["at"], page.context["is_outdated"]) == (query["at"], False)
 
 
+@pytest.mark.slow
 def test_a_fix_that_does_not_exist_has_no_result_and_no_replay(crowded, operator):
     for query in ("", "finding=x&remedy=y", "pod=%00", "pod=default/big&fix=x", "event=999", "event=1&pod=default/big"):
         assert operator.get(f"{PAGE}fix/?{query}").status_code == 404, query
@@ -73,6 +76,7 @@ def test_a_fix_that_does_not_exist_has_no_result_and_no_replay(crowded, operator
     assert Cluster.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_a_replay_keeps_what_was_done_in_it_until_it_is_deleted(cluster, operator):
     address = f"{PAGE}{answer(operator, kind='outage', selector='a1', seeds='1').pk}/replay/"
     operator.post(address)
@@ -93,6 +97,7 @@ def test_overlapping_replays_end_with_one_branch(cluster):
     assert open_replay(cluster, ("job", 1), create_late).branch.name == cluster.branches.get().name == "first"
 
 
+@pytest.mark.slow
 def test_a_rerun_asks_once_about_the_same_state(cluster, operator):
     job = answer(operator, kind="apply", manifest=json.dumps(deployment("large", 1, cpu="5")), seeds="1")
     cordon(cluster, "c1")

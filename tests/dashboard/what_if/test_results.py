@@ -52,6 +52,7 @@ def test_after_an_import_the_queues_agree_with_the_problems_and_a_fix_ends_on_it
     assert "-at-" not in answer["cluster"]
 
 
+@pytest.mark.slow
 def test_an_outage_is_played_to_its_end_and_can_be_replayed(admin_client):
     web = running(deployment("web", 3, "3"), "a1", "b1", "c1")
     response = show_result(admin_client, Question("outage", selector=f"{ZONE}=a"), *web)

@@ -285,6 +285,7 @@ def test_replicas_are_tried_here_or_in_a_branch_of_a_mirror(operator, is_mirror,
     assert report_purpose(edit.cluster, edit, edit.cluster.seq).text.endswith("` has all its pods on nodes.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("spec", "verdict"), [({"limits": {"cpu": "24"}}, "ok"), ({"weight": 7}, "unknown")])
 def test_only_the_limits_of_a_node_pool_are_known_to_have_no_other_effect(spec, verdict):
     cluster = DEMOS["autoscaled"]()

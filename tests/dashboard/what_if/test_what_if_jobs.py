@@ -74,6 +74,7 @@ def dump_jobs():
     return str([*WhatIfJob.objects.values(), *WhatIfTask.objects.values()])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("role", ["owner", "viewer", "operator"])
 def test_a_job_is_deleted_by_its_user_or_an_operator(cluster, vera, role):
     user, is_allowed = vera if role == "owner" else create_user("other", role), role != "viewer"
@@ -118,6 +119,7 @@ def test_a_cancelled_job_keeps_no_manifest(cluster, vera):
     assert "was cancelled" in log_in(vera).get(f"/c/shop/what-if/{job.pk}/").text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("has_workers", [True, False])
 def test_users_take_turns(cluster, vera, monkeypatch, has_workers):
     order, get_analysis = [], what_if_tasks._get_analysis

@@ -29,6 +29,7 @@ def start(cluster, **fields):
     return what_if.start_job(cluster, what_if.parse_question({"kind": "outage", "each": ZONE, **fields}))
 
 
+@pytest.mark.slow
 def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(cluster, operator):
     job = start(cluster)
     assert what_if.get_progress(job) == {"done": 0, "total": 3, "stage": "Waiting for a worker"}

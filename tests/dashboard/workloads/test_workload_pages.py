@@ -70,6 +70,7 @@ def test_what_a_workload_owns_leads_to_its_page(browser):
     assert get_object_url(cluster, ("Certificate", "default", "db")) == ""
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "expected"),
     [
@@ -121,6 +122,7 @@ def test_one_drain_is_simulated_on_request(browser, objects, tone, words):
     assert words in f"{check.title} {check.text}"
 
 
+@pytest.mark.slow
 def test_the_replay_is_loaded_afterwards_and_its_fixes_on_request(browser):
     create(*build_web("a1", "a1"), nodes=zoned_nodes())
     assert f"{WEB}placement/" in browser.get(WEB).text
@@ -141,6 +143,7 @@ def test_the_bar_has_the_budget_and_the_range_of_the_autoscaler(browser):
     assert markers == {"HPA min 1": 10, "disruption budget: min 2": 20, "desired 3": 30, "HPA max 10": 100}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("replicas", "outcome"), [(3, "fit at 3 replicas"), (5, "3 of 5 replicas ready")])
 def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas, outcome):
     cluster = create(*build_web("a1", cpu="3"), nodes=zoned_nodes())
@@ -156,6 +159,7 @@ def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas
     assert 'name="replicas" min="0" required value="1"' in past.text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("replicas", ["", "-1", "1.5", "x", "1" * 5000, "1", "5"])
 def test_scaling_refuses_bad_numbers_and_those_that_the_autoscaler_would_undo(operator, replicas):
     cluster = create(*build_web("a1", "b1"), build_autoscaler(2, 4))
@@ -183,6 +187,7 @@ def test_the_yaml_is_masked(browser):
     assert "hunter2" not in page
 
 
+@pytest.mark.slow
 def test_a_deployment_is_added_without_yaml(operator):
     cluster = create(nodes=[node("a1", "a", labels={"pool": "x"}), node("b1", "b")])
     fields = FORM | {"replicas": "5", "node_selector": "pool=x", "zone_spread": "DoNotSchedule"}
@@ -193,6 +198,7 @@ def test_a_deployment_is_added_without_yaml(operator):
     assert spec["topologySpreadConstraints"][0]["whenUnsatisfiable"] == "DoNotSchedule"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("field", "value"),
     [
@@ -222,6 +228,7 @@ def test_search_finds_workloads_and_pools(browser):
     assert found["pools"] == [{"name": "web", "note": "Pool, 1 node", "url": "/c/c/pools/web/?kind=Pool"}]
 
 
+@pytest.mark.slow
 def test_each_check_starts_its_what_if(operator):
     create(*build_web("a1", "b1"))
     for check in (*operator.get(WEB).context["losses"], operator.get(f"{WEB}eviction/").context["check"]):
@@ -253,11 +260,13 @@ def test_a_saved_request_shows_before_the_pods_are_replaced(browser):
     assert current.startswith("each current pod requests `1` cpu")
 
 
+@pytest.mark.slow
 def test_deleting_a_node_counts_workloads_and_pods_apart(operator):
     create(*build_web("a1", "a1", "b1"))
     assert "1 workload rescheduled" in operator.get("/c/c/nodes/a1/delete/").text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("nodes", "mark", "marked"), [(3, 'data-mark="selected"', 3), (60, 'data-sign="selected"', 2)])
 def test_the_picture_marks_only_the_workloads_pods(browser, nodes, mark, marked):
     create(*build_web("n0", "n0", "n1"), pod("other", "n2"), nodes=[node(f"n{number}", "a") for number in range(nodes)])

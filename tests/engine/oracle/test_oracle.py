@@ -114,6 +114,7 @@ def test_columns_say_what_the_plain_version_says(manifests):
     assert scores.totals.tolist() == [sum(cells) for cells in zip(*rows, strict=True)]
 
 
+@pytest.mark.slow
 @settings(max_examples=120 if IS_FULL else 60, deadline=None)
 @given(drawing_storage.clusters())
 def test_volumes_are_judged_as_the_plain_version_judges_them(manifests):

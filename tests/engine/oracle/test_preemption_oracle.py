@@ -85,6 +85,7 @@ def attempt_of(manifests: list[dict[str, Any]]) -> tuple[Cycle, plain.Attempt]:
     return cycle, plain.Attempt(world, incoming, refused, nominated, budgets, first_refusal)
 
 
+@pytest.mark.slow
 @settings(max_examples=80 if IS_FULL else 20, deadline=None)
 @given(crowded())
 def test_preemption_does_what_the_plain_version_does(manifests):

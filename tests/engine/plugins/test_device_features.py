@@ -352,6 +352,7 @@ def test_a_what_if_says_that_binding_conditions_were_not_checked():
     assert (result.verdict, "whether devices meet their binding conditions" in result.not_checked) == ("ok", True)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(8))
 def test_anonymising_keeps_the_feasible_nodes_and_drops_the_names(seed):
     def list_feasible(objects):

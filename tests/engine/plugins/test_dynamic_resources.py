@@ -176,6 +176,7 @@ def test_selectors(cel, outcome):
     assert cycle.error.endswith("selector #0: CEL runtime error: no such key: other") == (outcome == "error")
 
 
+@pytest.mark.slow
 def test_selectors_have_the_values_that_kubernetes_gives_them():
     (device,) = decode("ResourceSlice", SELECTOR_SLICE).devices
     assert [text for text in (*SELECTORS, *UNCHECKED_SELECTORS) if evaluate_selector(text, device) is not True] == []

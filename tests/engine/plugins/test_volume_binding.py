@@ -323,6 +323,7 @@ SIZES = st.sampled_from(["1Gi", "3Gi", "5Gi"])
 VOLUMES = st.lists(st.tuples(SIZES, st.sampled_from(["", "a", "b"]), st.sampled_from([None, "c0", "c1"])), max_size=5)
 
 
+@pytest.mark.slow
 @given(st.lists(SIZES, min_size=1, max_size=3), VOLUMES)
 def test_reserve_finds_on_one_node_what_filter_found_on_all(claims, volumes):
     objects = [a_claim(f"c{number}", size=size, **LATE) for number, size in enumerate(claims)]

@@ -59,6 +59,7 @@ def test_every_model_is_listed_found_and_opened(model, cluster, admin_client):
     assert admin_client.get(page(model, "change", row.pk)).status_code == 200
 
 
+@pytest.mark.slow
 def test_lists_need_the_same_number_of_queries_however_many_rows(cluster, admin_client, django_assert_max_num_queries):
     objects_apply(cluster.pk, [a_pod(f"more-{place}") for place in range(40)])
     for model in (Pod, Node, Event, QueueEntry):
@@ -168,6 +169,7 @@ def test_the_yaml_and_the_fields_are_saved_together(cluster, admin_client):
     assert (node.milli_cpu, node.max_pods) == (2000, 5)
 
 
+@pytest.mark.slow
 def test_a_node_is_added(cluster, admin_client):
     given = {"name": "new", "allocatable": [("cpu", "4"), ("memory", "8Gi"), ("pods", "110")]}
     answer = add(admin_client, Node, **given)
@@ -178,6 +180,7 @@ def test_a_node_is_added(cluster, admin_client):
     assert "already exists" in str(errors(add(admin_client, Node, **given)))
 
 
+@pytest.mark.slow
 def test_a_pod_is_added_and_queues(cluster, admin_client):
     answer = add(
         admin_client,
@@ -197,6 +200,7 @@ def test_a_pod_is_added_and_queues(cluster, admin_client):
     assert differences(cluster.pk) == []
 
 
+@pytest.mark.slow
 def test_a_bound_pod_keeps_its_node_when_it_is_edited(cluster, admin_client):
     pod = Pod.objects.filter(cluster=cluster).exclude(node_name="").first()
     assert save(admin_client, pod, labels=[("app", "renamed")]).status_code == 302
@@ -205,6 +209,7 @@ def test_a_bound_pod_keeps_its_node_when_it_is_edited(cluster, admin_client):
     assert changed.labels == ",app=renamed,"
 
 
+@pytest.mark.slow
 def test_other_kinds_are_edited_as_yaml(cluster, admin_client):
     service = KubeObject.objects.get(cluster=cluster, kind="Service")
     text = (
@@ -251,6 +256,7 @@ def test_subsets_are_rows_and_what_no_row_says_stays(cluster, admin_client):
     assert "expected zone=a" in str(errors(save(admin_client, rows, subsets=[("a", "", "", "", "zone")]))["subsets"])
 
 
+@pytest.mark.slow
 def test_a_united_deployment_is_made_by_rows_alone_of_any_kind_of_workload(cluster, admin_client):
     subsets = [("a", "", "1", "50%", "zone=a"), ("b",)]
     for kind in ("CloneSet", "StatefulSet", "AdvancedStatefulSet", "Deployment"):
@@ -271,6 +277,7 @@ def test_a_united_deployment_is_made_by_rows_alone_of_any_kind_of_workload(clust
     assert template["spec"]["template"]["spec"]["containers"][0]["image"] == "web:2"
 
 
+@pytest.mark.slow
 def test_a_united_deployment_that_the_webhook_refuses_is_told_at_its_field(cluster, admin_client):
     row = UnitedDeployment.objects.get(cluster=cluster)
     subsets = [{"name": "a", "replicas": 2}, {"name": "b", "replicas": 2}]
@@ -331,6 +338,7 @@ def test_cordoning_sets_the_taint_of_the_node_lifecycle_controller_and_uncordoni
     assert spec_of(node) == {"taints": [OTHER]}
 
 
+@pytest.mark.slow
 def test_the_form_of_a_node_cordons_as_the_action_does(cluster, admin_client):
     node = Node.objects.get(cluster=cluster, name="node-0")
     assert save(admin_client, node, unschedulable="on").status_code == 302
@@ -411,6 +419,7 @@ def staff(*codenames) -> User:
     return user
 
 
+@pytest.mark.slow
 def test_who_may_only_look_cannot_change(cluster, client):
     client.force_login(staff("view_node", "view_pod"))
     node = Node.objects.get(cluster=cluster, name="node-0")

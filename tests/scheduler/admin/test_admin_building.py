@@ -59,6 +59,7 @@ def test_a_bad_row_of_nodes_is_explained_and_kept(admin_client):
     assert not Cluster.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_user_without_the_right_builds_nothing(client):
     cluster = services.cluster_create("c")
     user = log_in_with(client, "view_cluster", "view_node")
@@ -71,7 +72,7 @@ def test_a_user_without_the_right_builds_nothing(client):
     assert Cluster.objects.get().seq == cluster.seq
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "query"), FORMS)
 def test_an_add_form_saves_as_it_opens_without_a_warning(admin_client, model, query):
     services.cluster_create("c")
@@ -85,6 +86,7 @@ def test_an_add_form_saves_as_it_opens_without_a_warning(admin_client, model, qu
     assert model.objects.count() == before + 2
 
 
+@pytest.mark.slow
 def test_a_count_adds_nodes_with_free_names_and_hostnames_in_one_edit(admin_client):
     services.cluster_create("c", [a_node("gpu-2")])
     refused = add(admin_client, Node, name="GPU", count=3, zone="z", allocatable=[("cpu", "1")])
@@ -96,6 +98,7 @@ def test_a_count_adds_nodes_with_free_names_and_hostnames_in_one_edit(admin_clie
         assert (node["metadata"]["labels"][HOSTNAME], node["status"]["capacity"]) == (name, {"cpu": "64"})
 
 
+@pytest.mark.slow
 def test_counted_pods_are_scheduled_in_order(admin_client):
     cluster = services.cluster_create("c", [a_node("a")])
     add(admin_client, Pod, count=3)
@@ -104,6 +107,7 @@ def test_counted_pods_are_scheduled_in_order(admin_client):
     assert [services.cycle_step(cluster.pk).pod[-5:] for _ in range(4)] == ["pod-1", "pod-2", "pod-3", "pod-4"]
 
 
+@pytest.mark.slow
 def test_a_priority_number_becomes_a_class(admin_client):
     services.cluster_create("c", [deployment("web", 1)])
     fields = fields_of(add(admin_client, Pod, priority_class=1000, _check=1))
@@ -127,6 +131,7 @@ def test_a_uniteddeployment_starts_with_a_subset_for_each_zone(admin_client):
     assert fields["subsets-nodes"][:-1] == [f"{ZONE}=EU_1", f"{ZONE}=eu-1"]
 
 
+@pytest.mark.slow
 def test_partitions_follow_removed_and_renamed_subsets(admin_client):
     manifest = a_united_deployment(6)
     put(manifest, ("spec", "topology", "subsets"), [{"name": name} for name in "abc"])
@@ -213,7 +218,7 @@ class Editor:
             spec.setdefault(self.table, []).append({"key": word, "effect": "NoSchedule"})
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sample_cases(range(60), 31))
 def test_mixed_edits_of_fields_and_yaml_lose_nothing(admin_client, seed):
     model, generator = (UnitedDeployment, Pod, Node)[seed % 3], random.Random(seed)

@@ -13,6 +13,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefix
 CAPACITY = {"cpu": "8", "pods": "10"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("model", [Node, Pod, UnitedDeployment, KubeObject])
 def test_every_row_can_be_removed(admin_client, model):
     manifest = {

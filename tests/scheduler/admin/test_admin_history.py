@@ -108,6 +108,7 @@ def test_an_edit_that_was_edited_again_is_not_taken_back(cluster, node, admin_cl
     assert labels(node)["team"] == "blue"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seq", ["1", "x", "²", "999999999999999999999"])
 def test_what_is_no_edit_of_the_object_is_refused(seq, cluster, node, admin_client):
     before = Event.objects.filter(cluster=cluster).count()
@@ -116,6 +117,7 @@ def test_what_is_no_edit_of_the_object_is_refused(seq, cluster, node, admin_clie
     assert Event.objects.filter(cluster=cluster).count() == before
 
 
+@pytest.mark.slow
 def test_who_may_only_look_sees_the_history_and_undoes_nothing(cluster, node, client):
     seq = labelled(cluster, "ann", team="red")
     user = User.objects.create_user("staff", password="x", is_staff=True)

@@ -24,6 +24,7 @@ def add_node(client, nodes, query="", **changed):
     return client.post(url, edited(opened(client, url), Node, **changed), follow=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("nodes", "query", "cpu", "pool", "taints"),
     [([], "", 4, None, ""), (NODES, "", 8, "web", ""), (NODES, "?like=gpu", 32, "gpu", "gpu:NoSchedule")],
@@ -39,6 +40,7 @@ def test_a_name_is_enough_for_a_usable_node(admin_client, nodes, query, cpu, poo
     assert new.manifest["status"]["capacity"] == new.manifest["status"]["allocatable"]
 
 
+@pytest.mark.slow
 def test_a_node_on_which_nothing_can_run_gets_a_warning(admin_client):
     response = add_node(admin_client, NODES, name="new", allocatable=[("cpu", "32")])
     assert "No pod can run on this node: it has no allocatable pods or memory." in response.text

@@ -45,6 +45,7 @@ def said(client, url) -> str:
     return re.sub(r"\s+", " ", " ".join(found))
 
 
+@pytest.mark.slow
 def test_a_new_pod_leads_back_and_is_named_and_linked_there(cluster, admin_client):
     url = came(Pod, "add", cluster="one", next=PODS)
     answer = post(admin_client, url, name="new")
@@ -55,6 +56,7 @@ def test_a_new_pod_leads_back_and_is_named_and_linked_there(cluster, admin_clien
     assert 'id="status-undo"' in admin_client.get(PODS).text
 
 
+@pytest.mark.slow
 def test_the_way_back_outlives_saves_that_stay(cluster, admin_client):
     pod = Pod.objects.filter(cluster=cluster).first()
     url = came(Pod, "change", pod.pk, next=PODS)
@@ -85,6 +87,7 @@ def test_a_delete_leads_back_or_above_what_is_gone(cluster, admin_client):
     assert admin_client.post(came(Cluster, "delete", cluster.pk, next="/c/one/"), {"post": "yes"}).url == "/"
 
 
+@pytest.mark.slow
 def test_within_the_admin_a_list_is_come_back_to_as_it_was(cluster, admin_client):
     for filters in ("p=1", f"cluster__id__exact={cluster.pk}&q=node"):
         listed = admin_client.get(page(Node) + ("" if filters == "p=1" else f"?{filters}"))
@@ -98,6 +101,7 @@ def test_within_the_admin_a_list_is_come_back_to_as_it_was(cluster, admin_client
     assert add(admin_client, Node, cluster=str(cluster.pk), name="n9").url == f"{page(Node)}?{filters}"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "path", ["pods/?q=x", "nodes/", "uniteddeployments/", "uniteddeployments/default/{united}/", "pods/default/{pod}/"]
 )
@@ -130,6 +134,7 @@ def test_only_what_is_gone_is_left_for_the_list_above():
     assert avoid_deleted_page("/c/one/", "/c/one/") == "/c/one/"
 
 
+@pytest.mark.slow
 def test_what_the_admin_says_is_in_the_words_of_the_other_pages(cluster, admin_client):
     node = Node.objects.get(cluster=cluster, name="node-1")
     change, listed = page(Node, "change", node.pk), page(Node, "changelist")

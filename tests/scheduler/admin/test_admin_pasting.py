@@ -44,7 +44,7 @@ def list_stored(cluster):
     return {(type(row), getattr(row, "namespace", ""), row.name): row.manifest for row in rows}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("is_in_drawer", [True, False] if IS_FULL else [True])
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.name)
 def test_each_pasted_object_is_stored_as_an_import_stores_it(admin_client, file, is_in_drawer):
@@ -73,6 +73,7 @@ def test_terminal_output_of_a_newer_server_is_stored_with_the_warnings_of_an_imp
     assert any("spec.newField" in str(message) for message in get_messages(response.wsgi_request))
 
 
+@pytest.mark.slow
 def test_a_copy_that_is_renamed_in_the_yaml_gets_its_own_uid(admin_client):
     services.cluster_create("c", [a_pod("web")])
     manifest = Pod.objects.get().manifest
@@ -83,6 +84,7 @@ def test_a_copy_that_is_renamed_in_the_yaml_gets_its_own_uid(admin_client):
     assert len({pod.manifest["metadata"]["uid"] for pod in Pod.objects.all()}) == 3
 
 
+@pytest.mark.slow
 def test_several_objects_are_offered_and_then_saved_as_one_edit(admin_client):
     services.cluster_create("c", [a_node("old")])
     text = join_documents(a_pod("p"), deployment("web", 1), SECRET, a_node("old", cpu="9"))
@@ -97,7 +99,7 @@ def test_several_objects_are_offered_and_then_saved_as_one_edit(admin_client):
     assert Edit.objects.count() == 1
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -116,6 +118,7 @@ def test_one_bad_document_saves_nothing_and_keeps_the_text(admin_client, text, m
     assert (fields_of(response)["manifest"], Cluster.objects.get().seq) == ([text.replace("\n", "\r\n")], cluster.seq)
 
 
+@pytest.mark.slow
 def test_another_groups_kind_of_the_same_name_is_offered_as_a_custom_resource(admin_client):
     foreign = {"apiVersion": "apps.openyurt.io/v1alpha1", "kind": "UnitedDeployment", "metadata": {"name": "app"}}
     foreign["spec"] = {"topology": {"pools": [{"name": "a"}]}}
@@ -143,6 +146,7 @@ def test_listed_copies_are_not_announced_as_additional(admin_client):
     assert ("one edit with 4 objects" in text, "also adds" in text) == (True, False)
 
 
+@pytest.mark.slow
 def test_each_kind_needs_its_own_permission(client):
     cluster = services.cluster_create("c", [a_pod("old")])
     log_in_with(client, "add_pod")
@@ -170,6 +174,7 @@ def test_a_masked_export_neither_reveals_nor_overwrites_values(client):
     assert (stored.labels, stored.manifest["spec"]["containers"]) == (",edited=yes,", pod["spec"]["containers"])
 
 
+@pytest.mark.slow
 def test_a_change_form_takes_a_list_of_its_own_object_only(admin_client):
     services.cluster_create("c", [a_node("a")])
     items = {"apiVersion": "v1", "kind": "List", "items": [a_node("a", cpu="7")]}

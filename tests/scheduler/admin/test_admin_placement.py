@@ -160,6 +160,7 @@ def test_the_preview_simulates_and_writes_nothing(admin_client, monkeypatch):
     assert Cluster.objects.get().seq == seq
 
 
+@pytest.mark.slow
 def test_the_drawer_refuses_a_viewer_and_the_past(client, admin_client):
     _, url = add_workload()
     log_in(client, "viewer")

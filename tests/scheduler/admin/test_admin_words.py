@@ -43,6 +43,7 @@ def test_what_a_waiting_pod_is_refused_by_is_told_in_words_and_when_in_time(clus
     assert str(entry.timestamp_us) not in html
 
 
+@pytest.mark.slow
 def test_a_user_is_deleted_by_one_sentence_not_by_rows_of_tables(admin_client):
     user = User.objects.create_user("mira")
     user.user_permissions.add(*Permission.objects.all()[:3])

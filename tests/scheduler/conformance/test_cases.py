@@ -44,6 +44,7 @@ def test_every_pod_ends_where_the_real_scheduler_put_it(case):
             assert replay_of_case.run.simulation.queued(key).place == UNSCHEDULABLE, key
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", SCORED, ids=name_of)
 def test_every_weighted_score_is_the_real_one(case):
     for key, expected in case.spec["weightedScores"].items():

@@ -156,6 +156,7 @@ def test_a_watcher_that_fails_breaks_nothing(no_redis, caplog):
     assert "A watcher of cycle 7 failed" in caplog.text
 
 
+@pytest.mark.slow
 @services
 def test_a_cycle_without_a_choice_asks_no_worker(shared_worker):
     _, tasks = decide(FakeCycle(1), cluster_id=1)

@@ -63,6 +63,7 @@ def finish_run(cluster):
     return read_cluster()
 
 
+@pytest.mark.slow
 @sqlite_only
 def test_a_backup_taken_during_a_run_restores_to_an_equal_cluster(file, target):
     cluster, user = a_cluster(3, 12, 0, "prod"), create_user("mira", "team")

@@ -19,6 +19,7 @@ def figures(capsys, **options):
     return json.loads(capsys.readouterr().out)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_every_workload_ends_with_all_pods_bound(capsys, monkeypatch, workload):
     monkeypatch.setattr("scheduler.management.benchmark.calibration.BATCHES", 1)
@@ -39,6 +40,7 @@ def test_what_was_asked_for_is_there_before_the_clock_starts():
     assert len(simulation.queue) == 0
 
 
+@pytest.mark.slow
 def test_pods_that_fit_nowhere_are_told(capsys):
     with pytest.raises(CommandError, match="90 of 200 pods could not be scheduled"):
         call_command("benchmark", nodes=1, pods=200)

@@ -65,6 +65,7 @@ def test_a_workload_without_pending_pods_is_reported_as_scheduled(api, capsys):
     assert (ran.status, "1 of 1 replica scheduled" in ran.out) == (0, True)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("arguments", "status", "words"),
     [

@@ -100,6 +100,7 @@ def test_a_crash_looping_pod_gets_its_diagnosis(explain):
     assert (report["diagnosis"]["outcome"], "CrashLoopBackOff" in table) == ("restarting", True)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("nodes", "selector", "expected"),
     [("aaa", WEB, "skew of 3"), ("aab", WEB, "is met"), ("aaa", {"matchLabels": {"app": "x"}}, "does not match")],

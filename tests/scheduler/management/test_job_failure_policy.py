@@ -34,6 +34,7 @@ def simulate(capsys, folder, objects, step):
     return ran.out + ran.err
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("rules", "reason", "assumes"),
     [

@@ -212,6 +212,7 @@ def test_an_unknown_tool_is_a_protocol_error(shop):
     assert shop.use_client(call) == -32602
 
 
+@pytest.mark.slow
 def test_the_tools_are_read_only_and_the_same_for_every_cluster(shop, real):
     tools, others = (assistant.use_client(lambda client: client.list_tools()).tools for assistant in (shop, real))
     assert [tool.name for tool in tools] == ["diagnose", "explain", "what_if", "get_objects", "try_changes"]
@@ -275,6 +276,7 @@ def test_an_object_that_is_sent_back_keeps_its_hidden_values(tmp_path):
     assert try_changes(assistant, {"action": "update", "object": shown}) == ("no improvement", {"web": "changed"})
 
 
+@pytest.mark.slow
 def test_no_tool_tells_apart_two_clusters_that_differ_only_in_hidden_values(tmp_path):
     def ask_every_tool(secret):
         annotated = running(deployment("notes", 1, annotations={"example.com/token": secret}), "a")
@@ -300,6 +302,7 @@ def test_no_tool_tells_apart_two_clusters_that_differ_only_in_hidden_values(tmp_
     assert "taken to differ" in answers[4][1]
 
 
+@pytest.mark.slow
 def test_aliases_are_arguments_and_outlast_a_new_read(tmp_path):
     objects = [node("payroll-m"), *running(deployment("payroll", 2, 3), "payroll-m", "")]
     assistant = Assistant(*written(tmp_path, objects), "--anonymise")
@@ -322,6 +325,7 @@ def test_files_are_read_again_only_on_request(tmp_path):
     assert assistant.ask("diagnose", refresh=True)["items"] == []
 
 
+@pytest.mark.slow
 def test_a_live_cluster_is_read_again_after_a_minute_from_the_same_context(api):
     api.lists = {"/api/v1/nodes": [node("a")], PODS: []}
     assistant = Assistant("--kubeconfig", api.kubeconfig)

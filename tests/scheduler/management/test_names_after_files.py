@@ -35,6 +35,7 @@ def test_missing_file_is_not_taken_for_a_name(capsys, files, words):
     assert (ran.status, f"{words[-1]}: no such file" in ran.err) == (1, True)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "line",
     [

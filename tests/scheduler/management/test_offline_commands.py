@@ -24,7 +24,7 @@ def manage(*arguments, **options):
     return subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=60, **options)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @both
 def test_no_database_is_touched_and_standard_input_is_read(command):
     text = yaml.safe_dump_all([*NODES, a_pod("web")])
@@ -192,7 +192,7 @@ def test_ctrl_c_ends_without_a_traceback(capsys, monkeypatch, command):
     assert (ran.status, ran.err) == (130, "Stopped.\n")
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @both
 def test_wrong_use_is_exit_code_2(command):
     assert manage(command).returncode == 2

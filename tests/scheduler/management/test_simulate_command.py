@@ -131,6 +131,7 @@ def test_table(capsys, tmp_path):
     ]
 
 
+@pytest.mark.slow
 def test_a_thousand_pods_fill_the_cluster_and_the_rest_waits(capsys, tmp_path):
     nodes = [NODES[0] | {"metadata": {"name": f"n{number:03}"}} for number in range(200)]
     pods = [a_pod(f"p{number:04}") for number in range(1000)]

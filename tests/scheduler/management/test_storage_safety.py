@@ -151,6 +151,7 @@ def test_the_configured_database_is_foreign_without_podiums_tables():
             cursor.execute("ALTER TABLE shop_event RENAME TO scheduler_event")
 
 
+@pytest.mark.slow
 def test_a_secret_key_that_does_not_fit_leaves_no_file(tmp_path):
     assert str(tmp_path / "secret-key") in get_error_line(run_podium(tmp_path, "migrate", max_file_bytes=0))
     assert not (tmp_path / "secret-key").exists()

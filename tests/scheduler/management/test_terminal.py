@@ -76,6 +76,7 @@ def fit(*lines, stream=Screen):
     return list(Terminal(stream(), no_color=True).format_lines(lines))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("command", [("diagnose", "--fixes"), ("explain", "--fixes"), ("simulate",), OUTAGE])
 def test_only_commands_are_wider_than_the_terminal_and_a_pipe_is_plain_and_unwrapped(run, command):
     shown, piped = list_visible(run(*command)), run(*command, stream=io.StringIO)

@@ -126,12 +126,14 @@ def units(text: str) -> dict[str, set[str]]:
     return found
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", EXPECTED)
 def test_what_one_cause_compares_is_in_one_unit(case):
     for text in told(TESTS / f"{case}.yaml").values():
         assert all(len(one) == 1 for one in units(text).values()), text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", EXPECTED)
 def test_the_cause_of_every_refused_pod_of_a_case(case):
     assert told(TESTS / f"{case}.yaml") == EXPECTED[case]

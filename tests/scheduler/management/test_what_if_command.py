@@ -28,6 +28,7 @@ def ask(capsys, tmp_path):
     )
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("arguments", "status"),
     [

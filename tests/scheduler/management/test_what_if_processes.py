@@ -36,7 +36,7 @@ def before_task(monkeypatch):
     return install
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("question", [OUTAGE, ("drain", "--selector", f"{ZONE}=a", "--seeds=3")])
 def test_several_processes_give_the_answer_of_one(ask, before_task, question):
     alone, own_tasks = ask(*question, "--jobs=1"), []
@@ -46,6 +46,7 @@ def test_several_processes_give_the_answer_of_one(ask, before_task, question):
     assert not multiprocessing.active_children()
 
 
+@pytest.mark.slow
 def test_the_tasks_of_a_killed_process_are_run_by_the_command(ask, before_task):
     alone = ask(*OUTAGE, "--jobs=1")
     before_task(lambda task, is_forked: is_forked and task.target == ("b",) and signal.raise_signal(signal.SIGKILL))

@@ -145,6 +145,7 @@ def test_a_daemon_pod_survives_only_a_no_schedule_taint(effect, pods):
     assert len(dry_run(simulation, [UpdateObject("Node", node)]).after.pods) == pods
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("left_out", ["", "ReplicaSet"])
 def test_controllers_leave_a_settled_import_alone_until_a_template_changes(left_out):
     objects = json.loads(gzip.decompress((DATA / "real-1.36" / "all.json.gz").read_bytes()))["items"]

@@ -111,6 +111,7 @@ def test_a_preset_that_explains_the_bindings_is_suggested_until_it_is_configured
     assert get_agreement(feed.cluster).rate == 1
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("changes", "queue", "cause"),
     [
@@ -183,6 +184,7 @@ def test_a_change_that_was_overtaken_on_another_connection_comes_first():
     assert [one.order for one in inbox.take(2.0)] == [7, 8]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "change",
     [
@@ -218,7 +220,7 @@ def describe(state):
     return dict(state.pods), queue, state.messages, state.tally.dump(), state.last_cycle, dict(state.nominated_pods())
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_pruning_keeps_every_later_state_and_touches_no_other_cluster(feed, seed):
     rng, pods, other = random.Random(seed), {}, a_cluster()

@@ -213,7 +213,7 @@ def test_the_pause_between_failed_logins_doubles_up_to_a_limit(api, mirror, monk
     assert pauses == [1, 2, 4, 8, 16, 30, 30]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 @pytest.mark.parametrize("error", [LookupError, TypeError])
 def test_a_mirror_that_is_deleted_while_it_is_pruned_ends_quietly(api, mirror, monkeypatch, caplog, error):

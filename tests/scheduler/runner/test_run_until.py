@@ -112,6 +112,7 @@ def test_a_pod_that_comes_later_is_waited_for():
     assert cluster.wanted_reason == "Stopped: default/late was scheduled."
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "text", ["soon", "bound=x", "active", "active=-1", "time=", "cycle=x", "idle:1", "a,b,c,d,e,f"]
 )

@@ -44,6 +44,7 @@ def pods(cluster):
     return set(Pod.objects.filter(cluster=cluster).values_list("name", "owner", "status"))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("write", [write_json, write_yaml])
 def test_both_are_kept_exported_and_imported(cluster, write):
     assert {kind: row.manifest["apiVersion"] for kind, row in rows(cluster).items()} == KINDS
@@ -71,6 +72,7 @@ def test_both_are_kept_exported_and_imported(cluster, write):
     assert differences(copied.pk) == differences(cluster.pk) == []
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("plain_static")
 def test_each_is_scaled_by_its_own_form_in_the_admin(cluster, admin_client):
     row = rows(cluster)["AdvancedStatefulSet"]

@@ -192,6 +192,7 @@ def test_the_same_commands_make_the_same_log_in_the_database():
     assert logs[0] == logs[1]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["cloneSet", "statefulSet"])
 def test_a_reconcile_is_taken_back_as_one_action(kind):
     """With everything that it made; then the object itself."""

@@ -42,6 +42,7 @@ def test_pods_of_a_united_deployment_have_rows_on_nodes_and_are_ready(cluster, k
     assert differences(cluster.pk) == []
 
 
+@pytest.mark.slow
 def test_scaling_down_takes_rows_away(cluster):
     services.objects_apply(cluster.pk, [a_united_deployment(4)])
     run(cluster.pk, 10)

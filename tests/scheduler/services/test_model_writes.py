@@ -78,6 +78,7 @@ def test_the_reference_drains_a_node_without_the_models():
     assert names["run"].deleted.keys() & names["run"].bound.keys()
 
 
+@pytest.mark.slow
 def test_the_example_of_the_reference_runs(admin_client, plain_static):
     page = Path(__file__).parents[3] / "docs/reference/python-api.md"
     call_command("shell", command=re.search(r"```python\n(.*?)```", page.read_text(), re.DOTALL)[1])
@@ -90,6 +91,7 @@ def test_the_example_of_the_reference_runs(admin_client, plain_static):
         assert admin_client.get(row.get_absolute_url()).status_code == 200
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "write",
     [
@@ -287,6 +289,7 @@ def test_a_refused_write_names_the_right_call_and_changes_nothing(cluster, node)
             write()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("model", [Node, Pod])
 def test_a_bad_value_is_invalid_and_changes_nothing(cluster, model):
     manifests = ["kind: Pod", [1], {"kind": "Service"}, {"spec": 3}, {"spec": {"colour": 1}}, {"spec": {"x": object}}]
@@ -364,6 +367,7 @@ def test_others_learn_of_a_write_only_after_its_commit(cluster, node, monkeypatc
     assert (published, cache.get("lost")) == ([node.changed_seq], None)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_concurrent_updates_and_steps_lose_nothing():
     cluster = a_cluster(nodes=1, pods=8, bound=0)
@@ -442,6 +446,7 @@ def test_a_queryset_of_columns_deletes_nothing(cluster, select):
         select(cluster.node_set.all(), "name").delete()
 
 
+@pytest.mark.slow
 def test_loaddata_takes_a_whole_dump_and_no_rows_without_their_log(cluster, node, tmp_path, capsys):
     whole, part = tmp_path / "whole.json", tmp_path / "part.json"
     before = snapshot(cluster.pk)

@@ -30,6 +30,7 @@ def play(cluster_id, *steps):
     services.clock_advance(cluster_id, Cluster.objects.get(pk=cluster_id).now_us + 10_000)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "delete",
     [

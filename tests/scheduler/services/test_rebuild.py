@@ -19,7 +19,7 @@ from tests.scheduler.random_life import Life
 pytestmark = pytest.mark.django_db(transaction=True)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_tables_kept_step_by_step_equal_those_made_from_the_log(seed):
     cluster = a_cluster(nodes=3, pods=5, bound=2)
@@ -45,7 +45,7 @@ def test_random_lives_meet_every_kind_of_event():
     }
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_a_cold_fold_equals_the_warm_one(seed):
     cluster = a_cluster(nodes=3, pods=5, bound=2)
@@ -117,6 +117,7 @@ def _check_and_repair(cluster):
     call_command("rebuild", cluster.name, "--check")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("head", [{}, {"seq": 10_000}], ids=["behind", "ahead"])
 def test_rebuild_repairs_a_head_that_was_overwritten(head):
     stale = a_cluster()

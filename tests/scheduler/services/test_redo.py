@@ -46,6 +46,7 @@ def test_whatever_happens_after_an_undo_ends_its_redo(cluster):
         redo(cluster.pk)
 
 
+@pytest.mark.slow
 def test_an_undo_between_two_redos_is_redone_first(cluster):
     for act in (undo, undo, undo, redo, undo):
         act(cluster.pk)

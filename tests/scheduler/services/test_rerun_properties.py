@@ -34,7 +34,7 @@ def copy_state(cluster, seq):
     return fork_for_run(store.borrow(cluster.pk, seq)[1])
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else QUICK)
 def test_a_harmless_edit_in_the_past_repeats_the_run_and_undo_returns_to_it(name, seed):
     cluster, rng = create_cluster(name), random.Random(f"{name} {seed}")

@@ -77,6 +77,7 @@ def test_a_later_cordon_plays_at_its_time_is_named_and_keeps_an_earlier_taint(cl
     assert [taint["key"] for taint in taints] == ["a", "node.kubernetes.io/unschedulable"]
 
 
+@pytest.mark.slow
 def test_edits_that_no_longer_apply_are_skipped_whole_and_named(cluster):
     services.nodes_cordon(cluster.pk, ["node-0", "node-2"])
     patch(cluster, NODE, {"metadata": {"labels": {"team": "late"}}})
@@ -124,6 +125,7 @@ def test_a_later_scenario_and_its_cancellation_are_carried(cluster):
     assert Node.objects.filter(name="last").exists()
 
 
+@pytest.mark.slow
 def test_undo_takes_back_a_carried_edit_whole_and_then_returns_to_the_old_run(cluster, capsys):
     save_objects(cluster.pk, [a_pod("b"), a_pod("a")], {})
     old_run, edit = read_run(cluster), edit_start(cluster)
@@ -151,6 +153,7 @@ def test_an_edit_in_a_replaced_run_continues_that_run(cluster):
     assert services.undoable(cluster.pk).to_seq == head
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_an_invalid_or_empty_edit_and_a_visit_leave_nothing_in_the_log_or_the_caches(cluster):
     head, old_run = read_head(cluster), read_run(cluster)
@@ -223,6 +226,7 @@ def test_a_process_killed_during_an_edit_in_the_past_loses_nothing(cluster):
     assert edit_start(cluster).replaced_seq == head
 
 
+@pytest.mark.slow
 def test_carried_edits_are_masked_for_readers_and_store_the_real_values():
     cluster, key = a_cluster(2, 1, 0, more=build_objects()), ("StatefulSet", "default", "db")
     services.take_step(cluster.pk)

@@ -23,6 +23,7 @@ def read_ids(cluster):
     return {(table, str(row)): row.pk for table in PROJECTED for row in table.objects.filter(cluster=cluster)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("added", [0, 20], ids=["some rows", "all rows"])
 def test_undo_redo_and_rebuild_keep_the_ids_and_the_order(cluster, added):
     before = read_ids(cluster), list(cluster_objects(cluster))
@@ -69,6 +70,7 @@ def test_an_id_that_the_database_gave_out_again_is_not_taken_back(cluster):
     assert (KubeObject.objects.get(pk=other).name, differences(cluster.pk)) == ("slow", [])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", ["node-0", "node-1"], ids=["deleted", "untouched"])
 def test_an_open_form_is_saved_after_a_reset(cluster, admin_client, name):
     address = page(Node, "change", Node.objects.get(name=name).pk)

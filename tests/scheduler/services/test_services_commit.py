@@ -95,7 +95,7 @@ def test_endless_conflicts_end_with_a_sentence_and_nothing_written(monkeypatch):
     assert not Event.objects.filter(cluster=cluster, actor="mine").exists()
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("locked", [True, False], ids=["one process", "like several processes"])
 def test_many_writers_lose_nothing_and_double_nothing(locked, monkeypatch):
     cluster = a_cluster(nodes=2, pods=24, bound=0)

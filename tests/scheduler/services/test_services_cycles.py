@@ -47,6 +47,7 @@ def test_without_a_waiting_pod_a_step_does_nothing():
     assert not Event.objects.filter(cluster=cluster, kind="CycleStarted").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("locked", [True, False], ids=["one process", "like two processes"])
 def test_two_people_stepping_get_two_pods_each_once(locked, monkeypatch):
     if not locked:

@@ -52,6 +52,7 @@ def walk_history(cluster, **options):
     return positions
 
 
+@pytest.mark.slow
 def test_the_tour_does_what_each_step_announces_and_its_history_repeats_it():
     cluster = DEMOS["tour"]()
     summaries = step_to_end(cluster)
@@ -68,6 +69,7 @@ def test_the_tour_does_what_each_step_announces_and_its_history_repeats_it():
     assert {position: summarize(cluster, position) for position in summaries} == summaries
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("by_phase", [True, False], ids=["stepped by phase", "stepped whole"])
 @pytest.mark.parametrize(
     ("nodes", "cpu", "phases"),
@@ -95,6 +97,7 @@ def test_an_edit_is_one_step_and_undone_steps_leave_the_history():
     assert summarize(cluster, Position(undone)).next.startswith("These steps were undone")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sample_cases(range(25), 25))
 def test_back_and_step_are_opposites_after_random_edits_and_resets(seed):
     cluster = a_cluster(3, 5, 2)
@@ -104,6 +107,7 @@ def test_back_and_step_are_opposites_after_random_edits_and_resets(seed):
         assert summarize(cluster, Position(seq), by_phase=bool(seq % 2)).next
 
 
+@pytest.mark.slow
 def test_step_and_a_run_until_done_switch_the_controllers_on_and_say_so(runner):
     stepped, run, settled = (a_cluster(2, 1, 0, more=[deployment("api", 2)]) for _ in range(3))
     summaries = step_to_end(stepped)
@@ -131,6 +135,7 @@ def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
     assert ending.has_problems
 
 
+@pytest.mark.slow
 def test_an_imported_workload_follows_an_edit_that_keeps_its_generation():
     imported = deployment("api", 1) | {"status": {"observedGeneration": 4}}
     imported["metadata"]["generation"] = 4
@@ -157,6 +162,7 @@ def test_step_starts_the_autoscalers_that_the_user_chose():
     assert not said[-1].has_problems
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("mode", "nodes"), [("declared", 2), ("off", 1)])
 def test_step_runs_the_cluster_autoscaler_that_the_input_shows(mode, nodes):
     container = {"name": "main", "image": "cluster-autoscaler:v1.34.0", "args": ["--nodes=1:5:web"]}
@@ -186,6 +192,7 @@ def test_a_stopped_rollout_names_its_partition():
     assert "1 old left. The partition is 1 in `db`." in summarize(finish(cluster)).next
 
 
+@pytest.mark.slow
 def test_steps_end_where_a_run_ends_although_a_controller_retries_for_ever(runner):
     quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}}
     stepped, run = (a_cluster(1, 0, 0, more=[quota, deployment("api", 1)]) for _ in range(2))

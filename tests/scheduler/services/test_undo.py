@@ -17,7 +17,7 @@ def never_whole(monkeypatch):
     monkeypatch.setattr(undo, "build_all_rows", lambda *_: pytest.fail("the whole log was read"))
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("seed", range(4))
 def test_undoing_now_and_then_leaves_the_tables_as_the_log_says(seed, never_whole):

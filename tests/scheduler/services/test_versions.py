@@ -36,7 +36,7 @@ def run(tmp_path):
     return run
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", sorted(VECTORS.iterdir()), ids=lambda folder: folder.name)
 def test_recordings_are_equal_and_their_scores_explained(folder):
     for file in folder.iterdir():

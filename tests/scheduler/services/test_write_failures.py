@@ -41,6 +41,7 @@ def reject_writes(*statements):
     return connection.execute_wrapper(wrapper)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "statements", [("INSERT", "UPDATE"), ('UPDATE "scheduler_cluster" SET "seq"',)], ids=["all", "log only"]
 )
@@ -64,6 +65,7 @@ def test_a_run_stops_visibly_and_can_be_resumed(runner, admin_client, monkeypatc
     assert admin_client.get("/healthz").status_code == 200
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("command", ["step", "pause", "cordon", "branch"])
 def test_a_command_answers_in_json(admin_client, command):
     cluster = a_cluster(name="full")
@@ -108,6 +110,7 @@ def test_a_reset_is_saved_whole_or_not_at_all(cluster, admin_client):
     assert (Node.objects.count(), has_recent_failure()) == (3, False)
 
 
+@pytest.mark.slow
 def test_an_edit_whose_run_cannot_be_stored_is_called_saved(cluster, admin_client):
     with fill_disk(after=1):
         response = admin_client.post("/c/full/nodes/node-0/?settle=1", {"form": "cordon"}, follow=True)
@@ -163,6 +166,7 @@ def test_a_branch_is_saved_together_with_its_fix(cluster):
     assert Cluster.objects.get(parent=cluster, seq__gt=seq).applied_fix
 
 
+@pytest.mark.slow
 def test_the_admin_neither_announces_nor_logs_what_it_could_not_save(cluster, admin_client):
     address = page(Node, "change", Node.objects.first().pk)
     fields = edited(opened(admin_client, address), Node, labels=[("team", "a")])

@@ -48,7 +48,7 @@ def check_state(cache, cluster, seq):
     assert describe(cached) == describe(replayed), seq
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "seed"), FULL if IS_FULL else [("tour", 1), ("classic", 0), ("rollout", 2)])
 def test_cached_states_equal_replayed_ones_through_edits_undo_and_edits_in_the_past(cache, name, seed):
     cluster, rng = create_cluster(name), random.Random(f"{name} {seed}")

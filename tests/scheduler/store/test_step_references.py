@@ -80,6 +80,7 @@ def test_a_branch_plays_the_scenario_after_its_parent_is_deleted(cluster):
     assert branch.pod_set.exclude(node_name="").count() == 6
 
 
+@pytest.mark.slow
 def test_the_migration_shortens_old_logs_alike_and_changes_no_export(cluster):
     migration, apps = import_module(f"scheduler.migrations.{MIGRATION}"), MigrationLoader(None).project_state().apps
     rows, outputs = read_rows(), read_outputs(cluster)

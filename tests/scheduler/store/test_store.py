@@ -257,7 +257,7 @@ def test_damaged_checkpoints_are_skipped_and_rebuild_repairs_them(cluster, damag
     assert store.find_creation_seq(cluster.pk) == cluster.seq
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("redo", [False, True])
 def test_earlier_undos_add_no_queries(cluster, redo):
     counts = []

@@ -14,11 +14,13 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from tests.engine.vectors import load, params
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", params("karpenter", ""))
 def test_a_round_equals_the_recorded_one(vector):
     assert run_karpenter_vector(vector.data) == vector.expected
 
 
+@pytest.mark.slow
 def test_the_narrowing_steps_end_with_the_types_that_the_pool_gives_a_pod_alone():
     outcomes = []
     for vector in load("karpenter", ""):
