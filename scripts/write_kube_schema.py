@@ -1,4 +1,4 @@
-"""Write dashboard/kube/schema.txt: `python -m scripts.write_kube_schema API APIMACHINERY`.
+"""Write scheduler/engine/objects/schema.txt: `python -m scripts.write_kube_schema API APIMACHINERY`.
 
 The arguments are checkouts of kubernetes/api and kubernetes/apimachinery, at the tag that `_HEAD` names.
 """
@@ -112,7 +112,9 @@ def main() -> None:
         textwrap.fill(" ".join((name, "=", *fields)), 120, subsequent_indent="    ", break_on_hyphens=False)
         for name, fields in sorted(types.written.items())
     )
-    Path(__file__).parents[1].joinpath("dashboard/kube/schema.txt").write_text("\n".join((_HEAD, *lines, "")), "utf-8")
+    Path(__file__).parents[1].joinpath("scheduler/engine/objects/schema.txt").write_text(
+        "\n".join((_HEAD, *lines, "")), "utf-8"
+    )
 
 
 if __name__ == "__main__":

@@ -12,12 +12,11 @@ from django.http import HttpRequest
 from dashboard.kube import protobuf
 from dashboard.kube.call import Call
 from dashboard.kube.errors import StatusError, refuse_invalid
-from dashboard.kube.schema import Field, Struct, find_struct
 from dashboard.kube.selection import dig
-from dashboard.kube.shaping import has_type
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.schema import Field, Struct, find_struct, has_type
 from scheduler.engine.values import quantity
 from scheduler.manifests.fields import MAX_FIELDS, MAX_NAME_LENGTH, type_of, unknown_fields
 from scheduler.manifests.file_errors import FileError

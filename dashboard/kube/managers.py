@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 import msgspec
 
 from dashboard.kube.call import Call
-from dashboard.kube.schema import find_struct
 from dashboard.kube.selection import dig
 from dashboard.kube.shaping import shape_manifest
 from scheduler.engine.objects import merge_patch
@@ -29,6 +28,7 @@ from scheduler.engine.objects.field_sets import (
     split_value,
     write_managers,
 )
+from scheduler.engine.objects.schema import find_struct
 from scheduler.what_if.releases.merge import Ownership, merge_object
 
 _KUBECTL, _CLIENT_SIDE = "kubectl", "kubectl-client-side-apply"

@@ -1,8 +1,8 @@
 """The OpenAPI v3 document of a group version, and the schemas that `kubectl explain` prints."""
 
 from dashboard.kube.resources import Resource
-from dashboard.kube.schema import Field, Struct, find_struct
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.schema import Field, Struct, find_struct
 
 _REFERENCE = "#/components/schemas/"
 _TYPES = {"string": "string", "bytes": "string", "bool": "boolean", "int32": "integer", "int64": "integer"}

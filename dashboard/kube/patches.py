@@ -8,10 +8,10 @@ import jsonpointer
 
 from dashboard.kube.bodies import APPLY_TYPE, check_depth, check_size, refuse_depth, refuse_media_type
 from dashboard.kube.errors import StatusError
-from dashboard.kube.schema import find_struct, list_merge_keys
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.schema import find_struct, list_merge_keys
 from scheduler.engine.uniteddeployment.strategic_merge import strategic_merge
 
 _JSON, _MERGE, _STRATEGIC = (f"application/{name}-patch+json" for name in ("json", "merge", "strategic-merge"))

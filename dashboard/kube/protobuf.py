@@ -7,9 +7,9 @@ from typing import Any
 import msgspec
 
 from dashboard.kube.errors import StatusError
-from dashboard.kube.schema import Field, Struct, find_struct, format_micro_time
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.schema import Field, Struct, find_struct, format_micro_time
 
 PREFIX = b"k8s\0"
 _MAX_FIELDS, _MAX_NAME_LENGTH = 200_000, 200

@@ -5,22 +5,13 @@ from copy import deepcopy
 from functools import cache
 from typing import Any
 
-from dashboard.kube.schema import Field, Struct, find_struct
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.schema import ZEROS, Field, Struct, find_struct, has_type
 from scheduler.engine.validation.equivalence import list_defaults
 from scheduler.engine.values.defaults import fill_spec_defaults
 from scheduler.engine.values.quantity import string_form
 
-_PYTHON_TYPES: dict[str, tuple[type, ...]] = {
-    **dict.fromkeys(("string", "time", "microtime", "bytes"), (str,)),
-    **dict.fromkeys(("int32", "int64"), (int,)),
-    "bool": (bool,),
-    "amount": (int, str),
-    "quantity": (int, float, str),
-    "": (dict,),
-}
-_ZEROS = {"string": "", "bool": False, "int32": 0, "int64": 0, "amount": 0, "quantity": "0"}
 _DEFAULTS: dict[str, Manifest] = {
     "FlowSchemaSpec": {"matchingPrecedence": 1000},
     "IngressClassParametersReference": {"scope": "Cluster"},
@@ -43,11 +34,6 @@ def shape_manifest(manifest: Manifest) -> Manifest:
     if "spec" in struct.by_name:
         shaped["spec"] = fill_spec_defaults(manifest["kind"], shaped["spec"])
     return shaped
-
-
-def has_type(value: Any, member: Field) -> bool:
-    """Return whether a value, or an item of a list or a map, has the field's type."""
-    return member.scalar == "raw" or type(value) in _PYTHON_TYPES[member.scalar]
 
 
 def _shape_struct(value: Manifest, struct: Struct, field_name: str) -> Manifest:
@@ -106,4 +92,4 @@ def _list_constant_fields(struct: Struct) -> list[Field]:
 def _build_zero(member: Field) -> Any:
     if member.container:
         return [] if member.container == "[]" else {}
-    return _shape_struct({}, member.struct, member.name) if member.struct else _ZEROS.get(member.scalar)
+    return _shape_struct({}, member.struct, member.name) if member.struct else ZEROS.get(member.scalar)

@@ -1,7 +1,7 @@
 """The hand-written tables of fields agree with the schema that is generated from Kubernetes' Go source."""
 
-from dashboard.kube.schema import find_struct, list_merge_keys
 from scheduler.engine.objects.field_sets import get_merge_key
+from scheduler.engine.objects.schema import find_struct, list_merge_keys
 from scheduler.engine.uniteddeployment import pod_fields
 from scheduler.manifests.fields import kinds
 

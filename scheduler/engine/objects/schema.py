@@ -6,8 +6,19 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 from scheduler.engine.clock import to_rfc3339
+
+_PYTHON_TYPES: dict[str, tuple[type, ...]] = {
+    **dict.fromkeys(("string", "time", "microtime", "bytes"), (str,)),
+    **dict.fromkeys(("int32", "int64"), (int,)),
+    "bool": (bool,),
+    "amount": (int, str),
+    "quantity": (int, float, str),
+    "": (dict,),
+}
+ZEROS = {"string": "", "bool": False, "int32": 0, "int64": 0, "amount": 0, "quantity": "0"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +52,11 @@ def find_struct(api_version: str, kind: str) -> Struct | None:
     group, _, version = api_version.rpartition("/")
     short_group = group.partition(".")[0] if group.endswith(".k8s.io") else group or "core"
     return _load_structs().get(f"{short_group}{'' if version == 'v1' else f'-{version}'}.{kind}")
+
+
+def has_type(value: Any, member: Field) -> bool:
+    """Return whether a value, or an item of a list or a map, has the field's type."""
+    return member.scalar == "raw" or type(value) in _PYTHON_TYPES[member.scalar]
 
 
 def format_micro_time(at_us: int) -> str:
