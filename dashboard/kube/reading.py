@@ -23,9 +23,10 @@ from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL, SYSTEM_PR
 from scheduler.engine.clock import format_second
 from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
+from scheduler.engine.state.service_addresses import API_SERVICE_IP
 from scheduler.models import Cluster
 
-_API_SERVICE = {"clusterIP": "10.96.0.1", "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
+_API_SERVICE = {"clusterIP": API_SERVICE_IP, "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
 _IMPLIED: dict[str, list[Manifest]] = {
     "Namespace": [{"metadata": {"name": name, "labels": {NAMESPACE_NAME_LABEL: name}}} for name in SYSTEM_NAMESPACES],
     "PriorityClass": [{"metadata": {"name": name}, "value": value} for name, value in SYSTEM_PRIORITIES.items()],

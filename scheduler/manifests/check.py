@@ -38,7 +38,10 @@ def validate_manifest(
     UnitedDeployments is skipped.
     """
     errors = find_errors(kind, manifest, null_free=null_free, webhooks=webhooks)
-    errors = [*_times(kind, manifest), *_check_runtime_class(kind, manifest), *errors]
+    return explain_type_errors([*_times(kind, manifest), *_check_runtime_class(kind, manifest), *errors], manifest)
+
+
+def explain_type_errors(errors: list[Invalid], manifest: dict[str, Any]) -> list[Invalid]:
     return [_explained(error, manifest) if error.message.startswith("Expected `") else error for error in errors]
 
 

@@ -12,9 +12,9 @@ from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
 from scheduler.engine.validation.api_versions import is_built_in
-from scheduler.engine.validation.creation import validate_new_object
+from scheduler.engine.validation.creation import check_template, validate_new_object
 from scheduler.manifests import kinds
-from scheduler.manifests.check import format_validation_error, validate_manifest
+from scheduler.manifests.check import explain_type_errors, format_validation_error, validate_manifest
 from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, reduce_custom_resource
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item
@@ -23,7 +23,6 @@ from scheduler.manifests.reading import CORRECTED, Entry, Reader, about
 from scheduler.manifests.redaction import compute_digests
 from scheduler.manifests.release_marks import MarkCollector
 from scheduler.manifests.sources import Data, Source
-from scheduler.manifests.strict import check_template
 from scheduler.manifests.unwrap import Action
 from scheduler.what_if.question import Release
 
@@ -184,7 +183,8 @@ class _ReleaseReader(Reader):
                 self._add_error(entry, str(field), field.path, about(key))
             else:
                 self.unknown_fields.append(f"{format_title(key)}: {field}")
-        for violation in () if entry.is_wrong else check_template(entry.kind, entry.manifest):
+        violations = [] if entry.is_wrong else check_template(entry.kind, entry.manifest)
+        for violation in explain_type_errors(violations, entry.manifest):
             self._add_error(entry, format_validation_error(violation), violation.path, about(key))
         super()._judge(key, entry, {*classes, entry.needs_class})
 

@@ -228,7 +228,9 @@ def test_tls_secret_needs_its_keys():
 
 @pytest.mark.parametrize(("zone", "verdict"), [("Europe/Oslo", "ok"), ("Europe/Olso", "fails")])
 def test_cron_job_needs_a_known_time_zone(zone, verdict, monkeypatch):
-    monkeypatch.setattr("scheduler.engine.validation.creation._list_time_zones", lambda: {"US/Eastern", "Europe/Oslo"})
+    monkeypatch.setattr(
+        "scheduler.engine.validation.structs.jobs._list_time_zones", lambda: {"US/Eastern", "Europe/Oslo"}
+    )
     spec = {"schedule": "@daily", "timeZone": zone, "jobTemplate": {"spec": workload("Job", "j")["spec"]}}
 
     assert ask(NODES, "apply", [build("CronJob", "c", "batch/v1", spec=spec)]).verdict == verdict

@@ -26,6 +26,7 @@ _COMPLETERS: dict[str, Callable[[Manifest, Moment], None]] = {
     "LimitRange": others.complete_limit_range,
     "NetworkPolicy": others.complete_network_policy,
     "Node": others.complete_node,
+    "PersistentVolumeClaim": others.complete_claim,
     "Pod": pods.complete_pod,
     "PodDisruptionBudget": others.complete_budget,
     "ReplicaSet": workloads.complete_replica_set,

@@ -1,7 +1,5 @@
 """Completes the kinds that are neither pods nor workloads."""
 
-import zlib
-
 import msgspec
 
 from dashboard.kube.completion.conditions import build_condition, find_condition
@@ -11,15 +9,16 @@ from dashboard.kube.selection import dig
 from scheduler.engine.objects import PodDisruptionBudget, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.disruption import get_current_status
+from scheduler.engine.state.object_quotas import count_quota_objects
 from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.service_addresses import derive_cluster_ip, derive_node_port
+from scheduler.engine.validation.structs.storage import normalize_data_source
 from scheduler.engine.values.quantity import canonical, parse
 from scheduler.services.unlogged import select_leases
-from scheduler.what_if.releases.quotas import count_quota_objects
 
 _BUDGET_COUNTS = ("currentHealthy", "desiredHealthy", "disruptionsAllowed", "expectedPods")
 _CPU_TARGET = "targetCPUUtilizationPercentage"
 _LEASE_COUNT = "count/leases.coordination.k8s.io"
-_NODE_PORTS = range(30_000, 32_768)
 
 
 def complete_node(node: Manifest, moment: Moment) -> None:
@@ -31,13 +30,17 @@ def complete_node(node: Manifest, moment: Moment) -> None:
 
 
 def complete_service(service: Manifest, moment: Moment) -> None:
-    spec, checksum = service["spec"], zlib.crc32(service["metadata"].get("uid", "").encode())
+    spec, uid = service["spec"], service["metadata"].get("uid", "")
     if spec["type"] != "ExternalName":
-        spec.setdefault("clusterIPs", [spec.setdefault("clusterIP", "10.96.{}.{}".format(*checksum.to_bytes(4)))])
+        spec.setdefault("clusterIPs", [spec.setdefault("clusterIP", derive_cluster_ip(uid))])
         spec |= {"ipFamilies": ["IPv4"], "ipFamilyPolicy": "SingleStack", "internalTrafficPolicy": "Cluster"} | spec
     for port in spec.get("ports", ()):
         if spec["type"] in ("NodePort", "LoadBalancer"):
-            port.setdefault("nodePort", _NODE_PORTS[(checksum + port["port"]) % len(_NODE_PORTS)])
+            port.setdefault("nodePort", derive_node_port(uid, port["port"]))
+
+
+def complete_claim(claim: Manifest, moment: Moment) -> None:
+    claim["spec"] = normalize_data_source(claim["spec"])
 
 
 def complete_secret(secret: Manifest, moment: Moment) -> None:

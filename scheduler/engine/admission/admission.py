@@ -130,7 +130,7 @@ def _admit_pod(pod: Manifest, context: Context) -> None:
     spec["restartPolicy"] = spec.get("restartPolicy") or "Always"
     is_late = context.behavior.defaults_pod_resources_last and not metadata.get("creationTimestamp")
     pod_resources.set_defaults(pod, pod_level=not is_late)
-    _default_ports(spec)
+    default_ports(spec)
     for volume in spec.get("volumes", ()):
         _default_azure_disk(volume)
     _admit_priority(spec, context)
@@ -159,7 +159,7 @@ def _set_uid(metadata: Manifest, prefix: str) -> None:
         metadata["uid"] = f"{prefix}-{metadata['namespace']}-{metadata.get('name', '')}"
 
 
-def _default_ports(spec: Manifest) -> None:
+def default_ports(spec: Manifest) -> None:
     for container in (*spec.get("containers", ()), *spec.get("initContainers", ())):
         for port in container.get("ports", ()):
             port.setdefault("protocol", "TCP")

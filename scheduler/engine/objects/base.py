@@ -118,3 +118,10 @@ def get_controller(value: KubernetesObject) -> OwnerReference | None:
         if reference.controller:
             return reference
     return None
+
+
+def get_nested(value: Any, *path: str) -> dict[str, Any]:
+    """Return the nested mapping at `path`, or an empty dict if there is none."""
+    for name in path:
+        value = value.get(name) if isinstance(value, dict) else None
+    return value if isinstance(value, dict) else {}

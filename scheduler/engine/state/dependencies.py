@@ -16,16 +16,25 @@ from scheduler.engine.state.webhooks import (
 )
 
 
-def check_dependencies(state: SimulationState, pod: Manifest) -> None:
-    """Raise Rejected if the API server would refuse the pod because one of these is known to be absent."""
+def check_dependencies(state: SimulationState, pod: Manifest, *, is_complete: bool = False) -> None:
+    """Raise Rejected if the API server would refuse the pod because one of these is known to be absent.
+
+    `is_complete` means that whatever the state lacks is absent.
+    """
+
+    def is_absent(kind: str, namespace: str, name: str) -> bool:
+        return not state.cluster.get(kind, namespace, name) if is_complete else is_missing(state, kind, namespace, name)
+
     request, spec = Request({"apiVersion": "v1", "kind": "Pod", **pod}), pod["spec"]
     account, runtime = get_service_account(spec), read_field(spec.get("runtimeClassName"), str, "")
     detail = ""
-    if account and is_missing(state, "ServiceAccount", request.namespace, account):
+    if account and is_absent("ServiceAccount", request.namespace, account):
         detail = f'error looking up service account {request.namespace}/{account}: serviceaccount "{account}" not found'
-    elif runtime and is_missing(state, "RuntimeClass", "", runtime):
+    elif runtime and is_absent("RuntimeClass", "", runtime):
         detail = f'pod rejected: RuntimeClass "{runtime}" not found'
-    elif (given := spec.get("preemptionPolicy")) and (policy := _find_preemption_policy(state, spec)) not in (
+    elif (given := spec.get("preemptionPolicy")) and (
+        policy := _find_preemption_policy(state, spec, is_complete)
+    ) not in (
         None,
         given,
     ):
@@ -46,10 +55,10 @@ def check_dependencies(state: SimulationState, pod: Manifest) -> None:
         raise Rejected(f"if the webhook's matchConditions hold: {doubted}", code=RejectionCode.WEBHOOK_MAY_MATCH)
 
 
-def _find_preemption_policy(state: SimulationState, spec: Manifest) -> str | None:
+def _find_preemption_policy(state: SimulationState, spec: Manifest, is_complete: bool) -> str | None:
     """Return the policy that admission gives a pod, or None if the input may lack its class."""
     found = state.cluster.get("PriorityClass", "", read_field(spec.get("priorityClassName"), str, ""))
-    if not is_listed(state, "PriorityClass"):
+    if not is_complete and not is_listed(state, "PriorityClass"):
         return None
     return (found.preemption_policy if isinstance(found, PriorityClass) else None) or "PreemptLowerPriority"
 

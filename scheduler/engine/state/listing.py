@@ -22,11 +22,11 @@ def is_listed(state: SimulationState, kind: str, namespace: str = "") -> bool:
         return coverage.is_complete(described)
     names, namespaces = _IN_EVERY_LIST.get(kind), set()
     for found in state.objects(kind):
-        if (names is None or found.name in names) and _is_from_server(found):
+        if (names is None or found.name in names) and is_from_server(found):
             namespaces.add(found.namespace)
             if not namespace or namespace in namespaces or len(namespaces) > 1:
                 return True
-    is_new = not _is_from_server(state.cluster.get("Namespace", "", namespace))
+    is_new = not is_from_server(state.cluster.get("Namespace", "", namespace))
     return bool(namespaces) and is_new and is_listed(state, "Namespace")
 
 
@@ -42,5 +42,10 @@ def is_known(state: SimulationState, kind: str) -> bool:
     return is_listed(state, kind) or any(key[0] == kind for key in state.settings.get_coverage().deleted)
 
 
-def _is_from_server(found: KubernetesObject | None) -> bool:
+def is_hand_written(state: SimulationState) -> bool:
+    """Return whether no real cluster lies behind the input, which could have objects that it lacks."""
+    return not state.settings.get_coverage().lists and not is_from_server(next(iter(state.objects("Node")), None))
+
+
+def is_from_server(found: KubernetesObject | None) -> bool:
     return found is not None and bool(found.metadata.creation_timestamp and _SERVER_UID.fullmatch(found.uid))

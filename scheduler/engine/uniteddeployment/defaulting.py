@@ -8,6 +8,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
+from scheduler.engine.objects.base import get_nested as get_nested
 from scheduler.engine.objects.uniteddeployment import REVISION_HISTORY_LIMIT
 
 
@@ -37,13 +38,6 @@ def apply_defaults(manifest: dict[str, Any]) -> None:
     pod = get_nested(spec, "template", "statefulSetTemplate", "spec", "template").get("spec")
     if isinstance(pod, dict):
         _set_default(pod, "restartPolicy", "Always")
-
-
-def get_nested(value: Any, *path: str) -> dict[str, Any]:
-    """Return the nested mapping at `path`, or an empty dict if there is none."""
-    for name in path:
-        value = value.get(name) if isinstance(value, dict) else None
-    return value if isinstance(value, dict) else {}
 
 
 def _default_min_replicas(subsets: list[dict[str, Any]]) -> None:

@@ -50,7 +50,7 @@ def validate_data(kind: str, given: ConfigData) -> Iterator[Invalid]:
     values = {key: b64decode(text) if is_base64(text) else b"" for key, text in encoded.items()}
     values |= {key: text.encode(errors="replace") for key, text in plain.items()}
     for key in values:
-        if complaint := _check_key(key):
+        for complaint in check_config_key(key):
             yield invalid_value(f"{field if key in encoded else 'data'}[{key[:_MAX_KEY_LENGTH]}]", key, complaint)
     if sum(map(len, values.values())) > MAX_DATA_BYTES:
         yield Invalid(f"Too long: may not be more than {MAX_DATA_BYTES} bytes", "data")
@@ -58,14 +58,14 @@ def validate_data(kind: str, given: ConfigData) -> Iterator[Invalid]:
         yield from _validate_type(given, values)
 
 
-def _check_key(key: str) -> str:
+def check_config_key(key: str) -> list[str]:
     if len(key) > _MAX_KEY_LENGTH:
-        return f"must be no more than {_MAX_KEY_LENGTH} characters"
+        return [f"must be no more than {_MAX_KEY_LENGTH} characters"]
     if not _KEY.fullmatch(key):
-        return _KEY_SYNTAX
+        return [_KEY_SYNTAX]
     if key in (".", ".."):
-        return f"must not be '{key}'"
-    return "must not start with '..'" if key.startswith("..") else ""
+        return [f"must not be '{key}'"]
+    return ["must not start with '..'"] if key.startswith("..") else []
 
 
 def _validate_type(secret: ConfigData, values: dict[str, bytes]) -> Iterator[Invalid]:

@@ -12,7 +12,7 @@ from scheduler.engine.objects import LabelSelector, ObjectMeta
 from scheduler.engine.objects.base import Manifest, Value
 from scheduler.engine.validation.affinity import validate_label_selector
 from scheduler.engine.validation.rules import MAX_INT32, forbidden, in_range, invalid_value, one_of, required, unique
-from scheduler.engine.validation.templates import TemplateSpec, validate_pod_spec
+from scheduler.engine.validation.templates import TemplateSpec
 from scheduler.engine.validation.workload_specs import Amount, RetentionPolicy, RollingUpdate, validate_retention
 
 _IN_PLACE = ("InPlaceIfPossible", "InPlaceOnly")
@@ -130,8 +130,6 @@ def _validate_priority(path: str, priority: _Priority) -> Iterator[Invalid]:
 
 
 def _validate_clone_set(spec: KruiseSpec, version: str) -> Iterator[Invalid]:
-    claims = [claim.metadata.name for claim in spec.volume_claim_templates]
-    yield from (error.prefix_path("template.spec") for error in validate_pod_spec(spec.template.spec, claims))
     yield from unique("scaleStrategy.podsToDelete", spec.scale_strategy.pods_to_delete)
     deadline = spec.progress_deadline_seconds
     has_deadline = version == "v1alpha1" and deadline != MAX_INT32

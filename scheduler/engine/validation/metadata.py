@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import CLUSTER_SCOPED, ObjectMeta
@@ -22,12 +22,16 @@ def validate_metadata(kind: str, meta: ObjectMeta) -> Iterator[Invalid]:
     if not meta.name:
         yield required("metadata.name", "name or generateName is required")
     else:
-        yield from check_syntax("metadata.name", meta.name, _NAME_RULES.get(kind, syntax.check_dns_subdomain))
+        yield from check_syntax("metadata.name", meta.name, get_name_rule(kind))
     if meta.namespace and kind not in CLUSTER_SCOPED:  # admission drops it otherwise
         yield from check_syntax("metadata.namespace", meta.namespace, syntax.check_dns_label)
     yield from validate_labels("metadata.labels", meta.labels)
     if meta.annotations:
-        yield from _annotations("metadata.annotations", meta.annotations)
+        yield from validate_annotations("metadata.annotations", meta.annotations)
+
+
+def get_name_rule(kind: str) -> Callable[[str], tuple[str, ...]]:
+    return _NAME_RULES.get(kind, syntax.check_dns_subdomain)
 
 
 def validate_labels(path: str, given: dict[str, str] | None) -> Iterator[Invalid]:
@@ -39,7 +43,7 @@ def validate_labels(path: str, given: dict[str, str] | None) -> Iterator[Invalid
             yield from check_syntax(path, value, syntax.check_label_value)
 
 
-def _annotations(path: str, given: dict[str, str]) -> Iterator[Invalid]:
+def validate_annotations(path: str, given: dict[str, str]) -> Iterator[Invalid]:
     for key in given:
         if messages := syntax.check_qualified_name(key.lower()):
             yield invalid_value(path, key, "; ".join(messages))

@@ -31,6 +31,7 @@ from scheduler.engine.versions import DEFAULT_VERSION, parse_version
 
 _PROTOCOLS = ("SCTP", "TCP", "UDP")
 _MAX_PORT = 65535
+GATED_BINDING = "cannot be set until all schedulingGates have been cleared"
 POLICY_DROPPED = "Kubernetes 1.34 drops a container's unsupported restartPolicy. Other versions reject it."
 _encode, _decode = msgspec.json.encode, msgspec.json.Decoder(PodSpec).decode
 _PREEMPTION_POLICIES = ("Never", "PreemptLowerPriority")
@@ -175,7 +176,7 @@ def _gates(spec: PodSpec) -> Iterator[Invalid]:
             yield invalid_value(f"spec.schedulingGates[{number}].name", name, "; ".join(messages))
     yield from unique("spec.schedulingGates", names, ".name")
     if names and spec.node_name:
-        yield forbidden("spec.nodeName", "cannot be set until all schedulingGates have been cleared")
+        yield forbidden("spec.nodeName", GATED_BINDING)
 
 
 def _validate_scalar_fields(spec: PodSpec) -> Iterator[Invalid]:

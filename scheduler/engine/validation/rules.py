@@ -11,6 +11,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.values import syntax
 
 MAX_INT32 = 2**31 - 1
+IMMUTABLE = "field is immutable"
 _WHERE = re.compile(r"^(?P<what>.*?)(?: - at `\$\.?(?P<path>.*)`)?$", re.DOTALL)
 
 
@@ -30,6 +31,10 @@ def required(path: str, detail: str = "") -> Invalid:
 
 def forbidden(path: str, detail: str) -> Invalid:
     return Invalid(f"Forbidden: {detail}", path)
+
+
+def not_found(path: str, value: object) -> Invalid:
+    return Invalid(f"Not found: {syntax.quote_value(value)}", path)
 
 
 def duplicate(path: str, value: object) -> Invalid:

@@ -9,6 +9,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import get_kind
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.validation.karpenter import find_node_pool_changes
+from scheduler.engine.validation.rules import IMMUTABLE
 
 _WITHOUT_SCHEDULING_DIRECTIVES: Manifest = {
     "metadata": {"labels": None, "annotations": None},
@@ -20,7 +21,7 @@ def validate_immutable_fields(kind: str, live: Manifest, new: Manifest) -> list[
     """Return an error for each immutable field that the update changes."""
     if kind == "NodePool":
         return list(find_node_pool_changes(live, new))
-    return [Invalid("field is immutable", path) for path in find_immutable_changes(kind, live, new)]
+    return [Invalid(IMMUTABLE, path) for path in find_immutable_changes(kind, live, new)]
 
 
 def find_immutable_changes(kind: str, live: Manifest, merged: Manifest) -> list[str]:

@@ -10,11 +10,12 @@ from pydantic import BaseModel, ConfigDict, Field
 from scheduler.analysis.caveats import format_title
 from scheduler.analysis.stepping import examine_snapshot
 from scheduler.diagnosis.unsimulated import find_unsimulated
+from scheduler.engine.admission.writes import find_new_errors, list_change_errors, list_manifest_errors
 from scheduler.engine.commands import OWN_GRACE_PERIOD, DrainNodes
 from scheduler.engine.errors import Invalid, PodiumError, aggregate
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
-from scheduler.engine.objects import ObjectKey, decode, get_kind, key_of
+from scheduler.engine.objects import ObjectKey, get_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.scenario import ScenarioStep
@@ -23,8 +24,6 @@ from scheduler.engine.simulation.fork import fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.evictions import plan_drain
-from scheduler.engine.validation.creation import validate_new_object
-from scheduler.engine.validation.immutable import find_forbidden_changes, find_pod_changes
 from scheduler.management.assistant.answers import Answer, Arguments, Row, join_lines
 from scheduler.management.assistant.cluster import LoadedCluster, hide_values
 from scheduler.management.assistant.questions import Workload
@@ -42,6 +41,7 @@ from scheduler.what_if.forecast.pairs import PlannedEdit, forecast_edit
 from scheduler.what_if.forecast.wording import describe_forecast
 
 _STRICT_KINDS = ("Pod", "PersistentVolumeClaim", "PersistentVolume", "ResourceClaim")
+_JUDGED_POD_FIELDS = ("containers", "nodeSelector", "schedulingGates")  # a change to another is tried, with a note
 _DEFAULTED_FIELDS = {"imagePullPolicy", "terminationMessagePath", "terminationMessagePolicy"}
 
 
@@ -115,11 +115,16 @@ class _Copy:
 
 def _check_change(state: Simulation, key: ObjectKey, old: Manifest | None, new: Manifest) -> None:
     """Raise Invalid for what the simulation would take, but an API server refuses or an autoscaler undoes."""
-    kind, accepted = key[0], {str(error) for error in validate_new_object(key[0], old)} if old else set()
-    errors = [error for error in validate_new_object(kind, new) if str(error) not in accepted]
-    if old:
-        errors += find_pod_changes(old, new) if kind == "Pod" else ()
-        errors += find_forbidden_changes(kind, old, msgspec.to_builtins(decode(kind, new)))
+    kind = key[0]
+    if not old:
+        errors = list_manifest_errors(kind, new)
+    elif kind == "Pod":
+        judged = {name: old["spec"].get(name) for name in _JUDGED_POD_FIELDS}
+        errors = list(find_new_errors(kind, old, new)) or list_change_errors(
+            kind, old | {"spec": new["spec"] | judged}, new
+        )
+    else:
+        errors = list_change_errors(kind, old, new)
     if errors:
         raise Invalid(aggregate(errors))
     if old and get_kind(kind).scales and (replicas := new["spec"].get("replicas", 1)) != old["spec"].get("replicas", 1):

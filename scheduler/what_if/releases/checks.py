@@ -8,30 +8,25 @@ import msgspec
 from scheduler.analysis.caveats import Caveat, Mention, format_title
 from scheduler.analysis.workloads import Obstacle
 from scheduler.engine.admission.admission import admit
+from scheduler.engine.admission.pod_resources import default_requests
 from scheduler.engine.admission.quota import Consumer
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.controllers.creation import build_admission_context
-from scheduler.engine.errors import Invalid, aggregate
+from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, api_kind, decode, get_kind
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.hooks import (
     list_hooks,
     list_sync_hooks,
 )
-from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, is_placeholder
-from scheduler.engine.state.dependencies import check_dependencies
+from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.state.policies import CONSUMERS, Policies
-from scheduler.engine.uniteddeployment.validation import validate_kruise_update
-from scheduler.engine.validation.creation import validate_new_object
+from scheduler.engine.state.write_checks import list_creation_errors, list_update_errors
 from scheduler.engine.validation.equivalence import are_equivalent
-from scheduler.engine.validation.immutable import find_forbidden_changes, find_pod_changes
-from scheduler.engine.validation.rules import invalid_value
-from scheduler.engine.validation.updates import validate_immutable_fields
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Release
-from scheduler.what_if.releases.claims import resize_claim
+from scheduler.what_if.releases.claims import store_claim_size
 from scheduler.what_if.releases.contents import Contents
 from scheduler.what_if.releases.quotas import judge_object_quotas
 from scheduler.what_if.releases.references import judge_references
@@ -43,8 +38,8 @@ from scheduler.what_if.releases.reviews import (
     review_object,
     review_others,
 )
-from scheduler.what_if.releases.services import check_addresses
-from scheduler.what_if.releases.starts import judge_starts
+from scheduler.what_if.releases.services import judge_addresses
+from scheduler.what_if.releases.starts import find_defect, judge_starts
 from scheduler.what_if.releases.targets import (
     judge_api_versions,
     judge_namespaces,
@@ -52,6 +47,9 @@ from scheduler.what_if.releases.targets import (
 )
 from scheduler.what_if.releases.tools import Tool
 from scheduler.what_if.unknowns import judge_obstacle
+
+_MAX_SET_NAME = 52  # the rest of a label's 63 characters is the hash of a revision
+_MUTABLE_POD_FIELDS = ("containers", "initContainers", "nodeSelector", "affinity", "tolerations", "schedulingGates")
 
 
 def refuse(assessment: Assessment, key: ObjectKey, error: Invalid) -> None:
@@ -90,26 +88,15 @@ def check_namespace(assessment: Assessment, key: ObjectKey) -> None:
         run.add("Namespace", admit("Namespace", namespace, build_admission_context(run.after)))
 
 
-def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest) -> None:
-    """Raise `Invalid` if the API server would refuse to create the object."""
-    state = assessment.run.after
-    namespace = state.cluster.get("Namespace", "", key[1])
-    if namespace is not None and namespace.metadata.deletion_timestamp:
-        raise Invalid(f"namespace {key[1]} is being terminated")
-    if errors := validate_new_object(key[0], admitted):
-        raise Invalid(aggregate(errors))
-    if key[0] == "Service":
-        if key[2][0].isdigit() and not state.settings.behavior.relaxed_service_names:
-            raise invalid_value("metadata.name", key[2], "a DNS-1035 label must start with a letter")
-        check_addresses(assessment, key, admitted)
-    if (
-        key[0] == "PriorityClass"
-        and admitted.get("globalDefault")
-        and (default := build_admission_context(state).default_class())
-    ):
-        raise Invalid(f"PriorityClass {default.name} is already the default, and only one can exist")
-    if key[0] == "Pod":
-        check_dependencies(state, admitted)
+def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest, *, is_answer: bool = False) -> None:
+    """Raise `Invalid` if the API server would refuse to create the object. With `is_answer`, a dry run returned it."""
+    state, is_validated = assessment.run.after, is_answer or key in assessment.server_judged
+    _raise_errors(list_creation_errors(state, key[0], admitted, is_validated=is_validated))
+    if key[0] == "Service" and not is_validated:
+        assessment.collect(judge_addresses(state, key, {}, admitted))
+    if key[0] == "StatefulSet" and len(key[2]) > _MAX_SET_NAME:
+        text = f"The API server refuses its pods: metadata.name must be no more than {_MAX_SET_NAME} characters."
+        assessment.add(Caveat.blocker("admission", key, text))
     review_object(assessment, key, Request(admitted))
     if key[0] == "Job" and (list_hooks(admitted) or list_sync_hooks(admitted)):  # gone before pods are reviewed
         template = admitted["spec"]["template"]
@@ -122,36 +109,52 @@ def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest) -
 
 def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Manifest) -> bool:
     """Return whether the caller should store the update. Raise `Invalid` if the API server would refuse it."""
-    kind = key[0]
-    known = msgspec.to_builtins(decode(kind, new))
-    if update_errors := validate_kruise_update(kind, old, new):
-        raise Invalid(aggregate(update_errors))
-    accepted = {str(error) for error in validate_new_object(kind, old)}
-    errors = [error for error in validate_new_object(kind, new) if str(error) not in accepted]
-    errors += find_pod_changes(old, new) if kind == "Pod" else ()
-    if errors := [*errors, *validate_immutable_fields(kind, old, new), *find_forbidden_changes(kind, old, known)]:
-        raise Invalid(aggregate(errors))
-    if kind == "Service":
-        check_addresses(assessment, key, new)
+    kind, state, is_validated = key[0], assessment.run.after, key in assessment.server_judged
+    _raise_errors(list_update_errors(state, kind, old, new, is_validated=is_validated))
+    if kind == "Service" and not is_validated:
+        assessment.collect(judge_addresses(state, key, old, new))
+    present, known = (msgspec.to_builtins(decode(kind, manifest)) for manifest in (old, new))
     labels = known["metadata"].get("labels", {}).items()
-    is_same = are_equivalent(old.get("spec"), known.get("spec")) and labels <= old["metadata"].get("labels", {}).items()
+    keeps_labels = labels <= old["metadata"].get("labels", {}).items()
+    is_same = keeps_labels and are_equivalent(present.get("spec"), known.get("spec"))
     metadata = new["metadata"] | {"namespace": key[1]}
     sent = {"apiVersion": get_kind(kind).api_version, **new, "kind": api_kind(kind), "metadata": metadata}
     review_object(assessment, key, Request(sent, "UPDATE", old), "if it is sent unchanged" if is_same else "")
     if kind == "PersistentVolumeClaim":
-        resize_claim(assessment, key, old, new)
-    elif kind in ("Pod", "PersistentVolume", "Node", "ResourceClaim"):
-        _check_unchanged(assessment, key, old, known)
+        store_claim_size(assessment, key, old, new)
+    elif kind == "Pod":
+        _update_pod(assessment, key, present, known)
+    elif kind in ("PersistentVolume", "Node", "ResourceClaim"):
+        _check_unchanged(assessment, key, present, known)
     else:
         return True
     return False
 
 
+def _raise_errors(errors: list[Invalid]) -> None:
+    if errors:
+        raise errors[0] if len(errors) == 1 else Invalid.combine(errors)
+
+
+def _update_pod(assessment: Assessment, key: ObjectKey, old: Manifest, new: Manifest) -> None:
+    """Carry out a legal change. A pod that loses its last gate must get a node."""
+    default_requests(new["spec"])
+    before, after = (
+        {name: pod["spec"][name] for name in _MUTABLE_POD_FIELDS if name in pod["spec"]} for pod in (old, new)
+    )
+    if not are_equivalent(before, after):
+        assessment.run.change("patch", key, {"spec": build_merge_patch(before, after)})
+    if before.get("schedulingGates") and not after.get("schedulingGates"):
+        assessment.required[key] = "updated"
+    if (defect := find_defect(after)) and not find_defect(before):
+        assessment.required[key] = "updated"
+        assessment.failures[key] = f"It would not become ready again: {defect}."
+
+
 def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new: Manifest) -> None:
     """Record an unknown if the release changes scheduling fields of an object whose updates are not simulated."""
     before, after = old.get("spec", {}), new.get("spec", {})
-    fields = ("containers", "initContainers", "nodeSelector", "affinity") if key[0] == "Pod" else tuple(after)
-    changed = [f"spec.{name}" for name in fields if not are_equivalent(before.get(name), after.get(name), name)]
+    changed = [f"spec.{name}" for name in after if not are_equivalent(before.get(name), after.get(name), name)]
     if key[0] == "Node" and not new["metadata"].get("labels", {}).items() <= old["metadata"].get("labels", {}).items():
         changed.append("metadata.labels")
     size = new.get("status", {}).get("allocatable")
@@ -161,8 +164,3 @@ def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new:
     if changed:
         text = f"{format_title(key)} exists, and the change to its {list_some(changed)} is not simulated."
         assessment.add(Caveat.unknown("update-not-simulated", text, subject=key))
-    elif key[0] == "Pod" and LAST_APPLIED not in old["metadata"].get("annotations", ()):
-        assessment.add(Caveat.not_checked("pod-commands", "changes to the commands and variables of existing Pods"))
-    elif key[0] == "Pod" and is_placeholder(assessment.run.after.pods["/".join(key[1:])].annotations[LAST_APPLIED]):
-        text = f"{format_title(key)} exists, and is refused if its commands or variables change. {NEEDS_PERMISSION}"
-        assessment.add(Caveat.unknown("masked-value", text, subject=key))

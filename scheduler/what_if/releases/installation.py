@@ -35,11 +35,13 @@ from scheduler.what_if.releases.tool_checks import (
     list_tool_assumptions,
 )
 from scheduler.what_if.releases.tools import infer_tool
+from scheduler.what_if.releases.unread_fields import judge_unread_fields
 from scheduler.what_if.releases.updates import Guess, Update, changes_templates, plan_update
 
 _FIRST_KINDS = ("Namespace", "PriorityClass", "RuntimeClass", "StorageClass", "ResourceQuota", "LimitRange")
 _POD_MAKERS = (*WORKLOAD_KINDS, "Pod")
 _AWAITED_HOOKS = ("Job", "Pod")
+_UNMERGED_METADATA = ("finalizers", "generateName", "ownerReferences")  # a workload's are judged, but not stored
 _CUT_RECONCILES = 8  # enough for a rollout to start, but not for a new pod to be ready
 _SIZE_FIELDS = {"replicas": 1, "parallelism": 1, "completions": None, "suspend": False}
 
@@ -214,7 +216,12 @@ class Installation:
             self._create(key, admitted)
             self._record_recreation(key, "It has Force=true,Replace=true, so Argo CD deletes and creates it again.")
             return True
-        if not check_update(self._assessment, key, update.old, admitted if kind == "Pod" else update.new):
+        stated = {name: value for name, value in manifest["metadata"].items() if name in _UNMERGED_METADATA}
+        sent = update.new | {"metadata": update.new["metadata"] | stated}
+        is_stored = check_update(self._assessment, key, update.old, sent)
+        if key not in self._assessment.server_judged:
+            self._assessment.collect(judge_unread_fields(state, key, manifest, may_remove=self._tool.is_helm))
+        if not is_stored:
             return False
         if kind in MANAGED:
             self._update_workload(key, update)
@@ -225,13 +232,15 @@ class Installation:
         stored = (
             update.stored if is_workload else admitted | {"metadata": update.old["metadata"] | admitted["metadata"]}
         )
+        if kind == "Service":  # it keeps the addresses that its manifest omits
+            stored["spec"] = update.new.get("spec", {})
         status = {"status": update.old["status"]} if "status" in update.old else {}
         self._run.change("update", key, add_injected(self._release, key, stored) | status)
         return kind == "PodDisruptionBudget" or (kind == "CronJob" and changes_templates(update.old, update.new))
 
     def _create(self, key: ObjectKey, admitted: Manifest) -> None:
-        assessment = self._assessment
-        check_creation(assessment, key, admitted)
+        assessment, answer = self._assessment, self._release.server_answers.get(format_title(key))
+        check_creation(assessment, key, admitted, is_answer=bool(answer and answer.spec))
         if (
             key[0] in MANAGED
             and get_injected(self._release, key) is None

@@ -87,22 +87,12 @@ def merge_object(live: Manifest, new: Manifest, ownership: Ownership) -> Manifes
     return cast(Manifest, copy_without_nulls(merged))
 
 
-def add_kept_ports(live: Manifest, new: Manifest, ownership: Ownership) -> Manifest:
-    """Return a Service's manifest with the ports that it lacks, and that the update does not remove."""
-    spec = new.get("spec") or {}
-    wanted = read_field(spec.get("ports"), list[Manifest], [])
-    merged = merge_object(
-        {"spec": {"ports": live.get("spec", {}).get("ports")}}, {"spec": {"ports": wanted}}, ownership
-    )
-    numbers = [port.get("port") for port in wanted]
-    kept = [port | {"nodePort": None} for port in merged["spec"]["ports"] if port.get("port") not in numbers]
-    return new | {"spec": spec | {"ports": [*wanted, *copy_without_nulls(kept)]}} if kept else new
-
-
 def _merge(live: Any, new: Any, own: FieldSet, foreign: FieldSet, name: str, ownership: Ownership) -> Any:
     """Return the value of the field `name` after the update. Items that others added keep their place in a list."""
     is_server_side, split = ownership.is_server_side, ownership.split
     present, wanted = split(live, name), split(new, name)
+    if present and wanted is None and isinstance(new, list) and not is_server_side:  # a patch merges a repeated item
+        wanted = split(list({repr(item): item for item in new}.values()), name)
     if present is None or wanted is None or type(live) is not type(new):
         return new
     if (

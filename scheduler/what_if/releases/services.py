@@ -1,68 +1,33 @@
-"""Checks the cluster IP and node ports that a Service asks for against those that are taken."""
+"""Says what the input leaves open about the cluster IP and node ports that a Service asks for."""
 
-from contextlib import suppress
-from ipaddress import ip_address, ip_network
+from collections.abc import Iterator
 
-import msgspec
-
-from scheduler.analysis.caveats import Caveat, format_title
+from scheduler.analysis.caveats import Caveat
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.base import Manifest, get_key
-from scheduler.engine.state.listing import is_listed
-from scheduler.engine.validation.rules import invalid_value
-from scheduler.engine.validation.services import ServiceFields, read_service
-from scheduler.what_if.assessment import Assessment
-from scheduler.what_if.run import Run
-
-_NODE_PORTS = range(30_000, 32_768)  # the default --service-node-port-range
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.listing import is_hand_written, is_listed
+from scheduler.engine.state.service_addresses import NODE_PORTS, is_near, list_requested, list_used
+from scheduler.engine.state.state import SimulationState
 
 
-def check_addresses(assessment: Assessment, key: ObjectKey, manifest: Manifest) -> None:
-    """Raise `Invalid` if the API server could not allocate the Service's cluster IP or one of its node ports."""
-    state, service = assessment.run.after, read_service(manifest)
-    ports, address = service.list_node_ports(), service.cluster_ip.replace("None", "")
-    if not (ports or address):
+def judge_addresses(state: SimulationState, key: ObjectKey, old: Manifest, new: Manifest) -> Iterator[Caveat]:
+    """`old` is empty for a new Service. A hand-written input has no other Services or ranges to be in doubt about."""
+    wanted = list_requested(old, new)
+    if not any(wanted):
         return
-    keys = [get_key("Service", found) for found in state.objects("Service")]
-    existing = {other: _read_allocated(assessment.run, other) for other in keys}
-    for other, fields in existing.items():
-        if other != key and (taken := ports & fields.list_node_ports()):
-            raise invalid_value("spec.ports.nodePort", min(taken), f"already allocated to {format_title(other)}")
-        if other != key and address and address == fields.cluster_ip:
-            raise invalid_value("spec.clusterIP", address, f"already allocated to {format_title(other)}")
-    if key in assessment.server_judged:
-        return
-    if not is_listed(state, "Service"):
-        assessment.add(Caveat.not_checked("service-addresses", "Service addresses and node ports"))
-    used = {port for fields in existing.values() for port in fields.list_node_ports()}
-    if outside := sorted(port for port in ports - used if port not in _NODE_PORTS):
-        if all(port in _NODE_PORTS for port in used):
-            raise invalid_value("spec.ports.nodePort", outside[0], "not in the default range, 30000-32767")
-        assessment.add(Caveat.not_checked("node-port-range", "the range of node ports"))
-    neighbors = [fields.cluster_ip for fields in existing.values() if fields.cluster_ip not in ("", "None")]
-    if address and not _is_near(address, neighbors):
-        if neighbors:
-            cause = f"its cluster IP {address} may lie outside the cluster's Service range."
-            assessment.add(Caveat.about("cluster-ip-range", key, cause))
-        assessment.add(Caveat.not_checked("cluster-ip-range", "the range of cluster IPs"))
-
-
-def _read_allocated(run: Run, key: ObjectKey) -> ServiceFields:
-    """Return a Service's fields. One that the release has updated keeps the addresses that its manifest omits."""
-    new, old = (read_service(msgspec.to_builtins(state.cluster.get(*key)) or {}) for state in (run.after, run.before))
-    ports = old.ports if new.has_node_ports and not new.list_node_ports() else new.ports
-    return msgspec.structs.replace(new, cluster_ip=new.cluster_ip or old.cluster_ip, ports=ports)
-
-
-def _is_near(address: str, others: list[str]) -> bool:
-    """Return whether the address lies between two others, or in the same block of 256 as one."""
-    try:
-        wanted = ip_address(address)
-    except ValueError:
-        raise invalid_value("spec.clusterIP", address, "must be a valid IP address") from None
-    block, offsets = ip_network((wanted, wanted.max_prefixlen - 8), strict=False), []
-    for text in others:
-        with suppress(ValueError):
-            if (other := ip_address(text)).version == wanted.version:
-                offsets.append(0 if other in block else int(other) - int(wanted))
-    return bool(offsets) and min(offsets) <= 0 <= max(offsets)
+    used, is_real = list_used(state), not is_hand_written(state)
+    if (wanted.ips or wanted.ports) and not is_listed(state, "Service"):
+        if is_real:
+            yield Caveat.about("service-addresses", key, "a Service that the input lacks may have its address or port.")
+        else:
+            yield Caveat.not_checked("service-addresses", "Service addresses and node ports")
+    known_ports = (NODE_PORTS[0], NODE_PORTS[-1], *used.ports)
+    if outside := [port for port in wanted.ports if not min(known_ports) <= port <= max(known_ports)]:
+        yield Caveat.about("node-port-range", key, f"its node port {min(outside)} may lie outside the cluster's range.")
+    if distant := [address for address in wanted.ips if not is_near(address, used.ips)]:
+        if used.ips or is_real:
+            cause = f"its cluster IP {min(distant)} may lie outside the cluster's Service range."
+            yield Caveat.about("cluster-ip-range", key, cause)
+        yield Caveat.not_checked("cluster-ip-range", "the range of cluster IPs")
+    elif unseen := wanted.families - (used.families or {"IPv4"}):
+        yield Caveat.about("cluster-ip-range", key, f"the cluster may have no Service range for {min(unseen)}.")

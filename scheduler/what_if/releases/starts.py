@@ -39,7 +39,7 @@ def judge_starts(assessment: Assessment, contents: Contents) -> Iterator[Caveat]
     """Fail the changed workloads whose template cannot start, or is the one with which their pods already fail."""
     configuration = {found["metadata"]["name"] for found in contents.others if found["kind"] in ("ConfigMap", "Secret")}
     for hook in (found for found in contents.objects if found["kind"] == "Job"):
-        if identify_manifest(hook) in assessment.deleted and (cause := _find_defect(hook["spec"]["template"]["spec"])):
+        if identify_manifest(hook) in assessment.deleted and (cause := find_defect(hook["spec"]["template"]["spec"])):
             cause = f"This hook never completes: {cause}."
             yield Caveat.blocker("hook-never-completes", identify_manifest(hook), cause)
     changed = filter(assessment.required.__contains__, map(identify_manifest, contents.objects))
@@ -49,7 +49,7 @@ def judge_starts(assessment: Assessment, contents: Contents) -> Iterator[Caveat]
         if key[0] not in MANAGED or not isinstance(workload, Workload) or workload.spec.replicas == 0:
             continue
         spec, owner = _get_pod_spec(workload), assessment.find_owner(key)
-        if cause := _find_defect(spec):
+        if cause := find_defect(spec):
             assessment.failures.setdefault(key, f"Its pods would not become ready: {cause}.")
         elif failure := _find_repeated_failure(assessment.run.before, part, spec):
             cause, is_everywhere = failure
@@ -71,7 +71,7 @@ def _list_unproven_gates(state: Simulation, spec: Manifest) -> list[str]:
     return sorted(gates - {found.type for pod in pods for found in list_conditions(pod) if found.status == "True"})
 
 
-def _find_defect(pod_spec: Manifest) -> str:
+def find_defect(pod_spec: Manifest) -> str:
     """Return why a kubelet could not start a pod with this spec, or ""."""
     spec = read_field(pod_spec, TemplateSpec, TemplateSpec())
     for container in (*spec.init_containers, *spec.containers):

@@ -8,6 +8,7 @@ from typing import cast
 import msgspec
 
 from scheduler.analysis.caveats import format_title
+from scheduler.engine.admission.writes import complete_update
 from scheduler.engine.objects import ObjectKey, api_kind, decode, get_kind, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import Digests, has_redacted_values, read_digests
@@ -32,12 +33,13 @@ from scheduler.what_if.releases.dropped_values import (
 )
 from scheduler.what_if.releases.merge import (
     Ownership,
-    add_kept_ports,
     claim_all_fields,
     list_conflicts,
+    merge_object,
     merge_workload,
 )
 from scheduler.what_if.releases.tools import Tool
+from scheduler.what_if.releases.unread_fields import PARTLY_READ_KINDS, restore_unread_fields
 
 _GATED_ROLLING_UPDATE = {"partition": 0, "maxUnavailable": 1}  # a StatefulSet's, with MaxUnavailableStatefulSet
 _DEFAULT_STRATEGIES: list[Manifest] = [
@@ -88,6 +90,7 @@ def plan_update(
     undecided += masked
     if not assumes_change:
         old = unmasked
+    known = old  # without the unread fields, which may be guessed
     new, stored, guesses = manifest, manifest, set[Guess]()
     answer = release.server_answers.get(format_title(key))
     if answer and answer.spec is not None:
@@ -116,15 +119,24 @@ def plan_update(
             new = stored if is_blind and is_changed else new
         else:
             stored = new
-    elif key[0] == "Service" and ownership and not answer:
-        new = add_kept_ports(live, manifest, ownership)
+    elif key[0] in PARTLY_READ_KINDS:
+        old = restore_unread_fields(key[0], old, manifest)
+        new = _merge_spec(key[0], old, manifest, ownership)
     guesses |= {Guess.CHANGED_VALUES} if undecided else set()
-    found = _list_conflicts(old, manifest, ownership)
+    found = _list_conflicts(known if key[0] in PARTLY_READ_KINDS else old, manifest, ownership)
     if masked and found != _list_conflicts(live, manifest, ownership):
         guesses.add(Guess.CHANGED_VALUES)
     certain = [(manager, path) for manager, path, is_certain in found if is_certain]
     possible = [(manager, path) for manager, path, is_certain in found if not (is_certain or answer)]
     return Update(old, new, stored, method, ownership is not None, certain, possible, frozenset(guesses))
+
+
+def _merge_spec(kind: str, old: Manifest, manifest: Manifest, ownership: Ownership | None) -> Manifest:
+    """Without a record of its fields, a Service is replaced. The other kinds keep what the manifest omits."""
+    live, wanted = ({"spec": source.get("spec") or {}} for source in (old, manifest))
+    if kind == "Service" and ownership is None:
+        live = {"spec": {"loadBalancerClass": live["spec"].get("loadBalancerClass")}}  # a cloud's webhook may set it
+    return complete_update(kind, old, manifest | merge_object(live, wanted, ownership or Ownership({})))
 
 
 def changes_templates(old: Manifest, new: Manifest) -> bool:

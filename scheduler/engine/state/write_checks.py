@@ -1,0 +1,115 @@
+"""The one judge of a client's write, for Podium's Kubernetes API and for what-if's releases.
+
+It refuses only what the state shows to be illegal. Policies, and the quotas of new pods and claims, bind every edit and
+are in `policies`. Those on the number of objects are in `object_quotas`, because a release is counted as a whole.
+"""
+
+from collections.abc import Iterator
+from typing import cast
+
+from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
+from scheduler.engine.admission.rejections import Rejected
+from scheduler.engine.admission.writes import complete_update, list_change_errors, list_manifest_errors
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import PriorityClass, RuntimeClass, key_of
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.claim_resizes import validate_claim_update
+from scheduler.engine.state.dependencies import check_dependencies
+from scheduler.engine.state.listing import is_hand_written, is_listed
+from scheduler.engine.state.service_addresses import validate_addresses
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.validation.rules import forbidden, invalid_value
+from scheduler.engine.validation.structs.jobs import validate_uid_labels
+
+
+def list_creation_errors(
+    state: SimulationState, kind: str, manifest: Manifest, *, is_served: bool = False, is_validated: bool = False
+) -> list[Invalid]:
+    """Return why the API server would refuse to create an admitted manifest.
+
+    `is_served` means that Podium is the API server, so a hand-written cluster has nothing but its objects.
+    `is_validated` means that a real one has accepted this write by itself, so only conflicts are left.
+    """
+    _, namespace, name = key_of(kind, manifest)
+    home = state.cluster.get("Namespace", "", namespace)
+    if home is not None and home.metadata.deletion_timestamp:
+        return [Rejected(f"namespace {namespace} is being terminated")]
+    if not is_validated and (errors := list_manifest_errors(kind, manifest)):
+        return errors
+    if kind == "Pod":
+        return list(_validate_new_pod(state, manifest, is_complete=is_served and is_hand_written(state)))
+    if kind == "Job" and not is_validated:
+        return list(validate_uid_labels({}, manifest))
+    if kind == "Service" and name[0].isdigit() and not (is_validated or state.settings.behavior.relaxed_service_names):
+        return [invalid_value("metadata.name", name, "a DNS-1035 label must start with a letter")]
+    return list(_find_conflicts(state, kind, {}, manifest, is_served, is_validated))
+
+
+def list_update_errors(
+    state: SimulationState,
+    kind: str,
+    old: Manifest,
+    new: Manifest,
+    *,
+    is_served: bool = False,
+    is_validated: bool = False,
+    is_resize: bool = False,
+) -> list[Invalid]:
+    """Return why the API server would refuse to replace `old` by `new`. A field that `new` lacks is being removed."""
+    if not is_validated and (errors := list_change_errors(kind, old, new, is_resize=is_resize)):
+        return errors
+    if kind == "Job" and is_served:  # an apply keeps these labels, even where what-if cannot tell who set them
+        return list(validate_uid_labels(old, new))
+    if kind == "PersistentVolumeClaim":
+        return list(validate_claim_update(state, old, new, is_complete=is_served and is_hand_written(state)))
+    return list(_find_conflicts(state, kind, old, complete_update(kind, old, new), is_served, is_validated))
+
+
+def _find_conflicts(
+    state: SimulationState, kind: str, old: Manifest, new: Manifest, is_served: bool, is_validated: bool
+) -> Iterator[Invalid]:
+    if kind == "Service":
+        yield from validate_addresses(state, old, new, is_served=is_served, is_validated=is_validated)
+    elif kind == "PriorityClass" and new.get("globalDefault") and not old.get("globalDefault"):
+        defaults = {other.name for other in state.objects(kind) if cast(PriorityClass, other).global_default}
+        if others := defaults - {new["metadata"]["name"]}:
+            yield Rejected(f"PriorityClass {min(others)} is already marked as default. Only one default can exist")
+
+
+def _validate_new_pod(state: SimulationState, pod: Manifest, *, is_complete: bool) -> Iterator[Invalid]:
+    """Yield at most one error, as admission stops at its first."""
+    spec = pod["spec"]
+    try:
+        check_dependencies(state, pod, is_complete=is_complete)
+        _check_priority(state, spec, is_complete)
+        _check_overhead(state, spec)
+    except Rejected as error:
+        yield error
+        return
+    if spec.get("ephemeralContainers"):
+        yield forbidden("spec.ephemeralContainers", "cannot be set on create")
+
+
+def _check_priority(state: SimulationState, spec: Manifest, is_complete: bool) -> None:
+    """Podium's admission keeps a stated priority, for the sake of imports."""
+    classes = {item.name: cast(PriorityClass, item) for item in state.objects("PriorityClass")}
+    values = SYSTEM_PRIORITIES | {name: item.value for name, item in classes.items()}
+    name = spec.get("priorityClassName", "")
+    if name not in values and not (is_complete or is_listed(state, "PriorityClass")):
+        return
+    values[""] = min((item.value for item in classes.values() if item.global_default), default=0)
+    if name not in values:
+        raise Rejected(f"no PriorityClass with name {name} was found")
+    if spec["priority"] != values[name]:
+        raise Rejected(f"priority must not be provided in pod spec; admission computes {values[name]}")
+
+
+def _check_overhead(state: SimulationState, spec: Manifest) -> None:
+    name = spec.get("runtimeClassName", "")
+    runtime = cast(RuntimeClass | None, state.cluster.get("RuntimeClass", "", name))
+    if not spec.get("overhead") or (name and runtime is None):
+        return
+    defined = runtime.overhead.pod_fixed if runtime and runtime.overhead else None
+    if not are_equivalent(spec["overhead"], defined, "overhead"):
+        raise Rejected("pod rejected: its overhead must be the one that its RuntimeClass defines")

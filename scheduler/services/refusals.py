@@ -1,0 +1,44 @@
+"""Words the errors of a write as an API server does."""
+
+from collections.abc import Sequence
+
+import msgspec
+
+from scheduler.engine.admission.rejections import Rejected
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import get_kind
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.validation.rules import IMMUTABLE, forbidden
+from scheduler.manifests.admit import InvalidObject
+from scheduler.manifests.check import explain_type_errors
+from scheduler.manifests.sensitive import mask_values
+
+_STATEFUL_SET_UPDATES = (
+    "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', "
+    "'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
+)
+
+
+def refuse_write(kind: str, manifest: Manifest, errors: Sequence[Invalid]) -> None:
+    """Raise `Rejected` or `InvalidObject` if there are errors."""
+    if errors and isinstance(errors[0], Rejected):
+        raise errors[0]
+    if errors:
+        raise InvalidObject(word_errors(kind, manifest, errors))
+
+
+def word_errors(kind: str, manifest: Manifest, errors: Sequence[Invalid]) -> list[Invalid]:
+    worded = [_word_immutable(kind, manifest, error) if error.message == IMMUTABLE else error for error in errors]
+    return list({str(error): error for error in explain_type_errors(worded, manifest)}.values())
+
+
+def _word_immutable(kind: str, manifest: Manifest, error: Invalid) -> Invalid:
+    name = error.path.removeprefix("spec.")
+    if kind == "StatefulSet":
+        return forbidden("spec", _STATEFUL_SET_UPDATES)
+    if (kind, name) == ("PriorityClass", "value"):
+        return forbidden("value", "may not be changed in an update.")
+    if name not in get_kind(kind).immutable:
+        return error
+    value = msgspec.json.encode(mask_values(manifest).get("spec", {}).get(name), order="sorted").decode()
+    return Invalid(f"Invalid value: {value}: {IMMUTABLE}", error.path)
