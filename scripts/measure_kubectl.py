@@ -2,7 +2,7 @@
 
 A figure is the median CPU seconds of all server processes, as in `measure_loop`. Exits with status 1 if one costs more
 than three times as much on the larger cluster. With `--baseline CHECKOUT`, it compares with that checkout instead,
-which needs kubectl on PATH.
+which needs kubectl on PATH. `--writes` then compares only the writes of objects with many fields, taking turns.
 """
 
 import argparse
@@ -16,7 +16,7 @@ from base64 import b64decode
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from functools import partial
-from itertools import count
+from itertools import count, islice
 from pathlib import Path
 from statistics import median
 
@@ -25,10 +25,12 @@ import requests
 from scripts.measure_loop.client import Board, Server, run_server
 from scripts.measure_loop.clusters import make_cluster
 from scripts.temporary import ROOT
+from tests.cluster.random_writes import OBJECTS, locate_kind, locate_object, name_object
 
 _NODES, _ROUNDS, _WATCHES, _MAX_GROWTH = (100, 1_000), 9, 10, 3
 _SETTLE_SECONDS = 0.5  # the watches answer after the step has
 _MAX_RATIOS = {"First kubectl command": 0.2, "Patch after 500 patches": 0.85, "Read after 500 patches": 0.85}
+_MAX_WRITE_RATIO = 1.1
 _PODS = "api/v1/namespaces/bench/pods"
 _DEPLOYMENTS = "apis/apps/v1/namespaces/default/deployments"
 
@@ -123,11 +125,43 @@ def _compare_checkouts(baseline: Path) -> int:
     return int(any(new[name] > _MAX_RATIOS[name] * figure for name, figure in old.items()))
 
 
+def _measure_writes(server: Server) -> Iterator[tuple[float, float]]:
+    """Yield, round after round, the cost of creating one object of each kind, and that of patching them."""
+    server.run_command("import_cluster", "writes", file=OBJECTS["cluster"])
+    (http, root), headers = connect_client(server, "writes"), {"Content-Type": "application/merge-patch+json"}
+    examples = {manifest["kind"]: manifest for manifest in reversed(OBJECTS["written"])}
+    server.calibrate()
+    for number in count():
+        manifests = [name_object(manifest, f"round-{number}") for manifest in examples.values()]
+        started = server.read_cpu()
+        for manifest in manifests:
+            if manifest["kind"] == "Service":
+                manifest["spec"]["clusterIP"] = f"10.96.1.{number}"
+            http.post(root + locate_kind(manifest), json=manifest).raise_for_status()
+        created = server.read_cpu()
+        for manifest in manifests:
+            patch = {"metadata": {"labels": {"patched": "yes"}}}
+            http.patch(root + locate_object(manifest), json=patch, headers=headers).raise_for_status()
+        yield created - started, server.read_cpu() - created
+
+
+def _compare_writes(baseline: Path) -> int:
+    with run_server(baseline) as old_server, run_server(ROOT) as new_server:
+        turns = zip(_measure_writes(old_server), _measure_writes(new_server), strict=True)
+        rounds = list(islice(turns, 1, 2 * _ROUNDS))  # the first loads the code
+    creating, patching = (median(new[part] / old[part] for old, new in rounds) for part in (0, 1))
+    print(f"Create {creating:.2f}×, patch {patching:.2f}×")
+    return int(max(creating, patching) > _MAX_WRITE_RATIO)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--baseline", type=Path, help="a checkout of 0.4.0 to compare with")
-    if baseline := parser.parse_args().baseline:
-        return _compare_checkouts(baseline.resolve())
+    parser.add_argument("--writes", action="store_true", help="compare only writes, with a baseline of any release")
+    options = parser.parse_args()
+    if options.baseline:
+        compare = _compare_writes if options.writes else _compare_checkouts
+        return compare(options.baseline.resolve())
     with run_server(ROOT) as server:
         small, large = (dict(_measure_cluster(server, nodes)) for nodes in _NODES)
     for action, cost in small.items():

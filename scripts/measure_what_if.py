@@ -24,14 +24,15 @@ from scripts.busy_cluster import HOSTNAME, ZONE
 
 ROOT = Path(__file__).resolve().parent.parent
 OUTAGE, SURGE = ("outage", "--each", ZONE), ("drain", "--selector", HOSTNAME, "--surge", "1")
-QUESTIONS = {
+QUESTIONS: dict[str, tuple[int, tuple[str, ...]]] = {
     "outage-30": (30, OUTAGE),
     "outage-300": (300, OUTAGE),
     "scale-down": (300, ("scale-down",)),
     "drain": (300, SURGE),
+    "apply": (30, ("apply", "--no-fixes")),
 }
 """The number of nodes, and the question."""
-MAX_SLOWDOWN = 1.2
+MAX_SLOWDOWN, MAX_APPLY_SLOWDOWN = 1.2, 1.1
 MAX_CPU_GROWTH, MAX_MEMORY_GROWTH = 12.0, 5.0
 PARTS = (*QUESTIONS, "growth", "cores")
 
@@ -52,6 +53,14 @@ def write_cluster(directory: Path, nodes: int) -> Path:
     if not path.exists():
         with path.open("w") as file:
             subprocess.run([sys.executable, ROOT / "scripts/busy_cluster.py", str(nodes)], stdout=file, check=True)
+    return path
+
+
+def write_release(cluster: Path) -> Path:
+    """It has the cluster's workloads as they are, so that no rollout hides the cost of judging them."""
+    items = [item for item in json.loads(cluster.read_text())["items"] if item["kind"] in ("Deployment", "StatefulSet")]
+    path = cluster.with_suffix(".release.json")
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     return path
 
 
@@ -104,12 +113,15 @@ def measure_part(part: str, other: Path, directory: Path, runs: int) -> bool:
             report_ratio(f"outage-30, 1 core / {len(os.sched_getaffinity(0))} cores", pairs, field)
         return True
     nodes, question = QUESTIONS[part]
+    if part == "apply":
+        question = (*question, "--manifest", str(write_release(write_cluster(directory, nodes))))
     theirs, ours = (partial(ask, checkout, write_cluster(directory, nodes), question) for checkout in (other, ROOT))
     pairs = take_turns(ours, theirs, runs)
     slowdown = report_ratio(f"{part}, this / other", pairs, "cpu_s")
     new, old = pairs[0]
     print(f"  verdicts: {new.verdict} and {old.verdict}; seeds: {new.seeds} and {old.seeds}", flush=True)
-    return slowdown <= MAX_SLOWDOWN and old.verdict == new.verdict and new.seeds >= old.seeds
+    limit = MAX_APPLY_SLOWDOWN if part == "apply" else MAX_SLOWDOWN
+    return slowdown <= limit and old.verdict == new.verdict and new.seeds >= old.seeds
 
 
 def main() -> int:
