@@ -35,6 +35,8 @@ def test_random_workloads_are_valid_exactly_if_a_dry_run_passes(doors):
     for _, new, change in map(draw_write, range(20, 420)):
         if new["apiVersion"] == "v1":  # most of these depend on the cluster
             continue
+        if "fileKeyRef" in change:  # a known difference: the server drops it, as its feature gate is off
+            continue
         refusal = ""
         try:
             doors.plane.request("POST", f"{locate_kind(new)}?dryRun=All", new)
