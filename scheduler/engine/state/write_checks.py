@@ -26,7 +26,7 @@ from scheduler.engine.validation.structs.jobs import validate_uid_labels
 def list_creation_errors(
     state: SimulationState, kind: str, manifest: Manifest, *, is_served: bool = False, is_validated: bool = False
 ) -> list[Invalid]:
-    """Return why the API server would refuse to create an admitted manifest.
+    """Return why the API server would refuse to create an object. A pod must have passed `admit`.
 
     `is_served` means that Podium is the API server, so a hand-written cluster has nothing but its objects.
     `is_validated` means that a real one has accepted this write by itself, so only conflicts are left.
