@@ -18,4 +18,4 @@ def test_a_generated_page_is_current(page):
 def test_every_command_has_a_section():
     named = re.findall(r"^## ([a-z-]+)$", (ROOT / "docs/reference/commands.md").read_text("utf-8"), re.MULTILINE)
     there = {path.stem.replace("_", "-") for path in (ROOT / "scheduler/management/commands").glob("[a-z]*.py")}
-    assert set(named) == there - {"loaddata"}  # Django documents it
+    assert set(named) == there - {"loaddata", "runserver"}  # only manage.py has these
