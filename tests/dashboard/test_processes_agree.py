@@ -47,7 +47,7 @@ NOT_FROM_THE_LOG = re.compile(  # the browser asks for the badge and the forecas
 
 @pytest.fixture
 def no_timings(monkeypatch):
-    monkeypatch.setattr(execution, "load_report", lambda *_: None)
+    monkeypatch.setattr(execution, "find_report", lambda *_: None)
 
 
 @pytest.fixture

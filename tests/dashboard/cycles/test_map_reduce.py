@@ -51,7 +51,7 @@ def test_it_says_when_scoring_ran_in_process_or_was_not_recorded(monkeypatch, dj
     view = get(cluster)["view"]
     assert [span["worker"] for span in view["ranges"]] == ["core"] * 8
     assert view["execution"].startswith("Map ran as 8 tasks in process. Computed in process: ")
-    monkeypatch.setattr(execution, "load_report", lambda *_: None)
+    monkeypatch.setattr(execution, "find_report", lambda *_: None)
     view = get(cluster)["view"]
     assert [span["worker"] for span in view["ranges"]] == [""] * 8
     assert view["execution"].startswith("No tasks are on record")
