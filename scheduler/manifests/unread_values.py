@@ -25,6 +25,7 @@ from scheduler.engine.objects.uniteddeployment import PATCH_ANNOTATION
 from scheduler.engine.volumes.claims import SELECTED_NODE
 from scheduler.engine.volumes.csi import MIGRATED_PLUGINS
 from scheduler.engine.workloads.deletion_order import DELETION_COST
+from scheduler.engine.workloads.indexes import INDEX_LABEL
 
 READ_ANNOTATIONS = (
     *("podium.dev/*", "helm.sh/*", "meta.helm.sh/*", "deployment.kubernetes.io/*", "pv.kubernetes.io/*"),
@@ -32,7 +33,7 @@ READ_ANNOTATIONS = (
     *("kubectl.kubernetes.io/restartedAt", "kubernetes.io/limit-ranger", DELETION_COST, MIRROR, PATCH_ANNOTATION),
     *(CLASS, *IS_DEFAULT, SELECTED_NODE, MIGRATED_PLUGINS, PREFER_AVOID_PODS, *NODE_SELECTOR_ANNOTATIONS, *GROUP_NAMES),
     *(DO_NOT_DISRUPT, SAFE_TO_EVICT, f"{SAFE_TO_EVICT}-local-volumes", SCALE_DOWN_DISABLED, OWNER_KIND, OWNER_NAME),
-    *SYNC_ANNOTATIONS,
+    *(*SYNC_ANNOTATIONS, INDEX_LABEL),
 )
 """The annotations whose values Podium reads. Of all others it reads at most the key."""
 
