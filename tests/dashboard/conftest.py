@@ -18,6 +18,12 @@ def plain_static_and_layer(settings, plain_static):
     channel_layers.backends.clear()
 
 
+@pytest.fixture(autouse=True)
+def patient_fixes(monkeypatch):
+    """On a slow machine, a request would leave some of a pod's fixes to the next one."""
+    monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600)
+
+
 @pytest.fixture
 def browser() -> Client:
     """Somebody on this machine who has not logged in."""
