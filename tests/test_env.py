@@ -240,6 +240,7 @@ def test_the_ipv6_wildcard_falls_back_to_ipv4(monkeypatch):
     preflight.listen("::", 8000).bind.assert_called_once_with(("0.0.0.0", 8000))
 
 
+@pytest.mark.slow
 def test_celery_ignores_another_applications_broker(tmp_path):
     names = ("BROKER_URL", "BROKER_READ_URL", "BROKER_WRITE_URL", "RESULT_BACKEND")
     variables = {f"CELERY_{name}": "redis://127.0.0.1:1/9" for name in names} | {"REDIS_URL": "redis://127.0.0.1:1/2"}

@@ -223,7 +223,7 @@ KNOWN = {
 }
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("name", KNOWN)
 def test_a_known_change_gets_the_right_verdict(name, tmp_path, admin_client):
     case, verdict, words = KNOWN[name]
@@ -234,6 +234,7 @@ def test_a_known_change_gets_the_right_verdict(name, tmp_path, admin_client):
     assert words in " ".join([answers.compare.summary, *answers.compare.unknowns])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("needed", "cause"), [(HIGH, "no PriorityClass with name high"), (CLAIM, "does not exist")])
 def test_a_deleted_object_is_not_taken_for_one_that_the_input_lacks(needed, cause, tmp_path, admin_client):
     cluster = import_objects(tmp_path, [*SHOP[:-1], *build.running(WEB, "a1", "a2", "b1")])

@@ -209,6 +209,7 @@ def test_kubectl_follows_a_change_that_starts_no_controller(play):
     assert not store.state_at(doors.cluster.pk).settings.controllers
 
 
+@pytest.mark.slow
 def test_an_export_after_a_release_shows_that_the_controller_has_acted(play):
     old, new = (build.workload("StatefulSet", "cache", 3, image=image) for image in ("app:1", "app:2"))
     objects = run_pods(old, ZONES)
@@ -226,6 +227,7 @@ def test_a_forecast_says_what_a_what_if_with_other_harm_assumed(play):
     assert "The what-if also harmed default/report; it assumed that the waiting pods are" in doors.preview
 
 
+@pytest.mark.slow
 def test_an_unknown_operators_count_is_unknown_unless_it_has_replicas(play):
     widgets = [custom.resource(custom.OTHER, "Widget", "plain"), custom.resource(custom.OTHER, "Widget", replicas=3)]
     doors = play([item for widget in widgets for item in run_operated(widget, ZONES)])

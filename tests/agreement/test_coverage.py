@@ -96,7 +96,7 @@ def test_pruning_and_restarting_keep_what_a_mirror_lacks(api, capsys):
     assert drain(capsys, "--cluster", "prod")["verdict"] == "unknown"
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.parametrize("is_mirror", [True, False], ids=["mirror's warning", "import's omission"])
 def test_a_sentence_that_a_release_stored_is_still_an_omission(is_mirror, capsys, tmp_path):

@@ -83,7 +83,7 @@ def ask_what_if(state, changed, monkeypatch):
     return ends[0]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_count_of_a_forecast_is_the_count_after_run(seed, tmp_path, monkeypatch):
     objects, target, replicas = generate_case(seed)

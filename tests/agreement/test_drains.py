@@ -107,6 +107,7 @@ def test_deleting_the_only_etcd_member_fails(admin_client):
     assert (read_page(admin_client, "drain")[0], read_page(admin_client, "delete")[0]) == ("ok", "fails")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("module", "limit", "value"), [(preview, "MAX_STEPS", 1), (evictions, "MAX_OBJECTS", 2), (evictions, "SECONDS", -1)]
 )

@@ -58,6 +58,7 @@ def ask_assistant(action, manifest):
 # --- admission policies -----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_denied_pods_are_not_created_until_the_binding_is_deleted(tmp_path):
     assert judged(ask([*ONE_REPLICA, *NO_PODS], "apply", [deployment("web", 3)]), "web") == ("fails", "degraded", 1, 1)
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *NO_PODS])
@@ -106,6 +107,7 @@ def test_a_policy_spares_itself_real_objects_statuses_and_what_does_not_change(t
     assert ("default/real" in state.pods, policy_rulings.has_policies(state)) == (True, False)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("resource", ["pods", "replicasets", "deployments"])
 def test_an_undecided_policy_admits_with_a_caveat(resource, tmp_path):
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("params.allows", resource)])
@@ -115,6 +117,7 @@ def test_an_undecided_policy_admits_with_a_caveat(resource, tmp_path):
     assert "rule may deny it" in forecast.text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("rules", "manifest", "ready", "words"),
     [
@@ -132,6 +135,7 @@ def test_every_write_of_a_controller_meets_the_policies(rules, manifest, ready, 
     assert words in forecast.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("deletes", [False, True])
 def test_a_drain_gives_up_on_a_pod_that_a_policy_protects(deletes, tmp_path, admin_client, capsys):
     rules = policy("false", "pods", operations=("DELETE",)) if deletes else policy("false", "pods/eviction")
@@ -230,6 +234,7 @@ def test_what_redaction_has_dropped_is_undecided(test):
     assert Evaluation(Request(manifest, lacks_values=True), {}).decide(test) == "undecided"
 
 
+@pytest.mark.slow
 def test_a_requeued_pod_that_a_policy_would_deny_is_doubted(tmp_path):
     cluster = import_objects(tmp_path, [*ONE_REPLICA, *policy("object.spec.containers[0].image == 'b'", "pods")])
     services.nodes_drain(cluster.pk, ["a"])
@@ -240,7 +245,7 @@ def build_secret_web(replicas, secret):
     return with_container(deployment("web", replicas), env=[{"name": "TOKEN", "value": secret}])
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("resource", ["pods", "deployments"])
 def test_run_does_not_reveal_a_masked_value_to_a_policy(resource, tmp_path):
     spec = "object.spec" if resource == "pods" else "object.spec.template.spec"
@@ -373,7 +378,7 @@ def test_a_policy_denies_a_copy_too(tmp_path):
 THREE_REPLICAS = [*NODES, *running(deployment("web", 3), *"aab"), build_autoscaler(deployment("web", 3), 3, 4)]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("replicas", "verdict", "ready"), [(20, "ok", 4), (4, "ok", 4), (1, "fails", 3), (0, "ok", 0)])
 def test_an_autoscaler_keeps_the_replicas_within_its_bounds(replicas, verdict, ready, tmp_path):
     result = ask(THREE_REPLICAS, "apply", [deployment("web", replicas)])
@@ -385,6 +390,7 @@ def test_an_autoscaler_keeps_the_replicas_within_its_bounds(replicas, verdict, r
     assert ("would lose more pods than its strategy allows" in forecast.heading) == (verdict == "fails")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("controllers", [False, True])
 def test_new_bounds_scale_the_workload(controllers, tmp_path):
     cluster = import_objects(tmp_path, THREE_REPLICAS)
@@ -416,6 +422,7 @@ def test_what_if_keeps_the_replicas_that_a_scaled_object_allows():
 # --- assumptions ------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_the_assistant_waits_for_a_pod_to_finish_as_the_forecast_does(tmp_path):
     brief = pod("brief", "a", cpu=3, annotations={"podium.dev/duration": "10m"})
     cluster = import_objects(tmp_path, [node("a"), brief])
@@ -427,6 +434,7 @@ def test_the_assistant_waits_for_a_pod_to_finish_as_the_forecast_does(tmp_path):
     assert strip_markup(forecast.text) in next(iter(answer.rows)).text
 
 
+@pytest.mark.slow
 def test_the_assistant_weighs_pods_that_finish(tmp_path):
     brief = {"podium.dev/duration": "10m"}
     job = running(workload("Job", "once", cpu=9, annotations=brief), "")

@@ -115,6 +115,7 @@ def test_a_file_of_tiny_values_is_refused():
         files.read_type_input('{"instanceTypes": [' + "0," * 1_000_001 + "0]}")
 
 
+@pytest.mark.slow
 def test_large_instance_types_are_parsed_by_the_job(monkeypatch, admin_client, admin_user, cluster, home, sent):
     with monkeypatch.context() as patch:
         patch.delattr(files, "_Collector")

@@ -28,6 +28,7 @@ def print_column(kube, path, heading):
     return {row["Name"]: row[heading] for row in kube.print_table(path)}
 
 
+@pytest.mark.slow
 def test_a_pod_has_one_status(tmp_path, user):
     cluster = import_objects(tmp_path, [a_node("plain"), *cases.STATUS_PODS])
     assert dict(Pod.objects.values_list("name", "status")) == cases.STATUSES
@@ -38,6 +39,7 @@ def test_a_pod_has_one_status(tmp_path, user):
     assert differences(cluster.pk) == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("pod", "shown", "hidden"),
     [

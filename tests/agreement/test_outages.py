@@ -56,6 +56,7 @@ def ask_both(client, cluster, command, selected):
     return downtimes
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_a_workload_is_down_equally_long(case, admin_client):
     objects, command, selected, seconds = CASES[case]

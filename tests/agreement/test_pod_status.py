@@ -42,6 +42,7 @@ def bind_replica(**spec):
     return cluster
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spec", "status"), [({}, "ContainerCreating"), ({"initContainers": INITIALIZERS}, "Init:0/1")]
 )
@@ -63,6 +64,7 @@ def test_without_controllers_no_pod_waits_to_start(read_statuses):
     assert read_statuses(cluster) == ["ContainerCreating"]
 
 
+@pytest.mark.slow
 def test_a_pending_pod_starts_only_while_its_node_exists(read_statuses):
     cluster = a_cluster(pods=0, bound=0, more=[a_pod("web", nodeName="late") | {"status": {"phase": "Pending"}}])
     assert read_statuses(cluster) == ["Pending"]

@@ -125,7 +125,7 @@ CASES = {
 }
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_a_change_ends_alike_everywhere(case, tmp_path):
     objects, change, expected = CASES[case]
@@ -197,7 +197,7 @@ def test_a_stored_run_that_is_cut_short_has_no_problem():
     assert list_problems(cluster) == []
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("controllers", [False, True])
 @pytest.mark.parametrize("case", ["a slow drain", "a blocked drain"])
 def test_a_drain_is_a_problem_only_if_it_is_stuck(case, controllers):
@@ -236,7 +236,7 @@ def draw_case(seed):
     return objects, change, {"grace_periods": seed % 3 == 2, "controllers": chance.random() < 0.5}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(400 if IS_FULL else 12))
 def test_a_drawn_change_ends_alike_everywhere(seed, tmp_path):
     objects, change, settings = draw_case(seed)

@@ -269,6 +269,7 @@ def test_ready_and_desired_replicas_are_the_same_everywhere(case, capsys, tmp_pa
     assert counts == dict.fromkeys(counts, (case.ready, case.desired))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", sample_cases(VALID, 60), ids=str)
 def test_an_anonymised_copy_keeps_its_running_pods(case, capsys, tmp_path):
     dump = written(tmp_path, list(cluster_objects(create_cluster(case, build_united(case)))))

@@ -94,7 +94,7 @@ def test_a_bad_option_gets_one_message(capsys, tmp_path, admin_client, admin_use
     assert f"--{option.replace('nodes', 'node').replace('_', '-')}: {detail['message']}" in printed
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "verdict"),
     [
@@ -117,6 +117,7 @@ def test_an_option_at_its_limit_gives_one_result(capsys, tmp_path, admin_client,
     assert answers[0][0] == verdict
 
 
+@pytest.mark.slow
 def test_every_question_has_a_usage_a_solver_and_a_form(admin_client, cluster):
     pages = "".join(admin_client.get("/c/shop/what-if/", {"question": kind}).text for kind in KINDS)
     forms = re.findall(r'name="kind" value="([^"]+)"', pages)

@@ -85,6 +85,7 @@ def test_a_node_port_that_podium_chose_is_taken_and_stays(kube):
     assert require_success(kube.send("PUT", f"{SERVICES}/first", created))["spec"] == created["spec"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("resource", "manifest"),
     [

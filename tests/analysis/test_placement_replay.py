@@ -91,6 +91,7 @@ def test_the_replay_names_the_cause(case):
     assert expected in " ".join([summary.headline, *summary.details])
 
 
+@pytest.mark.slow
 def test_missing_requests_are_not_blamed_for_what_the_replay_does_not_reproduce():
     summary = summarize([*TWO, start_pod("db", "b", "200m", 1), *start_replicas("aaaa", cpu="0")])
     assert not summary.as_json()["reproduced"]

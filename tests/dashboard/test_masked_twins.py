@@ -127,6 +127,7 @@ def test_only_an_administrator_learns_a_value_from_an_analysis(name, reader, adm
     assert {first_verdict, second_verdict} == {"ok", "fails"}
 
 
+@pytest.mark.slow
 def test_a_result_that_read_no_value_is_shown_but_its_values_cannot_be_reused(reader, administrator):
     create_cluster(twins.build_cluster(FIRST))
     number = ask(administrator, release([twins.build_db("new", image="app:2")]))
@@ -138,6 +139,7 @@ def test_a_result_that_read_no_value_is_shown_but_its_values_cannot_be_reused(re
     assert WhatIfJob.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_a_result_that_read_the_values_of_its_release_is_only_for_its_author(reader, operator):
     create_cluster([*twins.build_cluster(SECOND), *twins.PROBE])
     number = ask(reader, release([twins.build_web("mine", image="app:2")]))

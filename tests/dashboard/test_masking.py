@@ -225,7 +225,7 @@ def test_editing_a_masked_case_keeps_its_values(case, editor):
     assert Case.objects.get().text == case.text.replace(case.title, "Renamed")
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [Pod, Node, UnitedDeployment, KubeObject])
 def test_saving_a_masked_form_changes_only_what_was_edited(cluster, editor, model):
     row, events = model.objects.first(), Event.objects.count()
@@ -237,6 +237,7 @@ def test_saving_a_masked_form_changes_only_what_was_edited(cluster, editor, mode
     assert model.objects.get(pk=row.pk).manifest == expected
 
 
+@pytest.mark.slow
 def test_switching_tabs_and_resolving_a_conflict_neither_reveal_nor_lose_values(cluster, pod, editor):
     url = page(Pod, "change", pod.pk)
     switched = editor.post(url, edited(opened(editor, url), Pod, node_selector=[("disk", "ssd")], _check="1"))

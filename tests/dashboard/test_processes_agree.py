@@ -151,6 +151,7 @@ def test_after_steps_back_edits_and_undo_a_new_process_serves_the_same(admin_cli
     assert not differences, "\n".join(f"{url}: {lines}" for url, lines in differences.items())
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("order", [1, -1])
 def test_a_reason_names_the_taint_of_the_event_that_is_shown(admin_client, order):
     cluster = Cluster.objects.create(name="test")

@@ -259,6 +259,7 @@ def test_a_refused_command_says_why_in_a_sentence(writer, cluster, text, status,
     assert answer.json()["error"].endswith(".")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("content_type", ["text/plain", "multipart/form-data; boundary=x", ""])
 def test_a_command_is_json(writer, cluster, content_type):
     answer = writer.generic("POST", "/c/demo/commands/", '{"command": "pause"}', content_type=content_type)
@@ -351,6 +352,7 @@ def test_no_page_holds_one_state_while_it_asks_for_another(browser, cluster, add
     assert browser.get(address).status_code == 200
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["node", "pod"])
 def test_who_may_write_is_led_to_add_to_this_cluster(writer, cluster, admin_client, kind):
     assert "/add/" not in writer.get(f"/c/demo/{kind}s/").text  # the admin would refuse this user

@@ -233,7 +233,7 @@ def test_the_cause_combines_the_simulation_with_what_the_cluster_reports(diagnos
     assert (finding["status"], title in finding["title"]) == (status, True), finding["title"]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("name", FIXES)
 def test_a_fix_for_the_nearest_pool_gets_every_replica_a_new_node(diagnose, name):
     build, title, fix = FIXES[name]
@@ -303,6 +303,7 @@ def test_a_fix_that_needs_an_unknown_instance_type_is_inconclusive(diagnose):
     assert (remedy["risk"], "multi-platform" in remedy["risks"][0]) == ("high", True)
 
 
+@pytest.mark.slow
 def test_a_fix_of_a_pool_whose_machines_do_not_join_is_inconclusive(call):
     dump = Dump().set_condition("NodePool", "", "NodeRegistrationHealthy", "False", "RegistrationFailed")
     findings = call("diagnose", dump, "--fixes", "-o", "json")["findings"]
@@ -350,6 +351,7 @@ def test_explain_shows_each_pool_with_the_types_left_after_each_step(call):
     assert "0  pod: role In [batch]" in call("explain", dump, *flags)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("seconds", "outcome"), [(0, "on-its-way"), (600, "blocked")])
 def test_only_a_pod_whose_node_is_really_coming_needs_no_fix(call, seconds, outcome):
     report = call("explain", launching().age("NodeClaim", "batch", seconds), "--fixes", "-o", "json")[0]

@@ -61,6 +61,7 @@ def test_shortfall_has_one_finding_with_its_root_cause(diagnose, name):
     assert finding["remedies"] or finding["next"] or code == "conflict"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", QUIET)
 def test_healthy_or_changing_state_raises_no_alarm(diagnose, name):
     objects, statuses = QUIET[name]

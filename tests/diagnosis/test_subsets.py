@@ -90,6 +90,7 @@ def test_an_applied_selector_is_overridden_by_the_patch_because_it_is_immutable(
     assert tried.fix.title.endswith(" in the patch of subset `b`")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("a", "b", "title"),
     [

@@ -144,6 +144,7 @@ def test_without_controllers_nothing_is_made():
     assert world.pods == []
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", [*KINDS, "UnitedDeployment"])
 def test_the_log_alone_gives_the_same_state_and_the_same_future(kind):
     world = World()

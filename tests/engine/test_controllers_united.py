@@ -36,6 +36,7 @@ def test_it_is_scaled(kind):
     assert world.counts() == {"a": 3, "b": 3}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["cloneSet", "statefulSet", "advancedStatefulSet"])
 def test_partitions_roll_one_subset_after_the_other(kind):
     """First b is updated whole and a keeps its two old pods; then a follows."""

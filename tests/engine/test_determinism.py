@@ -47,10 +47,12 @@ def digest(scenario: Scenario) -> str:
     return hashlib.sha256(codec.encode_log(scenario.log)).hexdigest()
 
 
+@pytest.mark.slow
 def test_two_runs_give_one_log():
     assert digest(a_busy_week()) == digest(a_busy_week())
 
 
+@pytest.mark.slow
 def test_another_seed_gives_another_log():
     assert digest(a_busy_week(seed=1)) != digest(a_busy_week(seed=2))
 

@@ -18,6 +18,7 @@ NAME = st.from_regex(r"[a-z]([a-z0-9]{0,5})", fullmatch=True)
 VALUE = st.one_of(NAME, st.integers(-3, 30).filter(lambda number: number >= 0).map(str))
 
 
+@pytest.mark.slow
 @given(QUANTITY)
 @example("1023.0000000001Ki")
 def test_the_canonical_form_is_the_same_number_and_its_own_canonical_form(text):
@@ -89,6 +90,7 @@ def test_one_more_toleration_never_makes_a_node_worse(tainted, tolerations, more
     assert counts[1] <= counts[0]
 
 
+@pytest.mark.slow
 @given(TAINTS)
 def test_tolerating_everything_tolerates_everything(tainted):
     assert taints.first_untolerated(tainted, [Toleration(operator="Exists")]) is None

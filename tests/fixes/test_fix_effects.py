@@ -83,6 +83,7 @@ def budget(app, needed):
     return {"kind": "PodDisruptionBudget", "metadata": {"name": app}, "spec": spec}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", HARMFUL)
 def test_a_fix_that_does_harm_on_a_real_control_plane_says_so_and_is_not_the_best(case):
     manifests, kind = HARMFUL[case]
@@ -350,6 +351,7 @@ def test_a_changed_host_port_is_not_a_low_risk():
 # --- Pod Security -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_secure", [False, True])
 @pytest.mark.parametrize("make", [workload, pod, lambda **fields: workload("StatefulSet", **fields)])
 def test_a_pod_that_pod_security_would_refuse_is_not_recreated(make, is_secure):

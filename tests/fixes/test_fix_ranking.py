@@ -248,6 +248,7 @@ def test_a_label_that_a_rule_is_aimed_at_or_that_a_selector_needs_is_kept():
     assert "own-label" not in list_kinds([*others, selected])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("case", "summary"),
     [

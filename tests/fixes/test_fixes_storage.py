@@ -41,6 +41,7 @@ def test_a_claim_and_a_taint_on_every_node_are_settled_together():
     assert "tolerate+claim-size" in helpful([*a_site(taints=TAINTS), *manifests])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "kinds"),
     [

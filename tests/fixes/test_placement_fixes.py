@@ -60,7 +60,7 @@ def test_explain_names_the_release_and_offers_the_selector(capsys, tmp_path):
     assert [fix["kind"] for fix in report["fixes"]] == ["add-selector"]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("template", ["deploymentTemplate", "statefulSetTemplate", "cloneSetTemplate"])
 def test_a_united_deployment_is_replayed_and_spread_by_subset(capsys, tmp_path, template):
     subsets = [{"name": zone, "nodeSelectorTerm": zone_term(zone, key=ZONE)} for zone in "ab"]

@@ -68,6 +68,7 @@ def test_a_manifest_on_standard_input_is_not_for_the_plugin(api, plugin, termina
     assert "standard input is used for manifests" in result.err
 
 
+@pytest.mark.slow
 def test_a_person_has_no_deadline_and_no_progress_line_over_the_prompt(api, plugin, terminal):
     plugin.configure("sleep 0.3")
     assert get_status(api, answer_seconds=0.01) == 200
@@ -77,6 +78,7 @@ def test_a_person_has_no_deadline_and_no_progress_line_over_the_prompt(api, plug
     assert stages[0] == "Reading nodes"
 
 
+@pytest.mark.slow
 def test_a_login_does_not_count_against_the_mirrors_probe(api, plugin, monkeypatch):
     monkeypatch.setattr(source, "PROBE_TIMEOUT_SECONDS", 1)
     plugin.configure(status={"token": "old"})

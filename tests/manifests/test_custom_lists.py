@@ -62,6 +62,7 @@ def test_owners_warned_scalable_and_well_known_kinds_are_listed_and_no_others(ap
     assert SECRET not in json.dumps([entry.manifest for entry in reader.entries.values()])
 
 
+@pytest.mark.slow
 def test_other_kinds_with_a_status_are_listed_if_they_can_be(api):
     for group in "ab":
         serve(api, f"{group}.example.com/v1", group.upper(), "db", status={"phase": "Failed"})
@@ -113,6 +114,7 @@ def test_two_groups_may_share_a_kind_and_a_name(api):
     assert list_custom_keys(read(api)) == {("PodGroup", "gang"), ("PodGroup.scheduling.x-k8s.io", "gang")}
 
 
+@pytest.mark.slow
 def test_a_dump_carries_the_reduced_objects_and_the_gaps_to_diagnose(api, capsys, tmp_path):
     serve(api, "batch.volcano.sh/v1alpha1", "Job", "train", status={"state": {"phase": "Pending", "message": "full"}})
     serve(api, "cluster.x-k8s.io/v1", "Machine")

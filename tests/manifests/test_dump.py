@@ -45,6 +45,7 @@ def build_list(record):
     return {"apiVersion": "v1", "kind": "List", "podium": record, "items": [a_node("a")]}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("redact", [[], ["--redact"]])
 def test_a_dump_has_every_list_and_says_which_it_could_not_read(api, capsys, redact):
     api.lists[PODS].append(a_pod("secretive", containers=[CONTAINER]))

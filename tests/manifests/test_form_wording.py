@@ -41,6 +41,7 @@ def test_an_error_has_no_regular_expression(pod, start):
     assert (text.startswith(start), "regex" in text) == (True, False)
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.usefixtures("plain_static")
 def test_mixed_counts_mark_the_subset_whose_minimum_conflicts(admin_client):

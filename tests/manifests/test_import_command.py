@@ -146,6 +146,7 @@ def test_node_beyond_its_size_is_told(file):
     assert "warning: Nodes whose pods request more than 100 %: 1." in out
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("output", ["yaml", "json"])
 def test_export_imports_to_the_same_objects(file, tmp_path, output):
     quota = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}, "future": {"x": [1, None, "no"]}}
@@ -175,6 +176,7 @@ def test_export_of_an_unknown_cluster_is_refused():
         call_command("export_cluster", "x")
 
 
+@pytest.mark.slow
 def test_demo_is_created_once():
     assert run("demo")[1] == "Created cluster demo.\n"
     assert Node.objects.count() == 60

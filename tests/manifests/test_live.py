@@ -159,6 +159,7 @@ def test_retries_end(api):
     assert api.asked.count(PODS) == 11
 
 
+@pytest.mark.slow
 def test_a_broken_optional_group_is_a_warning(api):
     api.lists["/apis/apps.kruise.io/v1beta1/clonesets"] = []
     api.statuses["/apis/apps.kruise.io/v1beta1/clonesets", 0] = 500
@@ -181,6 +182,7 @@ def test_a_forbidden_list_is_missed_unless_discovery_shows_that_it_is_not_served
     assert [warning.objects for warning in read(api).warnings] == [("devicetaintrules.resource.k8s.io",)] * is_missed
 
 
+@pytest.mark.slow
 def test_an_old_server_is_asked_for_the_beta_version_of_budgets(api):
     budget = {"apiVersion": "policy/v1beta1", "kind": "PodDisruptionBudget", "metadata": {"name": "b"}, "spec": {}}
     api.statuses["/apis/policy/v1/poddisruptionbudgets", 0] = 404

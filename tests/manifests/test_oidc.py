@@ -51,6 +51,7 @@ def get_status(kubeconfig):
         return client.get(PODS, {}, lambda: None)[0]
 
 
+@pytest.mark.slow
 def test_new_tokens_go_to_the_file_that_defines_the_user_and_nothing_else_changes(path, provider, tmp_path):
     text, old = f"# mine\n{yaml.safe_dump(json.loads(path.read_text()))}", read_config(path)
     first, link, shadowed = (tmp_path / name for name in ("first", "link", "shadowed"))
@@ -69,6 +70,7 @@ def test_new_tokens_go_to_the_file_that_defines_the_user_and_nothing_else_change
     assert list_files(path) == ["first", "kubeconfig", "link", "shadowed"]
 
 
+@pytest.mark.slow
 def test_a_token_that_expires_during_a_long_command_is_refreshed_and_stored(api, path, provider, monkeypatch):
     api.token = build_id_token(600)
     api.configure(user=provider.build_user(id_token=api.token))
@@ -87,6 +89,7 @@ def test_commands_that_start_together_redeem_the_token_once(path, provider):
     assert (tokens, provider.discoveries) == ({provider.id_token}, 1)
 
 
+@pytest.mark.slow
 def test_the_tokens_are_stored_even_if_podium_is_killed_before_the_provider_answers(path, provider):
     script = (
         "import sys; from scheduler.manifests.live import kubeconfig, oidc; "
@@ -161,6 +164,7 @@ def test_the_file_keeps_its_owner_under_sudo(path):
     assert (path.stat().st_uid, path.stat().st_gid) == (1234, 5678)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("reads_header", [True, False])
 @pytest.mark.parametrize("secret", ["", "s:e+c ret"])
 def test_public_and_confidential_clients_work(api, path, provider, secret, reads_header):
@@ -182,6 +186,7 @@ def test_a_response_without_a_refresh_token_keeps_the_old_one(path, provider):
     assert read_config(path)["refresh-token"] == "refresh-0"
 
 
+@pytest.mark.slow
 def test_a_rejected_token_is_explained_without_quoting_it(path, provider):
     provider.redeemed = 7
     with pytest.raises(Refused, match=r"rejected .*\(invalid_grant\)\. Log in") as refused:
@@ -189,7 +194,7 @@ def test_a_rejected_token_is_explained_without_quoting_it(path, provider):
     assert "refresh-0" not in str(refused.value)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("source", ["data", "system"])
 def test_the_provider_is_verified(api, path, provider, authority, monkeypatch, source):
     api.configure(user=provider.build_user(idp_certificate_authority=None), **{"insecure-skip-tls-verify": True})

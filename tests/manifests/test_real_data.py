@@ -23,6 +23,7 @@ def read(*paths):
     return reader
 
 
+@pytest.mark.sweep
 @needs_data
 @pytest.mark.parametrize("name", ["all.json.gz", "all.yaml.gz"])
 def test_whole_cluster(name):
@@ -31,6 +32,7 @@ def test_whole_cluster(name):
     assert (report.of("Node").taken, report.of("Pod").taken, report.total.taken) == (42, 239, 442)
 
 
+@pytest.mark.slow
 @needs_data
 def test_json_and_yaml_of_one_cluster_are_the_same_objects():
     json_entries, yaml_entries = (read(REAL / name).entries for name in ("all.json.gz", "all.yaml.gz"))
@@ -39,6 +41,7 @@ def test_json_and_yaml_of_one_cluster_are_the_same_objects():
     }
 
 
+@pytest.mark.slow
 @needs_data
 def test_every_file_by_kind():
     files = sorted((REAL / "by-kind").iterdir())
@@ -49,6 +52,7 @@ def test_every_file_by_kind():
         assert report.total.found == report.total.taken + report.total.ignored > 0, file.name
 
 
+@pytest.mark.slow
 @needs_data
 def test_folder_by_kind_takes_each_object_once():
     report = read(REAL / "by-kind").report
@@ -56,6 +60,7 @@ def test_folder_by_kind_takes_each_object_once():
     assert (report.of("Pod").found, report.of("Pod").taken) == (478, 239)
 
 
+@pytest.mark.sweep
 @needs_data
 @pytest.mark.parametrize(
     ("name", "taken"),
@@ -80,6 +85,7 @@ def test_dump_of_cluster_info_with_logs_between():
     assert read(REAL / "cluster-info-dump.txt.gz").report.of("Pod").taken == 239
 
 
+@pytest.mark.sweep
 @needs_data
 @pytest.mark.parametrize("folder", ["golden", "openb", "kruise/apps_v1alpha1_uniteddeployment.yaml"])
 def test_other_public_data(folder):

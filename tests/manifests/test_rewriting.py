@@ -75,6 +75,7 @@ def test_anonymising_changes_no_verdict_and_no_score(path):
     assert [attempt(after, index) for index in waiting] == [attempt(before, index) for index in waiting]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("made", [demo_manifests, rollout_manifests])
 def test_workloads_stay_valid_without_their_names(made):
     objects = made()

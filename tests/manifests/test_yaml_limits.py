@@ -34,7 +34,7 @@ BOMBS = pytest.mark.parametrize(
 )
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @BOMBS
 def test_an_operators_file_is_limited(tmp_path, value, message):
     text = f"- group: a.io\n  kinds: [A]\n  pods: [{{pod: {{containers: {value}}}}}]\n"

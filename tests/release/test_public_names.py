@@ -42,7 +42,7 @@ def accepts(function, recorded):
     return now[: len(positional)] == positional and all(name.lstrip("*") in parameters for name in recorded)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("file", sorted(Path(__file__).parent.glob("names-*.json.gz")), ids=lambda file: file.name)
 def test_the_public_names_of_a_release_still_exist(file):
     breaks = []

@@ -149,6 +149,7 @@ def test_a_rollback_finds_the_imported_revision(name, rewrite):
     assert len(list_running(world)) == len(running)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("rewrite", REWRITES)
 def test_an_imported_clone_set_is_updated_in_place(rewrite):
     world = Imported(rewrite(read_dump("cloneset-in-place", 1)))

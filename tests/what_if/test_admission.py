@@ -243,6 +243,7 @@ def test_a_template_that_cannot_start_fails(fields):
     assert ask(NODES, "apply", [with_container(hook, **fields)]).verdict == "fails"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("question", ["drain", "outage"])
 @pytest.mark.parametrize(
     ("backends", "fields", "verdict"),

@@ -258,6 +258,7 @@ def test_a_question_that_reads_no_masked_value_keeps_its_answer(rules, question,
     assert rules or not reads_cluster_values(mask(state), question)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "cloneSetTemplate", "deploymentTemplate"])
 def test_a_right_guess_does_not_take_the_name_of_a_simulated_revision(kind):
     def build(secret):

@@ -186,6 +186,7 @@ def test_only_similar_groups_are_balanced(args, added):
     assert count_added(ask(objects, "apply", WEB, node_groups=("one:1:5", "two:1:5"))) == added
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("args", "sizes", "extra", "wait"),
     [

@@ -99,6 +99,7 @@ def test_a_new_resource_gets_its_pods(build):
     assert judged(ask(zoned_nodes()[:2], "apply", [build(3)]), "web") == ("fails", "degraded", 0, 2)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("build", THREE_PODS.values(), ids=THREE_PODS)
 def test_an_unapplied_resource_in_the_input_takes_its_room(build):
     objects = [*zoned_nodes(), reduce_custom_resource(build(3))]
@@ -106,6 +107,7 @@ def test_an_unapplied_resource_in_the_input_takes_its_room(build):
     assert judged(result, "web") == ("fails", "unaffected", 3, 3)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("strategy", "spare", "verdict"),
     [
@@ -178,6 +180,7 @@ def test_a_node_pool_follows_a_change_of_its_kafka():
     assert ask([*zoned_nodes(), stored(pool), broker], "apply", release).verdict == "fails"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("spec", "verdict"),
     [

@@ -162,6 +162,7 @@ def test_eks_is_recommended_only_what_it_offers():
     assert result.summary == "Keep the current profile: Bin packing saves 1 node, but is not offered by EKS."
 
 
+@pytest.mark.slow
 def test_kubernetes_1_16_compares_priorities_and_exports_a_policy():
     state = load([*zoned_nodes(), pod("p"), pod("q")])
     state.change_settings(set_version(state.settings, "1.16"))
@@ -306,6 +307,7 @@ def test_a_scenarios_misspelt_kind_is_refused(fields):
         read_scenario("steps", json.dumps([{"at": "1s", "object": pod("p") | fields}]))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("restarts", [0, 1])
 @pytest.mark.parametrize(
     ("others", "nodes", "text"),
@@ -334,6 +336,7 @@ def test_a_profile_that_some_pods_use_is_not_given_to_the_others():
     assert "assumed to run beside it" in read_caveats(result, "unused-profile")
 
 
+@pytest.mark.slow
 def test_a_backlog_takes_a_few_steps_for_each_pod():
     rows = "".join(f"p{number},0,10,4,1Gi,0,\n" for number in range(40))
     metrics = play([node("n")], HEADER + rows, max_steps=7 * 40).sides[0].metrics

@@ -67,6 +67,7 @@ def test_the_pool_is_in_the_first_line_only_if_its_growth_could_change_the_verdi
     ]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("cluster", "kind", "fields"),
     [

@@ -57,7 +57,7 @@ def draw_steps(rng):
         yield {"at": f"{rng.randint(21, 60)}s", "action": action, "object": manifest}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", sample_cases(range(150), every=50))
 def test_skipping_retries_changes_no_decision_or_cycle_number(seed, monkeypatch):
     objects = [*zoned_nodes(), priority_class("high", 9), workload("StatefulSet", "web", 1)]

@@ -23,6 +23,7 @@ from tests.what_if.manifests import (
 AUTOSCALER = "cluster-autoscaler.kubernetes.io/"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "agent", [[workload("DaemonSet", "agent")], [pod("agent", "n1", owner=("apps/v1", "DaemonSet", "agent"))]]
 )
@@ -44,6 +45,7 @@ def test_scale_up_must_place_pods_that_were_pending_before_and_names_those_that_
     assert [one.name for one in result.candidates[0].unplaceable] == ["huge"]
 
 
+@pytest.mark.slow
 def test_scale_up_compares_node_types():
     result = ask([node("small"), node("large", cpu=16), deployment("web", 36)], "scale-up", like=("small", "large"))
     assert [(one.like, one.verdict) for one in result.candidates[:1]] == [({"large": 1}, "ok")]

@@ -55,6 +55,7 @@ def test_adaptive_replicas_leave_a_lost_subset(ask, kind):
     assert ask("outage a1 a2", [manifest]).startswith("ok")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("settings", "room"),
     [

@@ -40,6 +40,7 @@ def read_ids():
     return dict(Cluster.objects.values_list("name", "pk"))
 
 
+@pytest.mark.slow
 def test_one_command_creates_accounts_that_can_use_only_their_own_copies(lab):
     passwords = dict(re.findall(r"(\w+): new account, password (\w+)", hand_out("--add", "ann", "bob")))
     ann, copy = User.objects.get(username="ann"), Cluster.objects.get(name="lab-ann")
@@ -57,6 +58,7 @@ def test_one_command_creates_accounts_that_can_use_only_their_own_copies(lab):
     ]
 
 
+@pytest.mark.slow
 def test_a_second_run_only_adds_what_is_missing():
     hand_out("--add", "ann", "bob")
     Cluster.objects.get(name="lab-bob").delete()
@@ -73,6 +75,7 @@ def test_a_second_run_only_adds_what_is_missing():
     assert User.objects.get(username="ann").password == password
 
 
+@pytest.mark.slow
 def test_only_the_copies_that_are_named_are_replaced():
     hand_out("--add", "ann", "bob")
     before = read_ids()
@@ -97,6 +100,7 @@ def test_a_failure_keeps_the_old_copy_and_goes_on_to_the_others(monkeypatch):
     assert list_visible("bob") == ["lab-bob"]
 
 
+@pytest.mark.slow
 def test_every_user_name_gives_a_copy_of_its_own_and_the_same_one_again():
     names = ["Zoë_B", "a.b@example.com", "a-b@example.com", "李", "王", "x" * 149 + "1", "x" * 149 + "2"]
     hand_out("--add", *names)
@@ -115,6 +119,7 @@ def test_a_cluster_that_has_the_name_is_neither_taken_over_nor_replaced():
     assert "kept" in hand_out()
 
 
+@pytest.mark.slow
 def test_a_new_account_of_the_same_name_does_not_get_the_old_copy():
     hand_out("--add", "ann")
     User.objects.get(username="ann").delete()
@@ -123,6 +128,7 @@ def test_a_new_account_of_the_same_name_does_not_get_the_old_copy():
     assert copy != "lab-ann"
 
 
+@pytest.mark.slow
 def test_a_branch_cannot_take_the_name_of_a_classmates_deleted_copy():
     hand_out("--add", "ann", "bob")
     Cluster.objects.get(name="lab-bob").delete()

@@ -55,6 +55,7 @@ def list_groups():
     return sorted(User.objects.get().groups.values_list("name", flat=True))
 
 
+@pytest.mark.slow
 def test_a_login_creates_the_user_and_later_ones_update_only_mapped_groups(browser, authorize):
     assert "/login/oidc/?next=/learn/" in browser.get("/login/?next=/learn/").text
     assert browser.get(authorize(browser, groups=["sre", "payments", "admin"], next_page="/learn/")).url == "/learn/"
@@ -162,6 +163,7 @@ def test_a_failing_userinfo_leaves_the_email_address_as_the_name(browser, author
     assert "userinfo request failed" in caplog.text
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("claims", "expected"),
     [

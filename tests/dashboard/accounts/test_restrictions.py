@@ -78,6 +78,7 @@ def test_deleting_the_last_group_leaves_the_cluster_to_administrators(prod, memb
     assert (list_visible(member), list_visible(create_user("ada", "admin"))) == ([], ["prod"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_mirror", [False, True])
 def test_a_case_and_the_cluster_opened_from_it_stay_hidden(prod, member, outsider, browser, is_mirror):
     if is_mirror:
@@ -119,6 +120,7 @@ def test_metrics_show_what_their_credential_can_see(prod, member, browser, setti
     assert browser.get("/metrics", headers={"Authorization": "Bearer podium_revoked"}).status_code == 401
 
 
+@pytest.mark.slow
 def test_an_outsider_cannot_write_to_it_through_the_admin_or_an_import(prod, outsider):
     restrict_cluster("prod", ["team"])
     client, nodes = log_in(outsider), list(Node.objects.values_list("pk", flat=True))
@@ -133,6 +135,7 @@ def test_an_outsider_cannot_write_to_it_through_the_admin_or_an_import(prod, out
     assert Cluster.objects.values_list("pk", "seq").get() == (prod.pk, prod.seq)
 
 
+@pytest.mark.slow
 def test_an_administrator_restricts_in_the_admin_or_by_command(prod, outsider, capsys):
     create_branches(prod)
     client, team = log_in(create_user("ada", "admin")), Group.objects.get(name="team")

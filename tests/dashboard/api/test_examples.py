@@ -16,6 +16,7 @@ from tests.what_if.manifests import node, pod
 FILES = {"@cluster.json": encode(node("n")), "@types.json": encode([a_type()])}
 
 
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 def test_the_api_accepts_every_example(api):
     web = pod("web-1")

@@ -51,6 +51,7 @@ def test_pages_cover_a_list_exactly_once(api, cluster):
     assert names == sorted(cluster.node_set.values_list("name", flat=True))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("method", "path", "body", "status", "text"),
     [
@@ -144,6 +145,7 @@ def test_objects_need_the_permission_of_their_kind(cluster):
     assert "scheduler.delete_pod" in read_error(api.delete(f"{OBJECTS}/Pod/{Pod.objects.first().name}"), 403)
 
 
+@pytest.mark.slow
 def test_problems_and_explanations_agree_with_the_pages(api, browser):
     cluster = a_cluster(2, 0, 0, "demo", more=[a_pod("big", cpu="64")])
     (problem,) = api.get("/clusters/demo/problems").json()["items"]
@@ -159,6 +161,7 @@ def test_problems_and_explanations_agree_with_the_pages(api, browser):
     assert api.get(url, {"at": cluster.seq}).json()["attempts"] == []
 
 
+@pytest.mark.slow
 def test_steps_become_cycles_whose_scores_add_up(api, cluster):
     steps = [api.post("/clusters/demo/step").json() for _ in range(3)]
     assert "No pod to schedule" in read_error(api.post("/clusters/demo/step"), 409)
@@ -185,6 +188,7 @@ def test_a_run_needs_a_runner_and_can_be_paused(api, cluster, monkeypatch):
     assert api.post("/clusters/demo/pause").json()["run"]["state"] == "paused"
 
 
+@pytest.mark.slow
 def test_a_mirror_is_read_only_but_can_be_branched(api, cluster):
     Mirror.objects.create(cluster=cluster)
     assert api.get("/clusters/demo").json()["mirror"]["stale"] is True
@@ -201,6 +205,7 @@ def test_a_mirror_is_read_only_but_can_be_branched(api, cluster):
     assert api.post(f"/clusters/{branch['name']}/step").status_code == 200
 
 
+@pytest.mark.slow
 def test_a_viewer_runs_a_what_if_job_on_a_mirror(cluster):
     Mirror.objects.create(cluster=cluster)
     viewer, url = ApiClient(create_user("vic", "viewer")), "/clusters/demo/what-if"
@@ -264,6 +269,7 @@ def test_a_cancelled_import_stores_nothing(api):
     assert not Cluster.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_restricted_name_is_reserved_for_its_groups(api):
     member = ApiClient(create_user("mira", "operator", "team"))
     restrict_cluster("new", ["team"])

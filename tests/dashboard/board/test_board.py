@@ -140,6 +140,7 @@ def test_an_open_cycle_shows_nothing_beyond_its_phase(phase):
     assert all((one["state"] == "idle") is (PHASES.index(one["name"]) > reached) for one in cycle["phases"])
 
 
+@pytest.mark.slow
 def test_the_open_cycle_ends_as_the_step_at_once_does():
     one, other = (a_cluster(nodes=5, pods=1, bound=3) for _ in range(2))
     services.cycle_step(one.pk)

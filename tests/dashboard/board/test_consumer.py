@@ -85,6 +85,7 @@ async def test_dropped_frames_are_made_good_by_the_next_one(cluster):
     await browser.leave()
 
 
+@pytest.mark.slow
 async def test_one_frame_is_under_way_and_the_newest_state_follows_its_acknowledgement(cluster):
     browser = socket()
     hello = await opened(browser)
@@ -111,6 +112,7 @@ async def test_a_browser_that_fetched_the_state_itself_says_what_it_holds(cluste
     await browser.leave()
 
 
+@pytest.mark.slow
 async def test_a_stalled_browser_holds_little_and_is_let_go(cluster, monkeypatch):
     monkeypatch.setattr(feed, "ACK_DEADLINE", 0.6)
     browser = socket()
@@ -161,6 +163,7 @@ async def test_two_browsers_hear_the_same(cluster):
         await browser.leave()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "refused",
     [

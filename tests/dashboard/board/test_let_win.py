@@ -53,7 +53,7 @@ def let_win(client, cluster, node, **fields):
     return client.post(f"/c/{cluster.name}/commands/", body, content_type="application/json")
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @EVERY_DRAW
 @EVERY_VERSION
 def test_another_node_replaces_the_choice_and_the_drawn_one_undoes_it(admin_client, version, keyed):
@@ -72,7 +72,7 @@ def test_another_node_replaces_the_choice_and_the_drawn_one_undoes_it(admin_clie
     assert list_edits(cluster) == []
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @EVERY_DRAW
 def test_the_forecast_compares_the_choice_with_the_draw_that_was_shown(admin_client, keyed):
     cluster = create_tie(keyed=keyed)
@@ -86,6 +86,7 @@ def test_the_forecast_compares_the_choice_with_the_draw_that_was_shown(admin_cli
     assert admin_client.get("/c/demo/edits/compare/").status_code == 200
 
 
+@pytest.mark.slow
 def test_a_choice_before_a_later_edit_is_replaced_too(admin_client):
     cluster = create_tie()
     first, second = list_losers(cluster)
@@ -98,6 +99,7 @@ def test_a_choice_before_a_later_edit_is_replaced_too(admin_client):
         assert state.cluster.get("Node", "", first).spec.unschedulable
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("still_ties", [True, False])
 def test_an_earlier_edit_repeats_the_choice_unless_its_node_no_longer_ties(admin_client, still_ties):
     cluster = create_tie()
@@ -141,6 +143,7 @@ def test_a_mirror_branches_first(admin_client):
     assert feed.cluster.seq == mirror.seq
 
 
+@pytest.mark.slow
 def test_the_status_line_names_the_draw_and_offers_undo_until_the_next_step(admin_client):
     cluster = create_tie()
     drawn = read_cycle(cluster).decision.node
@@ -166,6 +169,7 @@ def test_a_checkpoint_keeps_the_choice(db, is_popped):
     assert not restored.tie_choices
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fields", "status"), [({"node": "absent"}, 409), ({"cycle": 99}, 409), ({"cycle": 2**70}, 400), ({"head": 1}, 409)]
 )

@@ -46,6 +46,7 @@ def list_columns(scores):
     return [(column["name"], column["weight"], column["normalizes"]) for column in scores["algorithms"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["tour", "classic"])
 def test_the_first_cycle_has_its_rows_and_columns_before_its_step(name):
     cluster = DEMOS[name]()
@@ -184,6 +185,7 @@ def step_to_end(cluster):
     return answers
 
 
+@pytest.mark.slow
 def test_a_run_ends_on_its_last_cycle_unless_a_later_step_changes_a_row():
     cluster = rollout_create()
     *earlier, last = step_to_end(cluster)

@@ -33,6 +33,7 @@ def view(pk, marks):
         return build_cluster_view(simulation, pk, marks)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("change", CHANGES.values(), ids=CHANGES)
 @pytest.mark.parametrize("marks", WORDS, ids=["silent", "lead", "tie"])
 def test_kept_tiles_equal_fresh_ones(change, marks):

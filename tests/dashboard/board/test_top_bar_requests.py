@@ -28,6 +28,7 @@ def test_a_replay_takes_several_steps_at_a_time(admin_client):
     assert [admin_client.get(f"{address}{number}").json()["at"] for number in (1, 2, 9)] == [*ends[:2], None]
 
 
+@pytest.mark.slow
 def test_a_refresh_leaves_a_message_for_the_next_page(admin_client):
     a_cluster(name="demo")
     branch = admin_client.post("/c/demo/commands/", {"command": "branch"}, content_type="application/json").json()

@@ -52,6 +52,7 @@ def test_what_people_did_is_told_newest_first_and_nothing_else(cluster):
     assert len(list_recent_actions(2)) == 2
 
 
+@pytest.mark.slow
 def test_many_of_a_sort_are_counted(cluster):
     objects_apply(cluster.pk, [a_pod(f"more-{place}") for place in range(3)], actor="ada")
     assert len(texts()) == 3
@@ -65,6 +66,7 @@ def test_many_of_a_sort_are_counted(cluster):
     assert texts()[0] == "Pod default/more-2 deleted"
 
 
+@pytest.mark.slow
 def test_the_first_page_of_the_admin_lists_what_was_done_on_the_dashboard(cluster, admin_client):
     assert "No changes yet" in admin_client.get("/admin/").content.decode()
     admin_client.post("/c/one/nodes/node-1/edit/", {"label-key": ["a"], "label-value": ["b"]})

@@ -58,6 +58,7 @@ def test_what_was_given_can_be_imported_as_another_cluster(objects, admin_client
     assert [one["metadata"]["name"] for one in copied] == [one["metadata"]["name"] for one in objects]
 
 
+@pytest.mark.slow
 def test_an_export_of_the_past_is_what_an_export_was_then():
     cluster, browser = a_cluster(pods=3, name="demo"), Client(SERVER_NAME="localhost")
     cycle_step(cluster.pk)

@@ -180,6 +180,7 @@ def test_a_branch_is_made_from_the_page_and_by_command(admin_client):
     assert "go back" not in admin_client.get(told["address"]).content.decode()
 
 
+@pytest.mark.slow
 def test_every_page_of_a_branch_says_where_it_comes_from_and_leads_to_the_same_page_there(admin_client):
     cluster = a_cluster(pods=1)
     services.cluster_branch(cluster.pk, 2, "early", "ada")
@@ -245,6 +246,7 @@ def test_a_backoff_is_a_number_of_seconds(admin_client, seconds):
     assert "podInitialBackoffSeconds" not in settings_of(cluster)[1]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("is_on", [True, False])
 def test_profiles_saves_the_settings_and_keeps_the_controllers(admin_client, is_on):
     cluster = a_cluster(name="demo", settings=Settings(controllers=is_on))

@@ -81,6 +81,7 @@ def test_a_pod_that_is_gone_stands_where_it_stood(admin_client, lived):
     assert "went to" in page(admin_client, cluster, "pods/default/web-0/", then).lower()
 
 
+@pytest.mark.slow
 def test_filters_and_orders_work_on_the_past(admin_client, lived):
     cluster, then = lived
     narrowed = admin_client.get(f"/c/{cluster.name}/pods/", {"at": then, "q": "status=Pending", "sort": "-name"})

@@ -30,6 +30,7 @@ def rows(browser, address):
     return list(csv.DictReader(io.StringIO(answer.getvalue().decode(), newline="")))
 
 
+@pytest.mark.slow
 def test_pods(browser, cluster):
     found = rows(browser, "/c/demo/pods.csv")
     assert len(found) == 121 > PAGE
@@ -39,6 +40,7 @@ def test_pods(browser, cluster):
     assert [row["name"] for row in rows(browser, "/c/demo/pods.json?q=big")] == ["big"]
 
 
+@pytest.mark.slow
 def test_the_pods_of_the_board_and_those_called_pending_can_be_reconciled(browser):
     gated = a_pod("gated", schedulingGates=[{"name": "quota"}])
     cluster = a_cluster(nodes=1, pods=4, bound=1, name="demo", more=[gated, a_pod("other", schedulerName="volcano")])
@@ -50,6 +52,7 @@ def test_the_pods_of_the_board_and_those_called_pending_can_be_reconciled(browse
         assert told.queued - told.gated + told.foreign + told.placed == dict(page.context["statuses"])["Pending"]
 
 
+@pytest.mark.slow
 def test_pods_as_they_were(browser, cluster):
     assert {row["status"] for row in rows(browser, "/c/demo/pods.csv?at=1")} == set()
     assert len(rows(browser, f"/c/demo/pods.json?status=Pending&at={cluster.seq}")) == 119
@@ -90,17 +93,20 @@ def test_moves(browser, cluster):
     }
 
 
+@pytest.mark.slow
 def test_an_empty_table_still_has_its_head(browser, cluster):
     assert browser.get("/c/demo/pods.csv?q=nothing").getvalue().decode().startswith("namespace,name,ready")
     assert rows(browser, "/c/demo/pods.json?q=nothing") == []
 
 
+@pytest.mark.slow
 def test_the_pages_offer_them_with_their_filters(browser, cluster):
     assert "/c/demo/pods.csv?status=Pending" in browser.get("/c/demo/pods/?status=Pending").content.decode()
     assert "/c/demo/cycles.csv?outcome=bound" in browser.get("/c/demo/cycles/?outcome=bound").content.decode()
     assert "/c/demo/moves.csv?lane=active" in browser.get("/c/demo/moves/?lane=active").content.decode()
 
 
+@pytest.mark.slow
 def test_the_page_of_exports_leads_to_every_file(browser, cluster):
     page = browser.get("/c/demo/export/").content.decode()
     for name in ("objects.json", "objects.yaml", "trace.json", "events.jsonl", "pods.csv", "cycles.csv", "moves.csv"):

@@ -16,6 +16,7 @@ def step(cluster):
     return board_state(cluster)["cycle"]
 
 
+@pytest.mark.slow
 def test_plugins_are_named_in_words_and_no_node_before_select():
     tour = DEMOS["tour"]()
     cycle = step(tour)

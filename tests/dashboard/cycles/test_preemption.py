@@ -154,6 +154,7 @@ def test_the_cycle_of_a_real_cluster_tells_it_and_its_page_shows_it():
     assert "It preempts `default/x` on `a`." in page
 
 
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.parametrize(("version", "choice"), [("1.34", "its nominated node"), ("1.16", "the only feasible node")])
 def test_a_bound_preemptor_keeps_its_victims_and_a_namesake_does_not(version, choice):

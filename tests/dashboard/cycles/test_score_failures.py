@@ -128,6 +128,7 @@ def test_a_whole_list_is_marked_as_one(cluster):
     assert [one["name"] for one in seen(made)["algorithms"] if one["whole_list"]] == ["CpuPlace"]
 
 
+@pytest.mark.slow
 def test_phase_by_phase_an_open_cycle_shows_the_errors_so_far(cluster):
     made = cluster(CLASSIC)
     shown = {}

@@ -72,6 +72,7 @@ def test_one_more_can_leave_its_cycle_to_step(admin_client):
     assert services.cycle_step(cluster.pk).pod not in before
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("objects", "reason"),
     [
@@ -99,6 +100,7 @@ def test_one_more_of_a_workload_that_is_not_in_the_input_is_a_copy(admin_client)
     assert len(list(filter(None, read_places(cluster).values()))) == 3
 
 
+@pytest.mark.slow
 def test_a_refused_edit_says_why_and_changes_nothing(admin_client):
     cluster = create_settled(a_deployment(2), an_hpa(2), an_owned_pod("db-0", "StatefulSet"))
     for command, selected, fields, error in [
@@ -119,6 +121,7 @@ def test_a_refused_edit_says_why_and_changes_nothing(admin_client):
     assert list_edits(cluster) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", [a_deployment(2), a_united_deployment(2, kind="deployment", name="web")])
 def test_a_restart_replaces_every_pod(admin_client, workload):
     cluster = create_settled(workload)
@@ -129,6 +132,7 @@ def test_a_restart_replaces_every_pod(admin_client, workload):
     assert len(read_places(cluster).keys() - before.keys()) == 2
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("command", "lost"), [("lose", {"node-0", "node-2"}), ("drain", set())])
 def test_a_lost_or_drained_zone_is_one_edit_that_moves_its_replicas(admin_client, command, lost):
     cluster = create_settled()
@@ -140,7 +144,7 @@ def test_a_lost_or_drained_zone_is_one_edit_that_moves_its_replicas(admin_client
         assert list_lost_nodes(state) == lost
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("allowed", [0, 1])
 def test_only_a_drain_that_stays_blocked_offers_to_evict_anyway(admin_client, allowed):
     selector = {"matchLabels": {"app": "web"}}
@@ -156,6 +160,7 @@ def test_only_a_drain_that_stays_blocked_offers_to_evict_anyway(admin_client, al
     assert set(read_places(cluster).values()) == {"node-1", "node-3"}
 
 
+@pytest.mark.slow
 def test_an_edit_in_the_past_replaces_the_run(admin_client):
     cluster = a_cluster(2, 2, 0, "demo", more=[a_deployment(1)])
     start = cluster.seq

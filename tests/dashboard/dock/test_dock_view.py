@@ -1,5 +1,7 @@
 """What the dock says and offers."""
 
+import pytest
+
 from scheduler import services
 from tests.dashboard.dock.builders import WEB, ShownDock, an_hpa, an_owned_pod, create_settled
 from tests.dashboard.roles import create_user, log_in
@@ -18,6 +20,7 @@ def test_a_workload_lists_its_replicas_by_zone_and_marks_the_selected_one(admin_
     assert "Open Edit Delete… Where would it go now?" in of_pod.text
 
 
+@pytest.mark.slow
 def test_a_long_list_is_cut_but_keeps_the_selected_pod(admin_client):
     a_cluster(1, 0, 0, "demo", more=[an_owned_pod(f"api-{number:03}", "ReplicaSet") for number in range(100)])
     dock = ShownDock(admin_client, "pod:default/api-099")
@@ -98,6 +101,7 @@ def test_a_viewer_gets_questions_instead_of_edits(db):
     assert "<button" not in pod.html + node.html
 
 
+@pytest.mark.slow
 def test_a_selection_is_checked_and_stays_text(admin_client):
     a_cluster(1, 0, 0, "demo")
     for text in ("", "node:", "pod:web", "workload:a/b", "planet:x", "node:a\0"):

@@ -50,6 +50,7 @@ def scale(browser, replicas, query="?settle=1"):
     return browser.post(f"{PAGE}scale/{query}", {"replicas": replicas}, follow=True)
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_an_edit_runs_to_one_result_and_one_undo_takes_all_of_it_back(cluster, browser):
     before = list(cluster_objects(cluster))
@@ -65,6 +66,7 @@ def test_an_edit_runs_to_one_result_and_one_undo_takes_all_of_it_back(cluster, b
     assert read_log(cluster).outcome.verdict == "ok"
 
 
+@pytest.mark.slow
 def test_a_request_without_the_parameter_runs_nothing_and_the_pages_offer_the_run(cluster, browser):
     assert 'data-state="forecast"' in scale(browser, 9, query="").text
     assert (Pod.objects.count(), store.state_at(cluster.pk).settings.controllers) == (1, False)
@@ -76,6 +78,7 @@ def test_a_request_without_the_parameter_runs_nothing_and_the_pages_offer_the_ru
     assert read_log(cluster).total == 1
 
 
+@pytest.mark.slow
 def test_only_what_the_snapshot_says_is_labelled_reported(cluster, browser, capsys):
     browser.post("/c/test/nodes/a/?settle=1", {"form": "cordon"})
     cordon = list_findings(cluster)["a"]
@@ -108,6 +111,7 @@ def test_an_unrelated_edit_does_not_fix_what_the_simulation_lacks_the_cause_of(t
     assert (state.can_schedule, state.work.next_us()) == (False, None)
 
 
+@pytest.mark.slow
 def test_a_taint_that_evicts_gets_a_verdict_and_is_not_called_a_drain(cluster):
     settle(cluster, workloads_scale(cluster.pk, [WEB], 2))
     taints = {"spec": {"taints": [{"key": "gone", "effect": "NoExecute"}]}}
@@ -115,6 +119,7 @@ def test_a_taint_that_evicts_gets_a_verdict_and_is_not_called_a_drain(cluster):
     assert (outcome.verdict, list_actions(cluster)[-1]) == ("ok", "Change taints a")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("least", "verdict", "left"), [(3, "ok", 0), (4, "fails", 2)])
 def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, left):
     spec = {"minAvailable": least, "selector": {"matchLabels": {"app": "web"}}}
@@ -130,7 +135,7 @@ def compare(browser):
     return browser.get("/c/test/what-if/compare/?origin=1", follow=True).context["result"].verdict
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "lacking"), [({"cpu": "2"}, ""), ({"cpu": "1"}, "cpu"), ({"pods": "1"}, "pod slots")])
 def test_a_node_that_shrinks_below_its_pods_is_unknown(cluster, size, lacking):
     settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
@@ -139,6 +144,7 @@ def test_a_node_that_shrinks_below_its_pods_is_unknown(cluster, size, lacking):
     assert (f"more {lacking} than it now has" in outcome.text) == bool(lacking)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_run", [True, False])
 def test_a_doubt_outlasts_the_list_of_edits(cluster, browser, monkeypatch, is_run):
     monkeypatch.setattr("scheduler.selectors.edits._LISTED", 1)
@@ -300,6 +306,7 @@ def test_an_edit_on_the_board_runs_nothing(cluster, browser):
     assert Pod.objects.count() == 1
 
 
+@pytest.mark.slow
 def test_a_reader_can_neither_run_nor_reset(cluster, browser):
     head = services.nodes_cordon(cluster.pk, ["a"]).last_seq
     browser.force_login(User.objects.create_user("reader"))
@@ -313,6 +320,7 @@ def migrate_again():
     import_module("scheduler.migrations.0022_find_edits").find_edits(apps, None)
 
 
+@pytest.mark.slow
 def test_a_branch_has_its_parents_edits_and_that_of_a_mirror_has_none(cluster, browser):
     services.nodes_cordon(cluster.pk, ["a"])
     assert list_actions(services.cluster_branch(cluster.pk)) == ["Cordon a"]

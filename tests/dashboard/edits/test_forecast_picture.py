@@ -52,6 +52,7 @@ def test_a_lost_node_counts_its_pods_as_lost(tmp_path, admin_client):
     }
 
 
+@pytest.mark.slow
 def test_a_harmless_edit_draws_no_difference(tour, admin_client):
     services.nodes_cordon(tour.pk, ["node-a3"])
     assert {row["difference"] for row in read_rows(admin_client, "tour").values()} == {""}
@@ -67,7 +68,7 @@ def test_a_large_cluster_leads_with_the_nodes_that_differ(tmp_path, admin_client
     assert read_lanes(admin_client) == [("web", "with the edit", "9 placed"), ("", "without", "no pods")]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("cpu", "chance"), [(4, "by chance"), (64, "")])
 def test_only_a_tie_is_called_chance(tmp_path, admin_client, cpu, chance):
     cluster = import_objects(tmp_path, [build.node("old", "a", 4), build.deployment("web", 1, "1")])

@@ -42,6 +42,7 @@ def test_a_cordon_names_what_the_other_nodes_lack():
     )
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fields", "heading", "reason"),
     [

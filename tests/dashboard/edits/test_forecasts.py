@@ -108,6 +108,7 @@ def test_a_victim_is_in_the_sentence(tmp_path):
     )
 
 
+@pytest.mark.slow
 def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
     cluster = import_objects(tmp_path, [*WEB_ON_A, build.budget("web", minAvailable=2)])
     services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False, graceful=True)

@@ -107,7 +107,7 @@ def scale_in_drawer(client, cluster):
     return address, opened(client, address) | cluster.rewind | {"replicas": 3}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize("form", ["drain", "drawer"])
 @pytest.mark.database_specific
@@ -181,6 +181,7 @@ def test_a_pod_is_deleted_in_the_past_and_undo_returns(cluster, operator):
     assert read_run(cluster) == old_run
 
 
+@pytest.mark.slow
 def test_a_stale_form_is_refused_and_can_be_sent_again(cluster, operator):
     head = services.nodes_cordon(cluster.pk, ["node-0"], "ben").last_seq
     refusal = operator.post(f"{NODE}clone/", {"copies": 3} | cluster.rewind)

@@ -81,6 +81,7 @@ def test_reset_goes_to_the_start_and_offers_undo_until_the_next_step(cluster, br
     assert list_messages(restore(browser, cluster, "reversal")) == ["Nothing to undo."]
 
 
+@pytest.mark.slow
 def test_before_the_first_step_reset_and_compare_name_the_snapshot(cluster, browser):
     assert read_menu(browser).endswith("Make this the start Compare with snapshot Reset to snapshot")
     assert list_messages(restore(browser, cluster, "start")) == ["Nothing to undo."]
@@ -129,6 +130,7 @@ def test_a_start_holds_only_in_the_runs_and_branches_that_have_it(cluster, brows
     assert find_restart(browser) == second
 
 
+@pytest.mark.slow
 def test_a_branch_has_the_start_and_the_purposes_but_no_undo_of_its_parent(cluster, browser):
     cluster.edits.update(purpose={"title": "Build it"})
     start = services.take_step(cluster.pk)
@@ -159,6 +161,7 @@ def test_a_start_cannot_precede_what_pruning_has_kept(cluster, browser):
     assert read_log(whole).start_seq == whole.seq
 
 
+@pytest.mark.slow
 def test_a_start_is_not_moved_by_bad_input_a_viewer_or_during_a_run(cluster, browser):
     assert [move_start(browser, at).status_code for at in ("x", "0", cluster.seq + 1)] == [404] * 3
     Cluster.objects.update(wanted="running")
@@ -191,6 +194,7 @@ def test_undo_of_an_earlier_edit_repeats_the_later_ones_as_edits(cluster, browse
     assert list(cluster_objects(cluster)) == [manifest for manifest in built if manifest["metadata"]["name"] != "b"]
 
 
+@pytest.mark.slow
 def test_an_edit_that_a_later_one_needs_is_not_undone(cluster, browser):
     head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
     [message] = list_messages(restore(browser, cluster, f"only-{read_log(cluster).edits[1].first_seq}"))
@@ -230,6 +234,7 @@ def test_an_outcome_says_would_until_its_run_ends_and_its_marker_moves_to_the_bu
     assert "would" not in read_menu(browser)
 
 
+@pytest.mark.slow
 def test_the_menu_withholds_a_forecast_that_may_depend_on_masked_values(cluster, browser, monkeypatch):
     save_forecast(cluster)
     monkeypatch.setattr(withholding, "outcome_reads_values", lambda state, outcome: True)
@@ -267,6 +272,7 @@ def test_the_undo_of_a_reset_outlasts_a_move_of_the_start_and_a_second_reset(clu
     assert read_log(cluster).reversal is None
 
 
+@pytest.mark.slow
 def test_an_edit_before_a_chosen_start_is_not_undone_alone(cluster, browser):
     first = Edit.objects.first().first_seq
     assert f"only-{first}" in browser.get("/c/test/edits/").text
@@ -277,6 +283,7 @@ def test_an_edit_before_a_chosen_start_is_not_undone_alone(cluster, browser):
     assert Cluster.objects.get().seq == head
 
 
+@pytest.mark.slow
 def test_the_clock_alone_does_not_make_a_forecast_a_fact(cluster, browser):
     browser.get("/c/test/status/wait/")
     services.clock_advance(cluster.pk, store.state_at(cluster.pk).now_us + 60_000_000)

@@ -48,6 +48,7 @@ def test_an_unknown_context_or_two_sources_are_refused(browser, offered, fields)
     assert (job, response.status_code) == (None, 400)
 
 
+@pytest.mark.slow
 def test_a_context_becomes_a_cluster_and_its_credentials_stay_behind(browser, offered):
     text = imported(browser, context="prod", pods="reschedule")
     assert "Requeued 5 scheduled pods." in text
@@ -55,6 +56,7 @@ def test_a_context_becomes_a_cluster_and_its_credentials_stay_behind(browser, of
     assert TOKEN not in text + browser.get("/import/").text + stored()
 
 
+@pytest.mark.slow
 def test_the_report_tells_overfull_and_unknown_nodes_by_their_stand_ins(browser, offered):
     offered.lists[PODS] = [a_pod("payroll-1", cpu="9", nodeName="n1"), a_pod("payroll-2", nodeName="gone")]
     text = imported(browser, context="prod", anonymise="on")

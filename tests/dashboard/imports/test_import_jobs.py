@@ -191,6 +191,7 @@ def test_who_sees_that_it_is_done_sees_the_whole_report(browser, monkeypatch):
     assert "imported: 1 object" in seen[0]
 
 
+@pytest.mark.slow
 def test_imports_take_turns(browser, home, monkeypatch):
     def wait(seconds):
         seen.append(browser.get(f"/import/{job.pk}/state.json").json()["steps"])

@@ -85,6 +85,7 @@ def test_pasted_text_becomes_a_cluster(browser):
     assert Cluster.objects.get().name == "cluster"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("sample", "nodes"), [("demo", 60), ("gke-5-nodes", 5)])
 def test_sample_becomes_a_cluster(browser, sample, nodes):
     job, _ = post(browser, sample=sample)

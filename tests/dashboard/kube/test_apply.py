@@ -33,6 +33,7 @@ def get_container(deployment):
     return deployment["spec"]["template"]["spec"]["containers"][0]
 
 
+@pytest.mark.slow
 def test_it_creates_and_then_writes_only_what_changes(kube):
     web = build_deployment("web", resources={"requests": {"cpu": 0.1}}, args=[])
     assert send(kube, WEB, web, "fieldManager=ours&dryRun=All").status_code == 201
@@ -50,6 +51,7 @@ SUBSETS = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("version", "kind", "content"),
     [
@@ -78,6 +80,7 @@ def test_a_field_stays_while_any_manager_states_it(kube):
     assert set(apply(kube, MAP, build_map(""), "theirs")["data"]) == set("a")
 
 
+@pytest.mark.slow
 def test_another_write_takes_the_fields_that_it_changes(kube):
     apply(kube, WEB, build_deployment("web", env=[{"name": "A"}], workingDir="/"))
     require_success(kube.patch(f"{WEB}/scale", {"spec": {"replicas": 5}}, "merge"))
@@ -108,6 +111,7 @@ def test_a_status_is_owned_apart_from_the_rest(kube):
     assert (applied["status"].get("conditions", []), applied["metadata"]["labels"]["ours"]) == (conditions, "yes")
 
 
+@pytest.mark.slow
 def test_a_custom_kind_has_its_lists_replaced_and_its_maps_merged(kube):
     path = "apis/apps.kruise.io/v1alpha1/namespaces/default/clonesets/web"
     web = build_deployment("web") | {"apiVersion": "apps.kruise.io/v1alpha1", "kind": "CloneSet"}
@@ -138,6 +142,7 @@ def test_an_earlier_apply_can_be_reverted(kube):
     assert set(kube.get(MAP)["data"]) == set("ac")
 
 
+@pytest.mark.slow
 def test_it_warns_of_more_fields_than_it_can_record(kube):
     assert "will remove none" in send(kube, MAP, build_map(f"key-{number}" for number in range(5000)))["Warning"]
     assert len(apply(kube, MAP, build_map("a"))["data"]) == 5001
@@ -147,6 +152,7 @@ def test_the_body_may_be_yaml(kube):
     assert apply(kube, MAP, b"apiVersion: v1\nkind: ConfigMap\ndata: {a: b}\n")["data"] == {"a": "b"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("path", "body", "query", "code"),
     [

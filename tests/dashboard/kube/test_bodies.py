@@ -104,7 +104,7 @@ def build_variable(name, value):
     return {"spec": {"template": {"spec": {"containers": [{"name": "app", "env": [{"name": name, "value": value}]}]}}}}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("role", "character"), [("admin", "\\"), ("operator", "a")])
 def test_patches_cannot_grow_an_object_past_the_limit_even_if_its_values_are_masked(cluster, role, character):
     kube, path = KubeClient(create_user("ada", role), cluster), f"{DEPLOYMENTS}/web"
@@ -112,6 +112,7 @@ def test_patches_cannot_grow_an_object_past_the_limit_even_if_its_values_are_mas
     assert [kube.patch(path, build_variable(name, character * 2**20)).status_code for name in "AB"] == [200, 413]
 
 
+@pytest.mark.slow
 def test_a_large_object_cannot_be_created_but_a_stored_one_can_be_changed(kube):
     large = build_deployment("web", env=[{"name": name, "value": "a" * (1 << 20)} for name in "AB"])
     assert kube.send("POST", DEPLOYMENTS, large).status_code == 413

@@ -6,7 +6,7 @@ from scheduler.services.projection.rebuild import differences
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("container", "warning"),
     [

@@ -36,6 +36,7 @@ def change(kube, path, patch):
     kube.run()
 
 
+@pytest.mark.slow
 def test_a_deployment_reports_each_scaling_and_its_replica_set_each_pod(kube):
     uid = kube.create(DEPLOYMENTS, build_deployment("web"))["metadata"]["uid"]
     assert list_events(kube, "") == []
@@ -50,6 +51,7 @@ def test_a_deployment_reports_each_scaling_and_its_replica_set_each_pod(kube):
     assert list_messages(kube, "Deployment") == scalings[:1]
 
 
+@pytest.mark.slow
 def test_what_a_user_or_the_garbage_collector_does_is_not_reported_as_a_controllers(kube):
     kube.create(DEPLOYMENTS, build_deployment("web", replicas=1))
     kube.run()
@@ -72,6 +74,7 @@ def test_an_imported_pod_was_created_by_no_simulated_controller(db):
     assert list_events(kube, "reason=SuccessfulCreate") == []
 
 
+@pytest.mark.slow
 def test_from_the_tenth_similar_events_are_combined(kube):
     kube.create(DEPLOYMENTS, build_deployment("web", replicas=12))
     kube.run()
@@ -81,6 +84,7 @@ def test_from_the_tenth_similar_events_are_combined(kube):
     assert len(list_events(kube, "reason=Scheduled")) == 12
 
 
+@pytest.mark.slow
 def test_a_stateful_sets_new_pod_repeats_its_event_and_gets_none_of_the_old_pods(kube):
     kube.create("apis/apps/v1/namespaces/default/statefulsets", build_deployment("db", 1) | {"kind": "StatefulSet"})
     kube.run()
@@ -92,6 +96,7 @@ def test_a_stateful_sets_new_pod_repeats_its_event_and_gets_none_of_the_old_pods
     assert [event["involvedObject"]["uid"] for event in list_events(kube, "reason=Scheduled")] == uids
 
 
+@pytest.mark.slow
 def test_each_controller_has_its_own_name_and_words(kube):
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     database, agent, legacy = (build_deployment(name, 1)["spec"] for name in ("db", "agent", "legacy"))
@@ -132,6 +137,7 @@ def test_a_cron_job_reports_its_job(kube):
     assert list_messages(kube, "CronJob") == ["Created job tick-*", "Saw completed job: tick-*, condition: Complete"]
 
 
+@pytest.mark.slow
 def test_only_a_pods_own_events_are_sought_beyond_the_recent_log(kube, monkeypatch):
     monkeypatch.setattr(records, "_MAX_SEARCHED", 5)
     kube.create(PODS, build_pod("early"))

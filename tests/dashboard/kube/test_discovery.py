@@ -38,6 +38,7 @@ def list_entries(resource):
     return [(name, part["responseKind"]["kind"], part["verbs"], is_namespaced) for name, part in parts]
 
 
+@pytest.mark.slow
 def test_both_discoveries_have_the_same_resources_in_the_same_order(kube):
     (core,), groups = (kube.get(path, accept=AGGREGATED)["items"] for path in ("api", "apis"))
     roots = {"api/v1": core["versions"][0]}

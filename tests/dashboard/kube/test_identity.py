@@ -45,7 +45,7 @@ def list_uids(kube, *paths):
     return [item["metadata"]["uid"] for path in paths for item in kube.get(path)["items"]]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("path", "body"), [(PODS, build_pod("a")), (CONFIG_MAPS, {"metadata": {"name": "a"}})])
 def test_a_client_never_sees_a_uid_twice_even_after_an_undo(kube, path, body):
     uids = []
@@ -66,6 +66,7 @@ def test_an_undone_deletion_brings_back_the_same_object(kube):
     assert read_uid(kube, f"{PODS}/a") == uid
 
 
+@pytest.mark.slow
 def test_the_services_and_a_scenario_give_new_uids(kube):
     cluster_id, pod, uids = kube.cluster.pk, build_pod("a"), []
     object_create(cluster_id, pod)
@@ -115,6 +116,7 @@ def test_a_requeued_pod_gets_new_ephemeral_claims_while_controllers_are_off(db):
     assert (claim["metadata"]["ownerReferences"][0]["uid"], pod["status"]["phase"]) == ("uid-default-a_2", "Running")
 
 
+@pytest.mark.slow
 def test_a_recreated_claim_does_not_get_the_volume_of_its_namesake(db):
     kube, volume = connect(), {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}
     names = set()
@@ -137,6 +139,7 @@ def database(db):
     return kube
 
 
+@pytest.mark.slow
 def test_an_update_keeps_the_identity_of_what_a_controller_made(database):
     for path in (CLAIMS, VOLUMES, REVISIONS, PODS):
         before = database.get(path)["items"][0]["metadata"]

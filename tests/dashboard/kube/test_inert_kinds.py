@@ -118,6 +118,7 @@ def test_an_inert_write_has_no_forecast_starts_no_run_and_leaves_the_last_cycle_
     assert describe_steps(cluster, Position(cluster.seq)).cycle == 1
 
 
+@pytest.mark.slow
 def test_inert_objects_change_no_diagnosis_until_a_secret_is_deleted(kube, capsys):
     def diagnose():
         with suppress(SystemExit, CommandError):
@@ -145,7 +146,7 @@ def record_release(kube, revision, status):
     kube.run()
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("has_service", [False, True])
 def test_a_command_is_not_given_the_forecast_of_only_its_last_part(kube, has_service):
     record_release(kube, 1, "pending-install")

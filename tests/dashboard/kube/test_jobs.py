@@ -110,6 +110,7 @@ def test_a_bare_pod_ends_if_that_is_plain_or_awaited(kube, script, restart, anno
     assert list_statuses(kube) == [status]
 
 
+@pytest.mark.slow
 def test_completed_pods_stay_hold_no_room_and_are_no_problem(kube, admin_client):
     kube.create("api/v1/namespaces/default/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": 1}}})
     kube.create(JOBS, build_job("sleep 3", cpu="3", completions=3))
@@ -139,7 +140,7 @@ def test_a_job_that_no_client_has_written_keeps_only_its_counts_and_indexes(kube
 FAILS_ON_3 = {"rules": [{"action": "FailJob", "onExitCodes": {"operator": "In", "values": [3]}}]}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "spec", "reason", "failed", "kept"),
     [
@@ -161,6 +162,7 @@ def test_a_job_fails_as_a_real_one_does(kube, script, spec, reason, failed, kept
     assert [(event["reason"], event["count"]) for event in events if event["type"] == "Warning"] == [(reason, 1)]
 
 
+@pytest.mark.slow
 def test_a_deadline_counts_from_the_resumption(kube):
     start(kube, build_job("sleep 5", activeDeadlineSeconds=8))
     wait(kube, 2)
@@ -173,6 +175,7 @@ def test_a_deadline_counts_from_the_resumption(kube):
     assert [name for name, _ in list_conditions(kube)] == ["SuccessCriteriaMet", "Complete"]
 
 
+@pytest.mark.slow
 def test_an_indexed_job_runs_each_index_once_and_gives_a_lost_one_again(kube):
     start(kube, build_job("sleep 60", **INDEXED | {"completions": 4}))
     wait(kube, 1)
@@ -219,6 +222,7 @@ def test_no_dry_run_waits_for_a_deadline_and_no_what_if_reaches_one(kube):
     assert not what_if.after.cluster.get("Job", "default", "sum").is_finished
 
 
+@pytest.mark.slow
 def test_a_cron_job_keeps_only_its_latest_jobs(kube):
     template = {"spec": build_job("sleep 3")["spec"]}
     spec = {"schedule": "*/5 * * * *", "successfulJobsHistoryLimit": 1, "jobTemplate": template}
@@ -254,6 +258,7 @@ def test_a_deadline_passes_while_a_quota_refuses_the_pods(kube):
     assert parse_time(end["lastTransitionTime"]) - parse_time(created) == 30 * SECOND_US
 
 
+@pytest.mark.slow
 def test_a_running_pod_that_gets_a_duration_completes(kube, admin_client):
     kube.create(PODS, build_pod("once", restartPolicy="Never"))
     kube.run()

@@ -98,7 +98,7 @@ def build_cron_job():
     }
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "manifest"),
     [(DEPLOYMENTS, build_deployment("web")), ("apis/batch/v1/namespaces/default/cronjobs", build_cron_job())],

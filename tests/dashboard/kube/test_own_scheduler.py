@@ -98,6 +98,7 @@ def taint(kube, effect):
     require_success(kube.patch("api/v1/nodes/node-0", {"spec": {"taints": [{"key": "no", "effect": effect}]}}))
 
 
+@pytest.mark.slow
 def test_a_binding_is_one_step_with_podiums_scores_and_starts_the_pod(cluster, kube, mine, admin_client):
     kube.create(PODS, build_pod("resident", "2", nodeName="node-0"))
     kube.create(DEPLOYMENTS, build_own_deployment("web"))
@@ -123,6 +124,7 @@ def test_a_binding_is_one_step_with_podiums_scores_and_starts_the_pod(cluster, k
     assert f"default/{second} node-1 Rank 2" in page
 
 
+@pytest.mark.slow
 def test_a_binding_by_hand_names_no_scheduler_and_gives_no_event(cluster, kube, admin_client):
     kube.create(PODS, build_own_pod("a"))
     bind(kube, "a", "node-0")
@@ -131,6 +133,7 @@ def test_a_binding_by_hand_names_no_scheduler_and_gives_no_event(cluster, kube, 
     assert services.undoable(cluster.pk).text == "cycle 1: default/a scheduled to node-0"
 
 
+@pytest.mark.slow
 def test_only_a_new_message_is_a_failed_cycle_whether_an_event_or_a_condition_brings_it(cluster, kube, mine):
     kube.create(PODS, build_own_pod("report"))
     start = read_seq(cluster)
@@ -154,6 +157,7 @@ def test_only_a_new_message_is_a_failed_cycle_whether_an_event_or_a_condition_br
     assert kube.print_table(PODS)[0]["Ready"] == "1/1"
 
 
+@pytest.mark.slow
 def test_podium_never_takes_a_pod_that_has_failed_and_no_page_blames_another(cluster, kube, mine, admin_client):
     kube.create(PODS, build_own_pod("a"))
     fail(mine, "a", "too warm")
@@ -167,6 +171,7 @@ def test_podium_never_takes_a_pod_that_has_failed_and_no_page_blames_another(clu
     assert read_status(admin_client, cluster) == "No forecast: mine decides where 1 pod goes."
 
 
+@pytest.mark.slow
 def test_a_victims_deletion_is_a_preemption(cluster, kube, mine):
     kube.create("apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "high"}, "value": 9})
     kube.create(PODS, build_pod("victim", "3", nodeName="node-0"))
@@ -200,6 +205,7 @@ def test_podium_provisions_or_binds_the_volume_that_a_scheduler_chooses(cluster,
     assert kube.print_table(PODS)[0]["Ready"] == "1/1"
 
 
+@pytest.mark.slow
 def test_a_pod_whose_claim_was_left_unbound_starts_only_once_that_is_bound(cluster, kube, mine):
     services.objects_apply(cluster.pk, [a_storage_class("late"), a_claim("data", "late")])
     kube.create(PODS, build_own_pod("a", **WITH_CLAIM))
@@ -214,6 +220,7 @@ def test_a_pod_whose_claim_was_left_unbound_starts_only_once_that_is_bound(clust
     assert kube.print_table(PODS)[0]["Ready"] == "1/1"
 
 
+@pytest.mark.slow
 def test_no_answer_predicts_the_scheduler_or_offers_to_replace_it(cluster, kube, mine):
     for pod in (build_own_pod("rejected", "9"), build_own_pod("huge", "9"), build_own_pod("waiting")):
         kube.create(PODS, pod)
@@ -227,6 +234,7 @@ def test_no_answer_predicts_the_scheduler_or_offers_to_replace_it(cluster, kube,
     assert "default/waiting is Pending: your own scheduler, mine, decides" in run_command("explain", "pod/waiting")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("question", [["scale-down"], ["profile", "--to", "docs/examples/bin-packing.yaml"]])
 def test_a_what_if_about_its_pods_is_unknown(cluster, kube, mine, question):
     kube.create(DEPLOYMENTS, build_own_deployment("web", 5))
@@ -249,6 +257,7 @@ def test_only_a_scheduler_that_has_never_answered_is_told_how_to_connect(cluster
     assert "--scheduler" not in admin_client.get("/c/lab/status/?page=lanes").text
 
 
+@pytest.mark.slow
 def test_pods_that_wait_for_a_scheduler_hide_no_other_problem(cluster, kube, admin_client):
     kube.create(PODS, build_own_pod("a"))
     kube.create("api/v1/namespaces/default/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": 1}}})
@@ -325,6 +334,7 @@ def test_a_missing_node_and_the_pod_of_the_open_cycle_are_refused_and_another_cy
     assert [cycle.payload["pod"] for cycle in list_cycles(cluster)] == ["default/podiums", "default/a"]
 
 
+@pytest.mark.slow
 def test_a_write_resumes_only_a_run_that_has_ended_by_itself(cluster, kube, mine):
     for name in "abcde":
         kube.create(PODS, build_own_pod(name))
@@ -359,6 +369,7 @@ def test_a_live_run_skips_no_time_while_a_scheduler_owes_an_answer(cluster, kube
     assert measure_rate() > 20
 
 
+@pytest.mark.slow
 def test_undo_passes_over_a_schedulers_cycles_and_the_agreement_forgets_them(cluster, kube, mine, admin_client):
     kube.create(PODS, build_own_pod("a"))
     fail(mine, "a", "not yet")
@@ -367,6 +378,7 @@ def test_undo_passes_over_a_schedulers_cycles_and_the_agreement_forgets_them(clu
     assert "best nodes for" not in admin_client.get("/c/lab/profiles/").text
 
 
+@pytest.mark.slow
 def test_a_run_pauses_when_kubelets_keep_rejecting_a_workload(cluster, kube, mine, monkeypatch):
     monkeypatch.setattr(own_scheduler, "_MAX_REJECTIONS", 3)
     kube.create(DEPLOYMENTS, build_own_deployment("huge", 1, "9"))
@@ -382,6 +394,7 @@ def test_a_run_pauses_when_kubelets_keep_rejecting_a_workload(cluster, kube, min
     assert reason == "Paused: kubelets keep rejecting the pods of Deployment default/huge (OutOfcpu)."
 
 
+@pytest.mark.slow
 def test_a_scheduler_that_writes_without_end_is_refused_until_the_next_edit(cluster, kube, mine, monkeypatch):
     monkeypatch.setattr(own_scheduler, "_MAX_EVENTS", 8)
     kube.create(PODS, build_own_pod("a"))
@@ -440,6 +453,7 @@ def test_the_commands_take_the_setting_and_an_export_keeps_it(tmp_path):
         call_command("demo", "--own-scheduler", "My Own")
 
 
+@pytest.mark.slow
 def test_a_scheduler_that_gets_its_pods_all_at_once_may_have_seen_another_state(cluster, kube, admin_client):
     kube.create(PODS, build_pod("resident", "2", nodeName="node-0"))
     kube.create(PODS, build_own_pod("a"))

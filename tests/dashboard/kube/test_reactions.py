@@ -41,6 +41,7 @@ def test_a_deletion_without_a_grace_period_removes_a_claim_at_once(kube):
     assert read_statuses(kube) == ["Released"]
 
 
+@pytest.mark.slow
 def test_a_deleted_claim_waits_for_its_pod_and_then_releases_its_volume(kube):
     start_claim_user(kube)
     require_success(kube.send("DELETE", f"{CLAIMS}/data"))
@@ -69,6 +70,7 @@ def test_a_limit_range_notes_its_defaults_and_a_request_above_them_is_invalid(ku
     assert [cause["field"] for cause in causes] == ["spec.containers[0].resources.requests"]
 
 
+@pytest.mark.slow
 def test_the_answer_to_a_write_has_the_status_from_before(kube):
     kube.create(DEPLOYMENTS, build_deployment("web"))
     kube.run()
@@ -111,6 +113,7 @@ def test_a_deletion_that_would_wait_in_kubernetes_is_warned_of(kube):
     assert "Warning" not in kube.patch(f"{PODS}/web", {"metadata": {"labels": {"tier": "front"}}})
 
 
+@pytest.mark.slow
 def test_a_pods_generation_counts_changes_of_its_spec_but_not_its_binding(kube):
     kube.create(PODS, build_pod("web"))
     kube.run()
@@ -127,6 +130,7 @@ def list_generations(kube, plural):
     return sorted((item["metadata"]["generation"], item["status"].get("observedGeneration")) for item in items)
 
 
+@pytest.mark.slow
 def test_a_replica_sets_generation_counts_its_scalings_and_no_other_change(kube):
     kube.create(DEPLOYMENTS, build_deployment("web"))
     kube.run()
@@ -150,6 +154,7 @@ def test_a_template_that_changes_before_the_first_reconcile_makes_one_generation
     assert list_generations(kube, "statefulsets") == [(2, None)]
 
 
+@pytest.mark.slow
 def test_orphaning_makes_no_generation_and_is_repeated_after_an_edit_in_the_past(kube):
     cluster = kube.cluster
     kube.create(DEPLOYMENTS, build_deployment("web"))

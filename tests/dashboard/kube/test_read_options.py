@@ -10,6 +10,7 @@ from tests.dashboard.kube.read_cases import CASES, PARTIAL, PARTIAL_LIST, TABLE,
 from tests.dashboard.kube.watches import get_version, watch
 
 
+@pytest.mark.slow
 def test_each_option_is_followed_or_refused(kube):
     first, _ = (kube.create(CONFIG_MAPS, build_config_map(name)) for name in "ab")
     values = {"OLD": get_version(first), "TOKEN": kube.get(f"{CONFIG_MAPS}?limit=1")["metadata"]["continue"]}

@@ -14,6 +14,7 @@ from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_dep
 from tests.dashboard.roles import create_user
 
 
+@pytest.mark.slow
 def test_a_pod_is_pending_then_starts_then_runs(kube):
     kube.create(DEPLOYMENTS, build_deployment("web", 1))
     seen = []
@@ -36,6 +37,7 @@ def test_the_schedulers_message_is_a_condition_and_an_event_of_the_wall_clock(ku
     assert abs(parse_time(event["lastTimestamp"]) / 1e6 - time.time()) < 600
 
 
+@pytest.mark.slow
 def test_a_generation_is_observed_only_once_its_controller_has_run(kube):
     def read_generations():
         deployment = kube.get(f"{DEPLOYMENTS}/web")
@@ -52,6 +54,7 @@ def test_a_generation_is_observed_only_once_its_controller_has_run(kube):
     assert read_generations() == (2, 2)
 
 
+@pytest.mark.slow
 def test_pages_have_each_object_once(kube):
     for number in range(5):
         kube.create(PODS, build_pod(f"p{number}", labels={"odd": str(number % 2)}))

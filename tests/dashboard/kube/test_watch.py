@@ -167,6 +167,7 @@ def test_a_derived_change_has_a_version_that_resumes_and_that_a_write_accepts(ku
     assert [kube.send("PUT", f"{QUOTAS}/a", first["object"]).status_code for _ in range(2)] == [200, 409]
 
 
+@pytest.mark.slow
 def test_a_derived_change_is_not_lost_when_the_watch_breaks_before_it(kube):
     create_quota(kube, "a")
     since = mark(kube, QUOTAS)
@@ -264,7 +265,7 @@ def test_a_quiet_watch_gets_bookmarks_unbuffered(kube, monkeypatch):
     assert run_watching(read_header) == "no"
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("headers", [{}, TABLE])
 def test_a_watch_is_masked_and_ends_with_its_token(kube, headers):
     pod, viewer = build_pod("a"), KubeClient(create_user("vera", "viewer"), kube.cluster)

@@ -27,6 +27,7 @@ def patch_container(**fields):
     return {"spec": {"template": {"spec": {"containers": [{"name": "app", **fields}]}}}}
 
 
+@pytest.mark.slow
 def test_only_the_difference_is_stored(kube):
     kube.create(DEPLOYMENTS, build_deployment("web", resources={"requests": {"cpu": 0.5}}))
     kube.run()
@@ -128,6 +129,7 @@ def test_an_extended_resource_becomes_allocatable(kube):
     assert kube.get(path)["status"]["allocatable"]["a.io/b"] == "4"
 
 
+@pytest.mark.slow
 def test_one_command_is_one_edit_with_one_undo(kube):
     for name in "abc":
         kube.create(PODS, build_pod(name), **SESSION)
@@ -137,6 +139,7 @@ def test_one_command_is_one_edit_with_one_undo(kube):
     assert kube.get(PODS)["items"] == []
 
 
+@pytest.mark.slow
 def test_a_forecast_follows_the_edit_as_it_grows(kube):
     page = log_in(create_user("olga", "operator"))
     kube.create(PODS, build_pod("fits"), **SESSION)
@@ -145,6 +148,7 @@ def test_a_forecast_follows_the_edit_as_it_grows(kube):
     assert b"1 Pending" in page.get("/c/lab/status/wait/").content
 
 
+@pytest.mark.slow
 def test_evictions_with_a_run_between_them_are_one_drain(kube):
     node = kube.get("api/v1/nodes")["items"][0]["metadata"]["name"]
     for name in "ab":

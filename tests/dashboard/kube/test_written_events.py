@@ -121,6 +121,7 @@ def test_each_api_has_its_own_field_selectors(kube, path, selector, names):
         assert message == f"field label not supported: {selector.partition('=')[0]}"
 
 
+@pytest.mark.slow
 def test_a_bad_event_is_refused(kube):
     for change, code, words in [
         ({"eventTime": None}, 422, "eventTime: Required value"),
@@ -144,6 +145,7 @@ def test_a_bad_event_is_refused(kube):
     assert not UnloggedWrite.objects.exists()
 
 
+@pytest.mark.slow
 def test_a_series_goes_on_but_the_newer_api_changes_nothing_else(kube):
     path, first = f"{NEWER_EVENTS}/new", kube.create(NEWER_EVENTS, build_event("new"))
     series = {"count": 2, "lastObservedTime": "2026-01-01T00:00:05.000000Z"}
@@ -161,6 +163,7 @@ def test_a_series_goes_on_but_the_newer_api_changes_nothing_else(kube):
     assert require_success(kube.patch(f"{EVENTS}/new", {"message": "other"}))["message"] == "other"
 
 
+@pytest.mark.slow
 def test_an_event_of_the_log_can_be_put_back_although_its_times_have_moved(kube, monkeypatch):
     kube.create(PODS, build_pod("web"))
     kube.run()
@@ -192,6 +195,7 @@ def test_a_dry_run_a_viewer_and_a_mirrors_client_write_nothing(kube):
     assert (write(kube), UnloggedWrite.objects.count()) == ([405] * 3, 1)
 
 
+@pytest.mark.slow
 def test_writing_an_event_is_no_edit_and_no_undo_takes_it_back(cluster):
     kube = KubeClient(create_user("ada", "admin"), cluster, "live")
 
@@ -210,6 +214,7 @@ def test_writing_an_event_is_no_edit_and_no_undo_takes_it_back(cluster):
     assert list_names(kube, EVENTS) == ["new"]
 
 
+@pytest.mark.slow
 def test_a_deleted_event_of_the_log_is_back_when_it_repeats(kube):
     kube.create("apis/apps/v1/namespaces/default/statefulsets", build_deployment("db", 1) | {"kind": "StatefulSet"})
     kube.run()

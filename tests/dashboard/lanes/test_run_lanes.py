@@ -60,6 +60,7 @@ def test_the_picture_has_the_queues_of_each_moment(admin_client, seed):
     check_drawn_queues(admin_client, cluster, strip=1)
 
 
+@pytest.mark.slow
 def test_a_mirror_is_drawn_before_and_after_pruning_and_in_a_branch(admin_client):
     feed, rng, pods = Feed(), random.Random(1), {}
     change_randomly(feed, rng, pods, 14)
@@ -73,6 +74,7 @@ def test_a_mirror_is_drawn_before_and_after_pruning_and_in_a_branch(admin_client
     check_run(finish(services.cluster_branch(feed.pk)))
 
 
+@pytest.mark.slow
 def test_an_edit_in_the_past_replaces_the_lanes_and_the_old_run_keeps_its_own(admin_client):
     cluster = DEMOS["tour"]()
     start, end = cluster.seq, finish(cluster).seq
@@ -144,6 +146,7 @@ def test_a_replayed_outage_names_the_cause_of_its_evictions_and_one_time_for_eac
     assert get(admin_client, cluster, "step")["last"].endswith(". Before that, 3 pods become Ready.")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("text", "cycles"), [("WEB-1", 3), ("default/web-1", 1), ("fault/", 12), ("pod", 0), ("%", 0)])
 def test_cycles_are_found_by_a_part_of_a_name(admin_client, text, cycles):
     cluster = finish(a_cluster(pods=12))

@@ -136,6 +136,7 @@ def test_a_play_that_goes_on_for_too_long_is_refused(monkeypatch):
         read_and_verify_case("case.yaml", GOOD.replace("explanation:", f"scenario: [{steps}]\nexplanation:"))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("ask", "answer"), [("where", "Pending"), ("lane", "Unschedulable"), ("victim", "nobody"), ("next", "default/big")]
 )
@@ -207,6 +208,7 @@ def test_a_file_is_added_changed_taken_along_and_deleted(db, school):
     assert school.get("/learn/fragments.yaml").content.decode() == read_lesson_text("fragments")
 
 
+@pytest.mark.slow
 def test_only_who_may_add_clusters_makes_cases_and_only_ones_own_are_changed(
     client, cluster, teacher, django_user_model
 ):

@@ -126,6 +126,7 @@ def test_the_page_shows_the_size_and_where_it_leads(admin_client, feed):
     assert f"levels off at about {2 * daily:.0f}"[:-1] in read_page()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("more", "limit"),
     [({"mebibytes": "500"}, 500 << 20), ({"mebibytes": ""}, None), ({}, LIMIT), ({"mebibytes": "0"}, LIMIT)],

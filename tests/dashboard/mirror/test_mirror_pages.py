@@ -61,6 +61,7 @@ def test_every_real_attempt_has_its_cycle_and_its_pod_page(admin_client, feed):
     assert (lower["winner"], lower["rows"]["names"]) == ("small", ["big", "mid", "small"])
 
 
+@pytest.mark.slow
 def test_the_real_node_has_its_own_row_among_many(admin_client):
     feed = Feed(nodes=[a_node(f"n{number:03}", cpu=str(4 + number // 20)) for number in range(600)])
     feed.schedule("web", "n030", cpu="3")
@@ -82,6 +83,7 @@ def test_every_page_says_that_a_mirror_is_stale_and_needs_a_login(admin_client, 
     assert "This mirror is stale" in run(capsys, "diagnose", "--cluster", "prod").err
 
 
+@pytest.mark.slow
 def test_the_mirror_page_has_the_rate_the_gaps_and_a_way_to_any_time(admin_client, feed):
     text = admin_client.get("/c/prod/mirror/").text
     assert "33% of 3 bindings" in text
@@ -106,6 +108,7 @@ def test_pages_work_after_pruning_and_older_links_say_why_they_do_not(admin_clie
     assert admin_client.get("/c/prod/cycles/1/").status_code == 404
 
 
+@pytest.mark.slow
 def test_one_click_opens_the_same_page_in_a_branch(admin_client, client, feed):
     refused = admin_client.post("/c/prod/commands/", {"command": "step"}, content_type="application/json")
     assert (refused.status_code, "read-only" in refused.json()["error"]) == (409, True)
@@ -117,6 +120,7 @@ def test_one_click_opens_the_same_page_in_a_branch(admin_client, client, feed):
         assert client.post(f"/c/prod/mirror/{action}/", {"days": 1}).status_code == 403
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("days", "kept"), [("30", 30), ("0", 7), ("nan", 7), ("1e99", 7)])
 def test_retention_can_be_changed(admin_client, feed, days, kept):
     admin_client.post("/c/prod/mirror/retention/", {"days": days})
@@ -133,6 +137,7 @@ def test_metrics_have_causes_agreement_and_lag(admin_client, browser, feed):
     assert "prod" not in browser.get("/metrics").text
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_the_import_page_creates_a_mirror_for_the_runner(admin_client, api, settings):
     settings.PODIUM_KUBECONFIG = str(api.kubeconfig)

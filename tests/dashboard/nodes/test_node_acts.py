@@ -86,6 +86,7 @@ def where(cluster):
     return dict(Pod.objects.filter(cluster=cluster).values_list("name", "node_name"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ignore", [False, True], ids=["budgets respected", "budgets ignored"])
 def test_a_drain_does_what_its_preview_says(lab, ignore):
     told = lines(preview_of(lab, ignore_budgets=ignore))
@@ -105,6 +106,7 @@ def test_a_drain_does_what_its_preview_says(lab, ignore):
     assert Node.objects.get(cluster=lab, name="node-0").unschedulable
 
 
+@pytest.mark.slow
 def test_a_preview_of_no_pod_and_of_one_speaks_of_no_pod_and_of_one(lab):
     def sentence(node):
         with store.reading(lab.pk) as simulation:
@@ -135,6 +137,7 @@ def test_what_is_only_foretold_is_called_so(lab, mira):
     assert not any(name in notes for name in new)  # a draw names them
 
 
+@pytest.mark.slow
 def test_a_deletion_does_what_its_preview_says(lab):
     with store.reading(lab.pk) as simulation:
         told = lines(delete_preview(simulation, lab.pk, "node-0"))
@@ -156,6 +159,7 @@ def test_with_controllers_new_pods_land_where_the_preview_says():
     assert expected == list(where(cluster).values()) == ["node-1"] * 2
 
 
+@pytest.mark.slow
 def test_a_drain_is_previewed_while_a_cycle_is_in_progress(lab):
     verdict = preview_of(lab, ignore_budgets=False).result.verdict
     services.objects_apply(lab.pk, [a_pod("new", cpu="100m")])
@@ -193,7 +197,7 @@ def tables(cluster):
     return list(nodes), sorted(where(cluster).items())
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("deed", DEEDS)
 @pytest.mark.database
 def test_every_deed_is_an_event_of_its_actor_and_can_be_undone(mira, lab, deed):
@@ -239,6 +243,7 @@ def test_who_may_not_write_does_nothing(lab, deed):
     assert tables(lab) == before
 
 
+@pytest.mark.slow
 def test_before_the_snapshot_nothing_is_written(mira, lab):
     assert "Cordon" not in mira.get("/c/lab/nodes/node-0/?at=5").content.decode()
     for path, form in DEEDS.values():
@@ -277,6 +282,7 @@ def test_labels_and_taints_are_rows_and_faults_are_told(mira, lab):
     assert row.taints == "t:NoSchedule, t=v:PreferNoSchedule"
 
 
+@pytest.mark.slow
 def test_two_budgets_on_one_pod_forbid_its_eviction(lab):
     services.objects_apply(lab.pk, [budget("web", name, minAvailable=0) for name in ("all", "more")])
     blocked = next(part for part in preview_of(lab, ignore_budgets=False).parts if "blocked" in part.title)
@@ -285,6 +291,7 @@ def test_two_budgets_on_one_pod_forbid_its_eviction(lab):
     assert notes["default/web-0"].startswith("covered by more than one PodDisruptionBudget (all, more)")
 
 
+@pytest.mark.slow
 def test_what_is_true_of_each_of_several_is_said_once(mira, lab):
     parts = {part.fate[1]: part for part in preview_of(lab, ignore_budgets=False).parts}
     assert parts[BLOCKED[1]].note == "PodDisruptionBudget db allows no disruptions"

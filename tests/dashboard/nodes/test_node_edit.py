@@ -41,6 +41,7 @@ def test_more_cpu_wakes_whom_it_helps_and_the_notice_names_and_links_them(lab, a
     assert "Allocatable exceeds capacity: cpu 8 (capacity 4)." in answer
 
 
+@pytest.mark.slow
 def test_the_admin_tells_a_save_as_the_dashboard_does(lab, admin_client):
     pk = Node.objects.get(name="n").pk
     form = admin_client.get(f"/admin/scheduler/node/{pk}/change/").context["adminform"].form

@@ -283,6 +283,7 @@ def test_would_fit_says_what_the_scheduler_then_places(browser, lab):
     assert {name: number for name, number in fits.items() if number} == placed
 
 
+@pytest.mark.slow
 def test_would_fit_takes_a_pod_and_says_why_none_fits(browser, lab):
     services.objects_apply(lab.pk, [a_pod("big", cpu="64")])
     assert (
@@ -293,6 +294,7 @@ def test_would_fit_takes_a_pod_and_says_why_none_fits(browser, lab):
     assert "Pod or workload default/nobody not found" in page.content.decode()
 
 
+@pytest.mark.slow
 def test_copies_that_look_at_each_other_are_tried_in_turn(browser):
     rule = {"labelSelector": {"matchLabels": {"app": "lone"}}, "topologyKey": "kubernetes.io/hostname"}
     lone = {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [rule]}}}
@@ -316,6 +318,7 @@ def test_copies_that_look_at_each_other_are_tried_in_turn(browser):
     assert sorted(placed) == ["a", "a", "b", "b", "b"]
 
 
+@pytest.mark.slow
 def test_looking_changes_nothing(browser, lab):
     with store.reading(lab.pk) as simulation:
         number = simulation.cluster.snapshot_number
@@ -352,6 +355,7 @@ def test_orders_are_total_and_can_be_turned_round(lab, sort):
         assert sort_nodes(whole, whole.all, turned).tolist() == rows[::-1]
 
 
+@pytest.mark.slow
 def test_how_a_node_was_met_lately_agrees_with_the_cycles_themselves(browser):
     more = [a_node("closed", cpu="8")]
     more[0]["spec"] = {"unschedulable": True}

@@ -30,6 +30,7 @@ def test_the_sample_has_what_elements_are_given(path, shape):
     assert faults(value, shape) == [], ANEW
 
 
+@pytest.mark.slow
 def test_every_colour_and_every_sign_is_shown(client, db):
     page = client.get("/patterns/", headers={"host": "127.0.0.1"}).content.decode()
     assert 'fill="var(--accent)"' in page

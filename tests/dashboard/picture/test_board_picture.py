@@ -74,7 +74,7 @@ def list_places(drawn):
     return [(name, [(brick.label, brick.box, brick.mark) for brick in node.bricks]) for name, node in drawn.items()]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 def test_a_nodes_bricks_are_its_pods_and_add_up_to_its_figure(admin_client, seed):
     chance = random.Random(seed)
@@ -127,6 +127,7 @@ def test_the_lists_have_the_largest_first_and_those_in_one_zone(admin_client):
     assert picture["confined"] == "1 workload runs only in zone a db"
 
 
+@pytest.mark.slow
 def test_an_edits_effect_is_shown_unless_answers_are_hidden(admin_client):
     cluster = create_cluster(a_node("a"), a_node("b"), build_workload("web", 4, "1200m"))
     send_edit(admin_client, "drain", "node:a")

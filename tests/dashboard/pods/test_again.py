@@ -61,6 +61,7 @@ def test_nothing_is_written(browser, cluster):
     assert (cluster.seq, Event.objects.filter(cluster=cluster).count()) == (before, before)
 
 
+@pytest.mark.slow
 def test_the_page_asks_at_once_only_where_no_attempt_tells_why_it_is_there(browser, cluster):
     def page(pod, query=""):
         return browser.get(f"/c/now/pods/default/{pod}/{query}").content.decode()

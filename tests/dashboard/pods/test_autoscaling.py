@@ -35,6 +35,7 @@ def test_the_pod_page_and_the_api_list_each_pool_and_offer_no_fix_while_a_node_c
     assert [(pool["name"], pool["outcome"]) for pool in pools] == [("batch", "on-its-way"), ("general", "refused")]
 
 
+@pytest.mark.slow
 def test_the_problems_page_fetches_the_tried_fixes_of_a_pool(browser, load):
     load(Dump())
     (row,) = browser.get("/c/c/problems/").context["rows"]

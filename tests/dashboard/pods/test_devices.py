@@ -38,6 +38,7 @@ def read(browser, path):
     return " ".join(strip_tags(response.content.decode()).split())
 
 
+@pytest.mark.slow
 def test_the_pages_show_matches_selectors_and_holders(browser):
     cluster = create(a_request("<b>acme"))
     pods_clone(cluster.pk, ["default/second"], 1)
@@ -51,6 +52,7 @@ def test_the_pages_show_matches_selectors_and_holders(browser):
     assert "default/first model=&lt;b&gt;acme, memory=40Gi" in text
 
 
+@pytest.mark.slow
 def test_the_pages_show_counters_and_taints_and_the_report_hides_their_names(browser):
     cluster = create(a_request(), *a_partitioned_gpu("n1", 30, 20, 10), a_taint_rule(selector={"device": "gpu-2"}))
     text = read(browser, "pods/default/second/")
@@ -63,6 +65,7 @@ def test_the_pages_show_counters_and_taints_and_the_report_hides_their_names(bro
     assert "from DeviceTaintRule evict, which evicts this pod" in read(browser, "pods/default/first/")
 
 
+@pytest.mark.slow
 def test_a_past_cycle_that_was_not_simulated_stays_so(browser, monkeypatch):
     def refuse(device):
         raise NotSimulated("partitionable devices")

@@ -92,6 +92,7 @@ def test_each_fix_comes_with_its_result_and_the_change(cluster, browser):
         assert encode_checkpoint(simulation) == before
 
 
+@pytest.mark.slow
 def test_a_request_ends_when_its_time_is_over_and_the_next_goes_on(cluster, browser, monkeypatch):
     whole = tried(cluster, browser).json()
     monkeypatch.setattr(build, "BUDGET_SECONDS", 0.0)
@@ -220,6 +221,7 @@ def test_claims_volumes_and_profiles_are_changed_on_a_branch_as_they_were_in_the
             assert simulation.pods["default/x"].node_name == helpful[kind].result.node
 
 
+@pytest.mark.slow
 def test_a_profile_is_told_as_it_is_written_and_new_objects_without_a_status(browser):
     more = [a_node("n1"), a_pod("x")]
     one = a_cluster(nodes=0, pods=0, bound=0, more=more, configuration=demanding("batch"))

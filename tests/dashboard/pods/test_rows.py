@@ -187,6 +187,7 @@ def test_a_pod_without_an_attempt_has_a_simulated_preemption_and_then_its_rows_h
     assert load_rows(browser, browser.get(address))["nodes"][1]["preemption"]["text"] == f"will free 4 cpu; {starts}"
 
 
+@pytest.mark.slow
 def test_a_real_schedulers_attempt_has_a_simulated_preemption(admin_client):
     feed = Feed(nodes=[a_node("a"), a_node("b")])
     feed.put(*create_victims())
@@ -198,6 +199,7 @@ def test_a_real_schedulers_attempt_has_a_simulated_preemption(admin_client):
     assert "; would free 4 cpu; " in rejected["nodes"][1]["preemption"]
 
 
+@pytest.mark.slow
 def test_changed_nodes_are_named_and_rejected_ones_have_their_instance_type(browser):
     typed = a_node("typed", **{"node.kubernetes.io/instance-type": "m5.xlarge"})
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[typed, a_pod("big", cpu="9")])

@@ -150,6 +150,7 @@ def test_the_table_can_be_taken_along(browser, cluster):
     assert line["reasons"] == "Insufficient cpu"
 
 
+@pytest.mark.slow
 def test_a_pod_that_was_never_tried_shows_no_box_without_content(browser):
     a_cluster(nodes=1, pods=0, bound=1, name="why", more=[a_pod("other", schedulerName="mine"), a_pod("next")])
     page = browser.get("/c/why/pods/default/other/").content.decode()
@@ -162,6 +163,7 @@ def test_a_pod_that_was_never_tried_shows_no_box_without_content(browser):
     assert ("where it would go now" in came, "add a matching profile" in came) == (True, False)
 
 
+@pytest.mark.slow
 def test_only_a_pod_that_waits_asks_for_fixes_and_only_beside_its_last_attempt(browser, cluster):
     assert '<fix-list data-pod="default/big"></fix-list>' in browser.get(POD).content.decode()
     assert "<fix-list" not in browser.get(f"{POD}?attempt=1").content.decode()
@@ -192,6 +194,7 @@ def test_the_message_has_three_forms():
     assert format_messages(alone)["1.33"] == "0/1 nodes are available: 1 X."
 
 
+@pytest.mark.slow
 def test_the_form_is_kept_in_the_address(browser, cluster):
     shown = re.compile(r'<pre id="message-[\d.]+" data-form="([\d.]+)">')
     assert shown.findall(browser.get(POD).content.decode()) == ["1.34"]
@@ -362,6 +365,7 @@ def secretive():
     return cluster
 
 
+@pytest.mark.slow
 def test_no_name_leaks_into_the_text_for_an_issue(browser, secretive):
     page = browser.get("/c/why/pods/prod-eu/payroll-batch/").content.decode()
     assert all(secret in page for secret in ("rack-7", "topsecret", "payroll"))
@@ -402,6 +406,7 @@ def test_nothing_leaks_of_what_a_pod_asks_for_and_nobody_has(browser, kind):
     assert [secret for secret in SECRETS if secret in text] == []
 
 
+@pytest.mark.slow
 def test_the_manifest_of_an_issue_schedules_alike(browser, secretive):
     text = browser.get("/c/why/pods/prod-eu/payroll-batch/issue.md").content.decode()
     made = yaml.safe_load(text.partition("```yaml\n")[2].partition("```")[0])
@@ -512,6 +517,7 @@ def test_a_pod_that_is_being_deleted_says_so_and_asks_for_no_change(browser):
     assert "<fix-list" not in page
 
 
+@pytest.mark.slow
 def test_a_pod_without_an_attempt_shows_the_filter_results_of_a_dry_run(browser):
     cluster = a_cluster(
         nodes=2, pods=0, bound=0, name="why", more=[a_node("ml-1", cpu="16") | TAINT, a_pod("big", cpu="9")]

@@ -23,6 +23,7 @@ def page(browser, name="leaving"):
     return browser.get(f"/c/why/pods/default/{name}/").content.decode()
 
 
+@pytest.mark.slow
 def test_that_it_is_being_deleted_comes_before_how_it_came_to_its_node(browser):
     a_cluster(nodes=1, pods=0, bound=0, name="why", more=[leaving(nodeName="node-0")])
     told = browser.get("/c/why/pods/default/leaving.json").json()["sentence"]
@@ -60,6 +61,7 @@ def test_a_pod_that_was_passed_over_shows_no_verdicts_of_nodes(browser):
     assert "Only the first failing plugin is reported for each node." not in shown
 
 
+@pytest.mark.slow
 def test_a_message_that_counts_no_node_says_nothing_of_counts(browser):
     claim = {"volumes": [{"name": "d", "persistentVolumeClaim": {"claimName": "missing"}}]}
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[a_pod("x", **claim), a_pod("big", cpu="99")])
@@ -71,6 +73,7 @@ def test_a_message_that_counts_no_node_says_nothing_of_counts(browser):
     assert 'id="fold-nodes"' in shown
 
 
+@pytest.mark.slow
 def test_a_cause_of_several_constraints_counts_each_node_once(browser):
     full = a_node("full", cpu="99", pods="0")
     cluster = a_cluster(nodes=2, pods=0, bound=0, name="why", more=[full, a_pod("big", cpu="99")])

@@ -156,6 +156,7 @@ def test_the_report_stands_alone_and_has_the_map_and_the_tried_fixes(browser, au
     assert not any(text in page for text in ("<script", "<link", 'href="/'))
 
 
+@pytest.mark.slow
 def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
     monkeypatch.setattr("scheduler.selectors.problems.DRY_RUN_STEPS", 1)
     services.cluster_create("c", [NODE, *(a_pod(name, "2") for name in "abc")])
@@ -164,7 +165,7 @@ def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
     assert "The simulation was cut short. Still to come: the scheduling of 2 pods." in page
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pod", "sentence", "reason"),
     [
@@ -195,6 +196,7 @@ def test_migration_corrects_pending_pods_stored_as_running():
     assert dict(Pod.objects.values_list("name", "status")) == {"web": "Pending", "runs": "Running"}
 
 
+@pytest.mark.slow
 def test_only_a_writer_enables_controllers(browser, admin_user):
     services.cluster_create("c", [NODE, build_workload(2)])
     browser.post("/c/c/workloads/controllers/")
@@ -218,6 +220,7 @@ def test_the_first_fixes_on_the_page_work_together_and_a_workaround_says_its_cos
     assert page.context["answer"].short.details == "It then runs without a nearby pod with app=w."
 
 
+@pytest.mark.slow
 def test_a_stateful_set_that_starts_in_order_is_no_problem():
     database = fix_cases.workload("StatefulSet", replicas=3) | {"apiVersion": "apps/v1"}
     cluster = services.cluster_create("c", [fix_cases.node() | {"apiVersion": "v1"}, database])

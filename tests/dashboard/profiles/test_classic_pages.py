@@ -50,6 +50,7 @@ def test_the_time_page_names_the_ignored_fields_before_it_changes_the_version(ad
     assert place(cluster) == "n"
 
 
+@pytest.mark.slow
 def test_saving_the_time_form_keeps_the_version_and_its_queue(admin_client):
     cluster = create()
     before, lines = store.state_at(cluster.pk).settings, admin_client.get("/c/demo/time/").context["switches"]
@@ -73,6 +74,7 @@ def test_the_profile_form_edits_priorities(admin_client, name, node):
     assert place(cluster) == node
 
 
+@pytest.mark.slow
 def test_the_profile_page_accepts_a_policy(admin_client):
     cluster = create()
     refused = admin_client.post("/c/demo/profiles/", {"document": json.dumps(POLICY | {"extenders": [{}]})})
@@ -87,6 +89,7 @@ def test_a_policy_is_refused_for_a_newer_version(admin_client):
     assert (refused.status_code, b"Change the Kubernetes version above first." in refused.content) == (400, True)
 
 
+@pytest.mark.slow
 def test_the_profile_page_names_the_arguments_that_are_ignored(admin_client):
     document = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
     create(configuration=document | {"profiles": [{"pluginConfig": [PACKING]}]})

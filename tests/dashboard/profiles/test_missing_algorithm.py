@@ -100,12 +100,14 @@ def test_a_refused_one_does_so_too(writer, cluster):
     assert shown["lost"]
 
 
+@pytest.mark.slow
 def test_the_profile_page_names_it_and_offers_to_switch_it_off(writer, cluster):
     page = writer.get("/c/demo/profiles/").content.decode()
     assert "<strong>Quiet</strong> is enabled in <code>default-scheduler</code>, but no file in" in page
     assert "Disable Quiet" in page
 
 
+@pytest.mark.slow
 def test_who_may_not_write_is_not_offered_it(cluster):
     page = Client(SERVER_NAME="localhost").get("/c/demo/profiles/").content.decode()
     assert "<strong>Quiet</strong>" in page
@@ -124,6 +126,7 @@ def test_a_step_finishes_the_open_cycle_with_an_error_and_then_is_refused(writer
         services.cycle_step_phase(cluster.pk)
 
 
+@pytest.mark.slow
 def test_switched_off_it_is_taken_out_everywhere_and_pods_are_scheduled(writer, cluster):
     services.cycle_step(cluster.pk)
     services.objects_apply(cluster.pk, [a_pod("new")])

@@ -118,6 +118,7 @@ def test_a_high_weight_and_nulls_of_a_file_do_not_stand_in_the_way():
     assert after.first.weight("ImageLocality") == 500
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("name", "node"),
     [("Default", "empty"), ("Bin packing", "full"), ("Packing with headroom", "half"), ("Spreading", "empty")],
@@ -133,6 +134,7 @@ def test_a_preset_sends_a_pod_where_it_says(admin_client, name, node):
     assert Pod.objects.get(name="new").node_name == node
 
 
+@pytest.mark.slow
 def test_pasted_yaml_is_saved_and_can_be_downloaded_as_at_any_event(admin_client, client, django_user_model):
     cluster = a_cluster(nodes=1, pods=1, name="demo")
     pasted = {"document": yaml.safe_dump(TWO)}

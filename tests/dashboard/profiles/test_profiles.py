@@ -141,6 +141,7 @@ def test_the_whole_profile_tells_what_is_switched_off_and_what_is_stated():
     assert ("bindTimeoutSeconds", "7") in shown["VolumeBinding"].arguments
 
 
+@pytest.mark.slow
 def test_what_somebody_else_saved_meanwhile_is_not_written_over_unseen(admin_client):
     cluster = a_cluster(nodes=1, pods=0, name="demo")
     opened = admin_client.get("/c/demo/profiles/").context
@@ -157,6 +158,7 @@ def test_what_somebody_else_saved_meanwhile_is_not_written_over_unseen(admin_cli
     assert again.status_code == 302
 
 
+@pytest.mark.slow
 def test_the_page_shows_the_whole_profile(db):
     a_cluster(nodes=1, pods=0, name="demo", configuration={**TWO, "profiles": TWO["profiles"][1:]})
     page = Client(SERVER_NAME="localhost").get("/c/demo/profiles/").content.decode()

@@ -25,7 +25,7 @@ def list_weights(cycle):
     return [(column["name"], column["weight"]) for column in cycle["algorithms"]]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("version", "raised", "disabled"),
     [("1.34", "NodeResourcesFit", "TaintToleration"), ("1.16", "LeastRequestedPriority", "ImageLocalityPriority")],

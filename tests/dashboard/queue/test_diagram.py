@@ -103,6 +103,7 @@ def test_only_a_recent_version_pops_early_and_has_an_arrow_for_errors(load, vers
     assert ("early" in count_arrows(load())) == has_early_pop
 
 
+@pytest.mark.slow
 def test_one_event_moves_many_pods_as_one_batch_and_they_leave_when_shown(load):
     cluster_id = create_cluster([a_pod(f"big-{n}", cpu="8") for n in range(11)], 11)
     seq = load()["seq"]
@@ -132,6 +133,7 @@ def test_a_deleted_victim_and_an_ended_nomination_are_told_apart(load):
     )
 
 
+@pytest.mark.slow
 def test_coverage_tells_whether_the_batches_hold_every_move_since_an_event(load):
     cluster_id = create_cluster([a_pod(f"job-{n}") for n in range(5)])
     start = load()
@@ -150,6 +152,7 @@ def test_coverage_tells_whether_the_batches_hold_every_move_since_an_event(load)
     assert load(at=start["seq"]) == start
 
 
+@pytest.mark.slow
 def test_a_mirror_shows_no_timers_and_says_that_it_is_inferred(load, admin_client):
     Feed().put(failing(a_pod("huge", cpu="99")), failing(a_pod("error"), "binding rejected", "SchedulerError"))
     diagram = load("prod")

@@ -84,6 +84,7 @@ def test_stays_that_are_not_drawn_are_counted():
     assert (chart.earlier, chart.rows[0].total, len(chart.rows[0].bars)) == (100 - STAYS, "50ms", STAYS // 2)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("query", "told"), [("over=x", "Peak: 2 pods"), ("over=table", "<table"), ("at=1", "No pods have been queued")]
 )

@@ -104,6 +104,7 @@ def test_the_cluster_is_left_out_unless_asked_for_and_is_that_of_the_start(playe
     assert Cluster.objects.get(pk=played.pk).seq == played.seq
 
 
+@pytest.mark.slow
 def test_a_part_has_whole_steps_and_claims_no_end(played, file):
     first, second, _ = list_events(played, "CycleStarted")
     assert "1 step," in save_run(played, file, "--from", first, "--to", second)

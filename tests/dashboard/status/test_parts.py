@@ -61,7 +61,7 @@ def hide_token(text):
     return re.sub(r'value="\w{64}"', "", text)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("role", ["operator", "viewer"])
 def test_each_part_is_what_its_own_address_answers(ann, cluster, role):
     client, seq = log_in(create_user("bob", role, "class")), deploy(ann, cluster)
@@ -78,6 +78,7 @@ def test_each_part_is_what_its_own_address_answers(ann, cluster, role):
         assert hide_token(body) == hide_token(client.get(f"/c/lab/{address}").text), address
 
 
+@pytest.mark.slow
 def test_a_long_forecast_is_awaited_and_then_brings_its_parts(ann, cluster, monkeypatch):
     monkeypatch.setattr(forecast_progress, "_SHORT_SECONDS", 0)
     client, addresses = log_in(ann), list_addresses(deploy(ann, cluster))
@@ -89,6 +90,7 @@ def test_a_long_forecast_is_awaited_and_then_brings_its_parts(ann, cluster, monk
     assert list_paths(load_status(client, addresses)[1]) == ["edits/", "run.json", "bricks.json"]
 
 
+@pytest.mark.slow
 def test_the_released_parts_are_still_answered(ann, cluster):
     seq = deploy(ann, cluster)
     paths = ["edit-picture.json", "edits/forecast/picture.json", "edits/forecast/rows.json"]
@@ -101,6 +103,7 @@ def test_a_status_without_parts_simulates_nothing(ann, cluster):
     assert ("data-awaits-forecast" in line, parts) == (True, {})
 
 
+@pytest.mark.slow
 def test_an_address_without_an_answer_is_left_out(ann, cluster):
     deploy(ann, cluster)
     addresses = ["run.json?at=999", "../other/edits/", "state.json", "", f"{FORECAST[0]}?at=1", "edits/?next=</script>"]

@@ -109,6 +109,7 @@ def test_no_state_on_any_kind_of_page_loses_a_marker(cluster, admin_client, monk
                 assert state != "forecast" or marker in shown
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("cpu", "note"), [("900", "Edit 1: Add default/new. "), ("1m", "Next: ")])
 def test_a_marker_in_the_past_comes_with_the_outcome_of_its_edit(cluster, admin_client, cpu, note):
     edited = services.object_create(cluster.pk, a_pod("new", cpu=cpu)).last_seq
@@ -144,6 +145,7 @@ def test_the_line_follows_a_run_from_its_start_to_its_end(cluster, admin_client)
         assert " data-done" in line
 
 
+@pytest.mark.slow
 def test_the_end_names_a_pending_pod_unless_the_page_does(cluster, admin_client):
     add_huge_pod(cluster)
     assert read_sentence(load_line(admin_client)) == "default/huge would stay Pending."
@@ -242,6 +244,7 @@ def test_the_forecast_the_end_and_the_admin_count_the_same_pending_pods(admin_cl
     assert read_text(line, r'id="status-note".*?>(.*?)</p>').endswith(": the periodic retry of Unschedulable pods.")
 
 
+@pytest.mark.slow
 def test_the_good_news_of_a_try_never_pushes_a_problem_out_of_the_line(cluster, admin_client):
     add_huge_pod(cluster)
     edit = services.object_create(cluster.pk, a_pod("late"))

@@ -37,6 +37,7 @@ def head(cluster: Cluster) -> int:
     return cluster.seq
 
 
+@pytest.mark.slow
 def test_the_list_prints_the_columns_of_kubectl(browser, cluster):
     page = browser.get("/c/demo/uniteddeployments/").content.decode()
     assert f'<a href="{ADDRESS}">ud</a>' in page
@@ -176,6 +177,7 @@ def test_workloads_that_cannot_make_their_pods_say_why(browser):
     assert "Pods are missing:" not in browser.get(ADDRESS, {"at": "6"}).content.decode()
 
 
+@pytest.mark.slow
 def test_what_the_controller_says_time_and_again_is_one_line(browser):
     cluster = bypassing_the_webhook(
         a_united_deployment(4, ({"name": "a", "replicas": 3}, {"name": "b", "replicas": 3}))
@@ -190,6 +192,7 @@ def test_what_the_controller_says_time_and_again_is_one_line(browser):
     assert split.startswith("–")  # nothing is planned, which is not 0
 
 
+@pytest.mark.slow
 def test_the_list_counts_pods_of_all_of_them_together(browser, cluster):
     page = browser.get("/c/demo/uniteddeployments/").content.decode()
     assert "1 UnitedDeployment: all 4 pods are ready." in page
@@ -612,6 +615,7 @@ def test_downloads_name_their_openkruise_and_keep_fields_that_are_not_simulated(
         assert "progressDeadlineSeconds: 9" in text
 
 
+@pytest.mark.slow
 def test_the_list_opens_although_a_matching_workload_has_no_subset(browser, cluster):
     workload = a_workload("CloneSet", 0) | {"apiVersion": "apps.kruise.io/v1beta1"}
     workload["metadata"]["labels"] = {"app": "web"}

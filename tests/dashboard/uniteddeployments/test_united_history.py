@@ -179,6 +179,7 @@ def test_a_failing_phase_is_open_and_ends_the_pass(browser, adaptive, fault, sub
     assert (subset, "batch 1: fails", True) in [(row.of, row.gives, row.is_bad) for row in rows]
 
 
+@pytest.mark.slow
 def test_what_somebody_wrote_is_told_field_by_field(browser, adaptive, admin_client):
     admin_client.post(ADDRESS, {"replicas": "6", "partition.b": "1", "image": "app:2"}, SERVER_NAME="localhost")
     words = [one[1] for one in told(browser.get(ADDRESS))]

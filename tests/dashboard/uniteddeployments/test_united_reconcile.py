@@ -46,6 +46,7 @@ def test_a_failed_batch_stops_later_batches_and_the_updates(browser):
     assert (provision.state, update.state) == ("failed", "skipped")
 
 
+@pytest.mark.slow
 def test_a_failure_among_many_subsets_stays_visible(browser):
     made(*(f"s{number:02}" for number in range(40)), controllers=False)
     provision = browser.get(ADDRESS, {"fail-create": "s20"}).context["strip"]["steps"][3]

@@ -51,6 +51,7 @@ def test_what_only_waits_for_its_partition_is_told_apart_from_what_is_under_way(
     assert "2 held back by the partition" in page
 
 
+@pytest.mark.slow
 def test_a_batch_that_partitions_hold_back_is_told_where_a_later_one_goes_on(browser, admin_client):
     cluster = made(replicas=8)
     run(cluster.pk, 12)
@@ -118,6 +119,7 @@ def test_the_history_keeps_the_node_of_a_pod_that_went(browser, rolled):
     assert went == {name: came[name] for name in went}
 
 
+@pytest.mark.slow
 def test_pods_beyond_the_first_can_be_read_in_full(browser):
     cluster = made("a", replicas=9)
     run(cluster.pk, 12)

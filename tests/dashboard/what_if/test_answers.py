@@ -53,6 +53,7 @@ def test_only_objects_of_the_cluster_are_links(operator):
     assert ("/nodes/a1/" in page, "a1-new-1" in page, "/nodes/a1-new-1/" in page) == (True, True, False)
 
 
+@pytest.mark.slow
 def test_the_report_has_the_pictures_and_the_cause_but_loads_nothing(operator):
     job = answer(operator, kind="apply", manifest=json.dumps(deployment("huge", 1, cpu="64")))
     report = operator.get(f"{PAGE}{job.pk}/report.html").getvalue().decode()

@@ -105,6 +105,7 @@ def test_a_recreated_pod_that_would_get_a_node_anyway_is_not_said_to_wait(operat
     assert forecast_last(cluster).outcome.heading == "No pod would be affected."
 
 
+@pytest.mark.slow
 def test_a_pod_that_a_fix_moves_is_not_said_to_be_deleted(operator):
     web = running(deployment("web", 2, "1500m"), "n1", "n2")
     cluster = create_shop(node("n1"), node("n2"), *web, pod("big", cpu="3"))

@@ -141,6 +141,7 @@ def test_users_take_turns(cluster, vera, monkeypatch, has_workers):
     assert set(WhatIfJob.objects.values_list("state", flat=True)) == {"done"}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("end", ["done", "cancelled", "failed", "lost", "pruned"])
 def test_a_mirrors_job_drops_its_values_however_it_ends(mirror, monkeypatch, end):
     job = start(mirror, RELEASE)
@@ -179,6 +180,7 @@ def test_other_jobs_keep_their_values(cluster):
         assert "canary" in str(job.question)
 
 
+@pytest.mark.slow
 def test_a_branch_plays_the_rollout_that_a_dropped_value_caused(mirror):
     job, operator = finish(start(mirror, RELEASE)), log_in(create_user("olga", "operator"))
     assert job.result["workloads"][0]["status"] == "updated"

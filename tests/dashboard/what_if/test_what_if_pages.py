@@ -49,7 +49,7 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
     assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fields", "nodes", "web"),
     [
@@ -97,6 +97,7 @@ def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
     assert operator.get(f"{PAGE}compare/", {"base": "hidden"}).status_code == 404
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fields", "message"),
     [
@@ -124,6 +125,7 @@ def test_a_malformed_question_is_invalid(data):
         what_if.parse_question(data)
 
 
+@pytest.mark.slow
 def test_a_viewer_can_ask_a_mirror_but_sees_no_sensitive_value(cluster):
     Mirror.objects.create(cluster=cluster)
     release, viewer = deployment("api", 1), log_in(create_user("vera", "viewer"))

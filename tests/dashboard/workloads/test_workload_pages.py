@@ -143,7 +143,7 @@ def test_the_bar_has_the_budget_and_the_range_of_the_autoscaler(browser):
     assert markers == {"HPA min 1": 10, "disruption budget: min 2": 20, "desired 3": 30, "HPA max 10": 100}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(("replicas", "outcome"), [(3, "fit at 3 replicas"), (5, "3 of 5 replicas ready")])
 def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas, outcome):
     cluster = create(*build_web("a1", cpu="3"), nodes=zoned_nodes())

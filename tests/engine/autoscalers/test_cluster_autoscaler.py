@@ -274,6 +274,7 @@ def test_packing_follows_the_rules_between_pods(spec, nodes, pending):
     assert (len(world.added), len(world.pending)) == (nodes, pending)
 
 
+@pytest.mark.slow
 def test_pods_that_spread_over_zones_get_nodes_in_each():
     world = a_world(20, 3, zones="abc")
     world.deploy(12, "2", **spread(ZONE))

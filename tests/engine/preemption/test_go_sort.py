@@ -46,6 +46,7 @@ def test_patterns_that_defeat_a_plain_quicksort_are_sorted(keys):
     assert [key for key, _ in sorted_by_first(numbered(keys))] == sorted(keys)
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 30), min_size=13, max_size=100))
 def test_after_too_many_bad_pivots_heapsort_takes_over(keys):
     sorter = _Sorter(list(keys), lambda one, other: one < other)

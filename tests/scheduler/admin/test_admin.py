@@ -291,6 +291,7 @@ def test_a_united_deployment_that_the_webhook_refuses_is_told_at_its_field(clust
     assert "replicas" not in row.manifest["spec"]["topology"]["subsets"][0]
 
 
+@pytest.mark.slow
 def test_deleting_is_an_event(cluster, admin_client):
     pod = Pod.objects.get(cluster=cluster, name="web-2")
     assert "web-2" in admin_client.get(page(Pod, "delete", pod.pk)).content.decode()

@@ -145,6 +145,7 @@ def test_partitions_follow_removed_and_renamed_subsets(admin_client):
     assert UnitedDeployment.objects.get().manifest["spec"] == read_yaml_tab(fields)["spec"]
 
 
+@pytest.mark.slow
 def test_a_value_that_no_field_accepts_can_be_corrected_in_the_yaml(admin_client):
     services.cluster_create("c")
     manifest = a_united_deployment()

@@ -29,6 +29,7 @@ def press(client, button):
     return client.post(button[0], {"range": button[1]})
 
 
+@pytest.mark.slow
 def test_each_edit_says_what_else_its_undo_takes_back(cluster, admin_client):
     assert [button[2:] for button in list_buttons(admin_client)] == [("Undo edit 1", "")]
     services.nodes_cordon(cluster.pk, ["node-1"])

@@ -74,6 +74,7 @@ def checked(client, row, **changed):
     return client.post(url, edited(opened(client, url), type(row), _check="1", **changed))
 
 
+@pytest.mark.slow
 def test_rows_are_written_into_the_yaml_and_the_yaml_into_rows_without_saving(cluster, admin_client):
     node, events = Node.objects.get(cluster=cluster), count(cluster)
     fields = fields_of(checked(admin_client, node, labels=[("team", "red")], unschedulable="on"))

@@ -135,6 +135,7 @@ def test_an_object_that_came_again_has_both_lives_in_its_history(cluster):
     assert [one.kind for one in versions(cluster.pk, NODE)] == ["ObjectAdded", "ObjectDeleted", "ObjectAdded"]
 
 
+@pytest.mark.slow
 def test_who_has_no_versions_has_its_events_or_the_edits_of_people(cluster, admin_client, admin_user):
     profile = Profile.objects.get(cluster=cluster)
     for row, link in ((cluster, f"cluster__id__exact={cluster.pk}"), (profile, "kind=ProfileChanged")):

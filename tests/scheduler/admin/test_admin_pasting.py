@@ -140,6 +140,7 @@ def test_cordoning_a_node_with_malformed_taints_reports_them(admin_client):
     assert "Expected an object, got a string" in str(errors(add(admin_client, Node, manifest=text, unschedulable="on")))
 
 
+@pytest.mark.slow
 def test_listed_copies_are_not_announced_as_additional(admin_client):
     services.cluster_create("c")
     text = add(admin_client, Pod, count=3, priority_class=5, _check=1).text

@@ -59,6 +59,7 @@ def test_selectors_read_back_as_they_were_typed():
         assert format_pod_selector(parse_pod_selector(pods)) == pods
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("kind", ["Deployment", "CronJob"])
 def test_an_operator_changes_only_the_edited_cells(client, kind):
     row, url = add_workload(kind)

@@ -44,6 +44,7 @@ def follow_link(response, text):
     return response.client.get(html.unescape(address))
 
 
+@pytest.mark.slow
 @pytest.mark.database_specific
 def test_pods_are_filtered_by_zone_and_workload(cluster, viewer):
     objects_apply(cluster.pk, [set_owner(a_pod("web-c"), "ReplicaSet/web-5d8f7c9b64")])  # which the cluster lacks

@@ -103,7 +103,7 @@ def test_a_cause_that_the_cluster_disputes_comes_with_its_report(call):
     assert (" reports" in agreed, "reports: Of 1 node, 1 lacks memory" in disputed) == (False, True)
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("objects", [[*zoned_nodes(), *starve("web", 5, 3)], [node("a"), GATED]], ids=["port", "gate"])
 def test_explain_leads_with_the_cause_and_the_fix_of_diagnose(call, objects):
     cause, fix = (line.strip() for line in call("diagnose", objects, "--fixes", "--all").out.splitlines()[3:5])

@@ -84,6 +84,7 @@ def said():
     return []
 
 
+@pytest.mark.slow
 def test_a_child_that_keeps_dying_is_started_after_ever_longer_pauses(said, monkeypatch):
     monkeypatch.setattr(supervisor, "FIRST_PAUSE", 0.05)
     monkeypatch.setattr(supervisor, "LONGEST_PAUSE", 0.2)

@@ -174,6 +174,7 @@ def test_a_change_that_kubectl_would_not_make_gets_a_note(shop, tried, note):
     assert note in shop.ask("try_changes", changes=[tried])["text"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("tool", "arguments", "message"),
     [
@@ -239,7 +240,7 @@ def test_objects_are_selected_and_a_large_one_spans_pages(tmp_path):
     assert json.loads(text)["metadata"]["labels"].items() > labels.items()
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.django_db
 @pytest.mark.sqlite_only
 @pytest.mark.parametrize("is_stored", [False, True])
@@ -266,6 +267,7 @@ def test_no_answer_has_a_sensitive_value_and_nothing_is_stored(tmp_path, is_stor
     assert Event.objects.count() == events
 
 
+@pytest.mark.slow
 def test_an_object_that_is_sent_back_keeps_its_hidden_values(tmp_path):
     web = deployment("web", 1, annotations={"checksum/config": "1"}, containers=[build_container()])
     assistant = Assistant(*written(tmp_path, [node("a"), *running(web, "a")]))

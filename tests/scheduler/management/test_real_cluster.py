@@ -52,7 +52,7 @@ def explained(key: str):
 COMPARED = [key for key in truth() if key not in (GATED, IN_PRE_BIND, NOT_OURS)]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("key", COMPARED)
 def test_every_unschedulable_pod_gets_the_recorded_message(key):
     assert explained(key).cycle.decision.message == truth()[key]["condition"]["message"]

@@ -26,6 +26,7 @@ def test_a_run_without_a_runner_is_driven_here_until_its_condition(capsys):
     assert (cluster.wanted, cluster.lease_holder) == (Cluster.Wanted.PAUSED, "")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("by", "first"),
     [("cycle", "cycle 1: default/web-0: scheduled to"), ("phase", "cycle 1: default/web-0: Pop"), ("event", "event ")],

@@ -50,6 +50,7 @@ def test_every_question_has_the_same_shape(ask, arguments, status):
     assert "no version was set" in result["assumptions"][0]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(("form", "start"), [("table", "fails: "), ("markdown", "# fails: "), ("html", "<!doctype")])
 def test_the_formats_lead_with_the_verdict(ask, form, start):
     out = ask("outage", "--each", ZONE, "-o", form).out

@@ -253,6 +253,7 @@ def test_pruning_keeps_every_later_state_and_touches_no_other_cluster(feed, seed
         assert find_first_contradiction(pk) is None
 
 
+@pytest.mark.slow
 def test_a_long_history_is_neither_copied_nor_read_whole(feed, monkeypatch):
     change_randomly(feed, random.Random(1), {}, 15)
     monkeypatch.setattr("scheduler.services.retention.BRANCH_EVENTS", 20)

@@ -60,6 +60,7 @@ def test_a_paced_run_writes_the_events_of_one_slice_at_full_speed(clock, demo, s
     assert paced_log == twin_log != []
 
 
+@pytest.mark.slow
 def test_each_beat_goes_as_far_as_step_does(clock):
     cluster, twin = DEMOS["tour"]("paced"), DEMOS["tour"]("twin")
     paced = start_run(cluster, 3)

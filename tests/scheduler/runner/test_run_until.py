@@ -69,6 +69,7 @@ def test_a_run_stops_with_the_very_event_that_it_waits_for():
     assert not Event.objects.filter(cluster=cluster, kind="CycleStarted", seq__gt=finished.seq).exists()
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("speed", [0, 1000])
 def test_a_moment_is_met_to_the_microsecond(speed):
     cluster = ran("time=90s", speed=speed, turns=4000)

@@ -18,7 +18,7 @@ from tests.scheduler.selectors.lives_check import check_event, check_run
 pytestmark = [pytest.mark.django_db, pytest.mark.above_the_store]
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(40 if IS_FULL else 2))
 def test_lives_agree_with_queues_and_nodes_at_every_event(seed):
     cluster = DEMOS["tour"]()

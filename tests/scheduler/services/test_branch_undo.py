@@ -50,6 +50,7 @@ def test_a_branch_has_the_log_and_the_tables_of_its_event():
     assert differences(branch.pk) == []
 
 
+@pytest.mark.slow
 def test_a_branch_decides_as_its_origin_would_have():
     cluster = a_cluster(pods=5)
     branch = cluster_branch(cluster.pk)
@@ -111,6 +112,7 @@ def test_undo_takes_back_the_last_action_and_says_which(act, text):
     assert differences(cluster.pk) == []
 
 
+@pytest.mark.slow
 def test_undo_goes_further_back_each_time_and_ends_at_the_beginning():
     cluster = a_cluster(pods=3)
     states = [state(cluster)]

@@ -25,7 +25,7 @@ def cluster():
     return a_cluster(nodes=3, pods=0, bound=0, settings=Settings(controllers=True))
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["cloneSet", "deployment", "statefulSet"])
 def test_pods_of_a_united_deployment_have_rows_on_nodes_and_are_ready(cluster, kind):
     services.objects_apply(cluster.pk, [a_united_deployment(4, kind=kind)])
@@ -63,6 +63,7 @@ def test_a_cold_fold_goes_on_where_the_warm_one_was(cluster):
     assert differences(cluster.pk) == []
 
 
+@pytest.mark.slow
 def test_an_exported_rollout_goes_on_where_it_is_imported():
     """Its CloneSets and pods are found again, so nothing is made anew."""
     origin = rollout_create("origin")

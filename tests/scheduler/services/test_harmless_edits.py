@@ -92,7 +92,7 @@ def run_to_end(start, seed, edit=lambda state: [], edit_step=0):
     return steps, {pod: node for pod, node in nodes.items() if node != EXTRA}
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [*STEPPED_DEMOS, "ties.json", "ties.json@1.16", "production-cluster.json.gz"])
 def test_a_harmless_edit_at_any_moment_changes_no_other_pod(name):
     start = load_state(name)

@@ -43,6 +43,7 @@ def test_every_tied_node_has_the_same_chance():
     assert sum((wins[name] - 1000) ** 2 / 1000 for name in names) < 24.7  # chi-squared, p = 0.01
 
 
+@pytest.mark.slow
 def test_each_seed_draws_anew_and_its_shown_draws_and_preview_have_the_same_winner():
     start, winners = load(*NODES, pod("p"), draw_at_each_tie=True), set()
     for seed in range(80):

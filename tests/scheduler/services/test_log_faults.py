@@ -47,7 +47,7 @@ def rename_in_log(old, new):
     rebuild()
 
 
-@pytest.mark.sweep
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("commands", "renamed", "text"),
     [
@@ -104,6 +104,7 @@ def test_no_demo_contradicts_itself(name):
     assert find_first_contradiction(cluster.pk) is None
 
 
+@pytest.mark.slow
 def test_an_edit_that_contradicts_the_log_has_no_forecast(cluster, admin_client, plain_static):
     services.node_delete(cluster.pk, "replaced")
     rename_in_log("replaced", "other")

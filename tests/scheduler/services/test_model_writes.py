@@ -242,6 +242,7 @@ def test_one_undo_reverts_a_write_to_several_rows(cluster, write):
     assert snapshot(cluster.pk) == before
 
 
+@pytest.mark.slow
 def test_a_refused_write_names_the_right_call_and_changes_nothing(cluster, node):
     other, pods, entries = a_cluster(0, 0, 0), cluster.pod_set, QueueEntry.objects
     sidecar = a_pod("sidecar", initContainers=a_pod("big", cpu="2")["spec"]["containers"])

@@ -130,6 +130,7 @@ def test_rebuild_repairs_a_head_that_was_overwritten(head):
     assert cycle_step(stale.pk).number == 2
 
 
+@pytest.mark.slow
 def test_rebuild_starts_the_log_of_a_cluster_without_one():
     cluster = Cluster(name="bare")
     cluster.insert_row()

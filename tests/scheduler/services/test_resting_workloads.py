@@ -180,6 +180,7 @@ def test_a_session_is_the_same_as_when_everything_is_reconciled(name):
             assert is_same, (seed, number, wanted[0])
 
 
+@pytest.mark.slow
 def test_controllers_that_start_again_run_only_for_what_an_edit_has_touched(monkeypatch):
     state = load_state("generated")
     facts, reconciled, reconcile = examine_snapshot(state), set(), dispatch.reconcile

@@ -53,6 +53,7 @@ def edit(cluster_id, key, **patch):
     return objects_change(cluster_id, [key], lambda manifest: merge_patch(manifest, patch))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("action", ["cordon", "uncordon", "patch", "drain"])
 def test_a_step_keeps_the_edits_made_since_loading(action):
     cluster_id = load([build_step("cordon", NODE, "5s"), build_step(action, NODE, spec={"podCIDR": "10.0.0.0/24"})])

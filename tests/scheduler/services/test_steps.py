@@ -84,6 +84,7 @@ def test_the_history_of_a_cycle_has_its_main_phases(nodes, cpu, phases, by_phase
     assert (positions == list(stepped)) == by_phase
 
 
+@pytest.mark.slow
 def test_an_edit_is_one_step_and_undone_steps_leave_the_history():
     cluster = a_cluster(2, 2, 0)
     start = cluster.seq
@@ -121,6 +122,7 @@ def test_step_and_a_run_until_done_switch_the_controllers_on_and_say_so(runner):
     assert not store.state_at(turns(runner, settled).pk).settings.controllers
 
 
+@pytest.mark.slow
 def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
     stuck = deployment("stuck", 2)
     stuck["status"] = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": "webhook denied"}]}

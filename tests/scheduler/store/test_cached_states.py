@@ -95,6 +95,7 @@ def test_a_state_of_a_write_that_was_rolled_back_is_not_reused(cache):
             transaction.set_rollback(name == "dropped")
 
 
+@pytest.mark.slow
 def test_the_cache_keeps_to_its_capacity(cache):
     small = bases.Bases(1_100)
     for number in range(8):

@@ -62,6 +62,7 @@ def read_outputs(cluster):
     return exported.getvalue(), list(store.events_between(cluster.pk, 0, head))
 
 
+@pytest.mark.slow
 def test_each_step_is_stored_once_and_read_as_it_was_written(cluster, written):
     plans = json.dumps([row.payload for row in Event.objects.filter(kind="ScenarioLoaded")])
     assert [plans.count(f'"{text}"') for text in ("Add: new-0", "Load scenario: trace")] == [1, 2]
@@ -72,6 +73,7 @@ def test_each_step_is_stored_once_and_read_as_it_was_written(cluster, written):
     assert (titles.count("Scenario trace planned: 3 steps"), titles.count("4 later edits planned")) == (8, 1)
 
 
+@pytest.mark.slow
 def test_a_branch_plays_the_scenario_after_its_parent_is_deleted(cluster):
     branch = services.cluster_branch(cluster.pk)
     services.cluster_delete(cluster.pk)
@@ -91,6 +93,7 @@ def test_the_migration_shortens_old_logs_alike_and_changes_no_export(cluster):
     assert read_rows() == rows
 
 
+@pytest.mark.slow
 def test_only_the_same_steps_are_referenced_whatever_their_delay(cluster):
     original = Event.objects.filter(kind="ScenarioLoaded").first()
     references = StepReferences(Event.objects.all())

@@ -101,6 +101,7 @@ def test_a_reader_that_takes_a_snapshot_spoils_nothing(cluster):
         assert fresh is not simulation
 
 
+@pytest.mark.slow
 def test_readers_in_many_threads_see_whole_states_while_somebody_writes():
     cluster = a_cluster(nodes=4, pods=30, bound=0)  # all pods fit: each cycle is two events and binds one
     seen, faults = [], []
@@ -272,6 +273,7 @@ def test_earlier_undos_add_no_queries(cluster, redo):
     assert counts[-1] <= counts[4]
 
 
+@pytest.mark.slow
 def test_the_board_opens_after_more_undos_than_the_recursion_limit(cluster, plain_static, admin_client):
     head = cluster_reset(cluster.pk, cluster.seq + 2).last_seq
     reset = Event.objects.values("cluster_id", "kind", "version", "at_us", "payload").get(seq=head)

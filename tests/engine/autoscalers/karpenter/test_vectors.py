@@ -42,6 +42,7 @@ def test_the_narrowing_steps_end_with_the_types_that_the_pool_gives_a_pod_alone(
     assert outcomes.count(False) > 20
 
 
+@pytest.mark.slow
 def test_every_claim_launches_a_node_that_its_pods_select():
     launched = 0
     for vector in load("karpenter", ""):
