@@ -25,6 +25,7 @@ from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Opaque, 
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.inert_kinds import INERT_KINDS
 from scheduler.engine.objects.kinds import get_kind
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import is_active, is_unassigned
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.families import Family, get_families
@@ -47,11 +48,6 @@ _MAX_DEPTH = 6
 
 def get_created_us(value: KubernetesObject) -> int | None:
     return parse_time(value.metadata.creation_timestamp)
-
-
-def is_from_cluster(pod: Pod) -> bool:
-    """Return whether a real API server created the pod. Only a server sets the QoS class."""
-    return bool(pod.status and pod.status.qos_class)
 
 
 def _is_inactive(pod: Pod) -> bool:

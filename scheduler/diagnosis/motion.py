@@ -7,7 +7,7 @@ from itertools import starmap
 from msgspec.structs import replace
 
 from scheduler.analysis.causes import Progress
-from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us, is_from_cluster
+from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us
 from scheduler.analysis.expansion import start_controllers
 from scheduler.analysis.health import Health
 from scheduler.analysis.preparation import Preparation, prepare_object
@@ -23,6 +23,7 @@ from scheduler.engine.controllers.kubelet import mark_ready
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import DELETION_CAUSE, is_active, is_stopping
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.simulation.driver import is_controller_due

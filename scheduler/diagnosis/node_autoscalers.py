@@ -15,7 +15,6 @@ from scheduler.analysis.evidence import (
     Evidence,
     find_condition,
     get_created_us,
-    is_from_cluster,
     quote,
 )
 from scheduler.analysis.reported import Report
@@ -44,6 +43,7 @@ from scheduler.engine.autoscalers.presence import explain_stopped, list_own_cont
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import STARTING

@@ -9,14 +9,7 @@ from msgspec import structs
 from scheduler.analysis import blockers as root_causes
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
-from scheduler.analysis.evidence import (
-    REACTION_US,
-    STARTUP_US,
-    Evidence,
-    get_created_us,
-    is_from_cluster,
-    quote,
-)
+from scheduler.analysis.evidence import REACTION_US, STARTUP_US, Evidence, get_created_us, quote
 from scheduler.analysis.own_schedulers import get_scheduler_name
 from scheduler.analysis.reasons import classify_event
 from scheduler.analysis.reported import Report
@@ -39,6 +32,7 @@ from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Container, Node, ObjectKey, Pod, PodSpec, ResourceRequirements, Workload
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import is_daemon
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.plugins.dynamic_resources.plan import get_plan

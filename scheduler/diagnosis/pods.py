@@ -16,7 +16,7 @@ from scheduler.analysis.autoscaling.outlook import Outlook
 from scheduler.analysis.blockers import qualify_missing
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause
-from scheduler.analysis.evidence import Evidence, find_condition, get_created_us, is_from_cluster
+from scheduler.analysis.evidence import Evidence, find_condition, get_created_us
 from scheduler.analysis.own_schedulers import describe_other_scheduler, is_own_pod
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import (
@@ -76,6 +76,7 @@ from scheduler.engine.formatting import capitalize, count, join_sentences, join_
 from scheduler.engine.framework.reasons import Reason, ReasonCode, decode_fit_error
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import has_failed
 from scheduler.engine.objects.uniteddeployment import get_subset_name, is_reserved
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue

@@ -5,10 +5,10 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from scheduler.analysis.causes import RootCause
-from scheduler.analysis.evidence import is_from_cluster
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.explain.unknown import has_described
 from scheduler.engine.objects import Pod, PriorityClass
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.state.state import SimulationState
 
 

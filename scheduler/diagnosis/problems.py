@@ -11,7 +11,6 @@ from typing import Any
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress
 from scheduler.analysis.dry_run import DryRun
-from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.expansion import (
     is_expandable,
     settle_workloads,
@@ -42,6 +41,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import find_pod_owners

@@ -3,12 +3,13 @@
 from dataclasses import replace
 
 from scheduler.analysis.causes import RootCause, build_note, format_key
-from scheduler.analysis.evidence import Evidence, is_from_cluster
+from scheduler.analysis.evidence import Evidence
 from scheduler.analysis.ready_waits import measure_ready_wait
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import age, count
 from scheduler.engine.framework.fixes.change import Path
 from scheduler.engine.objects import ObjectKey, Workload, get_kind
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.state.owners import controller_of
 from scheduler.fixes.kubectl import format_kubectl
 from scheduler.fixes.remedies import build_patch_remedy

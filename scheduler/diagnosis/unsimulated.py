@@ -1,6 +1,5 @@
 """Finds the problems of a snapshot that a simulation would remove by itself, because it does not have their cause."""
 
-from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.workloads import summarize_workloads
 from scheduler.diagnosis.audit import audit_cluster
@@ -8,6 +7,7 @@ from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation

@@ -74,6 +74,11 @@ def test_a_pending_pod_starts_only_while_its_node_exists(read_statuses):
     assert read_statuses(cluster) == ["Pending"]
 
 
+def test_a_real_pod_that_its_kubelet_has_not_reported_stays_pending(read_statuses):
+    pod = a_pod("web", nodeName="node-0") | {"status": {"phase": "Pending", "qosClass": "Burstable"}}
+    assert read_statuses(a_cluster(pods=0, bound=0, more=[pod])) == ["Pending"]
+
+
 @pytest.mark.slow
 def test_a_partial_status_is_completed_alike(read_statuses):
     reports = [

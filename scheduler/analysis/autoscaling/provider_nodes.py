@@ -14,7 +14,6 @@ from msgspec.structs import replace
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.caveats import Caveat, instruct
-from scheduler.analysis.evidence import is_from_cluster
 from scheduler.engine.autoscalers.cluster_autoscaler.doubts import is_beyond_help
 from scheduler.engine.autoscalers.cluster_autoscaler.flags import EXPENDABLE_BELOW
 from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import NodeGroup, find_node_groups
@@ -27,6 +26,7 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.framework import Code, Status
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.pool_labels import PROVIDER_LABELS
 from scheduler.engine.objects.providers import Provider, identify_provider

@@ -10,12 +10,12 @@ from dataclasses import dataclass
 import msgspec
 
 from scheduler.analysis.causes import RootCause, build_note
-from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count, list_names, list_some
 from scheduler.engine.labels import label_selector, node_selector
 from scheduler.engine.objects import NodeSelector, Opaque, Pod, get_kind, kind_of
 from scheduler.engine.objects.base import Value, read_field
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.selectors import LabelSelector, NodeSelectorTerm
 from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
 from scheduler.engine.state.state import SimulationState

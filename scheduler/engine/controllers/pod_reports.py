@@ -5,7 +5,7 @@ from collections.abc import Callable
 from msgspec.structs import replace
 
 from scheduler.engine.controllers.kubelet import VOLUME_FAILURES
-from scheduler.engine.objects.pod_status import get_phase
+from scheduler.engine.objects.pod_status import get_phase, is_from_cluster
 from scheduler.engine.objects.pods import ContainerState, ContainerStatus, Pod, PodStatus, get_ready_condition
 from scheduler.engine.state.disruption import has_started
 from scheduler.engine.state.state import SimulationState
@@ -25,6 +25,8 @@ def find_waiting_reason(pod: Pod, load_state: Callable[[], SimulationState]) -> 
 
 def _is_starting(pod: Pod, load_state: Callable[[], SimulationState]) -> bool:
     phase = get_phase(pod)
+    if phase == "Pending" and is_from_cluster(pod):  # its real kubelet has not reported it, and may be down
+        return False
     if phase == "Pending":  # a missing node has no kubelet to start it
         return load_state().cluster.get("Node", "", pod.node_name) is not None
     if phase != "Running":

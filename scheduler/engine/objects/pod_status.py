@@ -12,6 +12,11 @@ def get_phase(pod: Pod) -> str:
     return (pod.status.phase if pod.status else None) or ("Running" if pod.node_name else "Pending")
 
 
+def is_from_cluster(pod: Pod) -> bool:
+    """Return whether a real API server created the pod. Only a server sets the QoS class."""
+    return bool(pod.status and pod.status.qos_class)
+
+
 def format_status(pod: Pod) -> str:
     """Return the pod's STATUS, such as Pending, Init:0/2, CrashLoopBackOff or Evicted.
 

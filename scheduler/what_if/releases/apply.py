@@ -5,12 +5,12 @@ from collections.abc import Collection
 from contextlib import suppress
 
 from scheduler.analysis.caveats import Caveat
-from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.more_replicas import count_more_replicas, list_pod_makers
 from scheduler.analysis.subsets import list_parts
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.objects import api_kind, select_kinds
+from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline

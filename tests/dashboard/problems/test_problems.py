@@ -178,7 +178,7 @@ def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
 def test_pod_pages_give_the_reason_before_any_attempt(browser, pod, sentence, reason):
     services.cluster_create("c", [NODE, own(pod, "StatefulSet", "web")])
     data = browser.get("/c/c/pods/default/web.json").json()
-    assert (data["status"], data["owner"]) == ("Pending", "StatefulSet/web")
+    assert (data["status"], data["owner"]) == ("ContainerCreating" if pod is PINNED else "Pending", "StatefulSet/web")
     assert sentence in data["sentence"]
     assert "fits" not in data["now"]
     assert reason in browser.get("/c/c/pods/").text
