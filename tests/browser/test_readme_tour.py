@@ -81,7 +81,8 @@ def test_the_tour(demo, visit):
     expect(admin.locator(".messagelist")).to_contain_text("Changed node")
     countdown = find_card("backoff").locator(".meter rect")
     expect(find_card("backoff")).to_contain_text("First backoff: 1s")
-    expect(countdown).to_be_in_viewport()
+    expect(find_card("backoff")).to_be_in_viewport()  # once the forecast takes room, its end needs scrolling
+    expect(countdown).to_be_visible()
     before = countdown.get_attribute("width")
     choose_speed(page, "1 step/s")
     page.keyboard.press("Space")
