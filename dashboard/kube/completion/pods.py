@@ -10,10 +10,11 @@ from dashboard.kube.selection import dig
 from scheduler.engine.controllers.pod_reports import find_waiting_reason
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.pods import JOB_UID_LABELS
 from scheduler.engine.values.defaults import add_default_tolerations
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.values.requests import compute_qos_class
-from scheduler.engine.workloads.pod_identity import JOB_UID_LABELS, format_uid_label
+from scheduler.engine.workloads.pod_identity import format_uid_label
 
 _GATED = "Scheduling is blocked due to non-empty scheduling gates"
 _COMPLETED = {"exitCode": 0, "reason": "Completed"}

@@ -17,11 +17,12 @@ from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, key_of
 from scheduler.engine.objects.base import Manifest, get_key, read_field
 from scheduler.engine.objects.kinds import identify_kind
+from scheduler.engine.objects.pods import JOB_UID_LABELS
 from scheduler.engine.state.garbage import list_dependents
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
-from scheduler.engine.workloads.pod_identity import JOB_UID_LABELS, generate_job_labels
+from scheduler.engine.workloads.pod_identity import generate_job_labels
 from scheduler.selectors.revisions import complete_controller_revision
 
 _OWN_ANNOTATIONS = ("deployment.kubernetes.io/", "kubectl.kubernetes.io/", "kubernetes.io/change-cause", "podium.dev/")

@@ -11,6 +11,8 @@ from scheduler.engine.objects.selectors import Affinity, TopologySpreadConstrain
 
 _FINISHED = ("Succeeded", "Failed")
 MIRROR = "kubernetes.io/config.mirror"  # the annotation of a static pod
+JOB_NAME_LABELS = ("batch.kubernetes.io/job-name", "job-name")
+JOB_UID_LABELS = ("batch.kubernetes.io/controller-uid", "controller-uid")
 DELETION_CAUSE, DELETED_BY = "podium.dev/deletion-cause", "podium.dev/deleted-by"
 """The annotations of a pod that the simulation has made Terminating: the `cause` and `by` of its `ObjectDeleted`."""
 LEFT_TO_CONTROLLER = "podium.dev/left-to-controller"

@@ -4,6 +4,7 @@ import hashlib
 
 from scheduler.engine.objects import LabelSelector, Workload, merge_patch
 from scheduler.engine.objects.base import Manifest, get_key, read_field
+from scheduler.engine.objects.pods import JOB_NAME_LABELS, JOB_UID_LABELS
 from scheduler.engine.objects.uids import derive_uid
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.values.suffixes import SUFFIX_LENGTH
@@ -14,8 +15,6 @@ from scheduler.engine.workloads.indexes import INDEX_LABEL
 HASH, REVISION_HASH = "pod-template-hash", "controller-revision-hash"
 POD_INDEX, POD_NAME = "apps.kubernetes.io/pod-index", "statefulset.kubernetes.io/pod-name"
 TEMPLATE_GENERATION = "pod-template-generation"
-JOB_NAME_LABELS = ("batch.kubernetes.io/job-name", "job-name")
-JOB_UID_LABELS = ("batch.kubernetes.io/controller-uid", "controller-uid")
 REPLICA_LABELS = frozenset({POD_INDEX, POD_NAME, INSTANCE_ID, INDEX_LABEL})
 """The labels whose value differs for each pod of a workload."""
 _GENERATION_ANNOTATION = "deprecated.daemonset.template.generation"

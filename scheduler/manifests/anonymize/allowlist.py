@@ -18,7 +18,7 @@ from scheduler.engine.objects.karpenter import (
 )
 from scheduler.engine.objects.karpenter_labels import AWS_DOMAIN, AWS_LABELS, ZONE_ID_LABEL
 from scheduler.engine.objects.kinds import TABLE
-from scheduler.engine.objects.pods import MIRROR
+from scheduler.engine.objects.pods import JOB_NAME_LABELS, JOB_UID_LABELS, MIRROR
 from scheduler.engine.objects.pool_labels import POOL_LABELS
 from scheduler.engine.objects.providers import COMPUTE_TYPE, PROVIDERS, ZONE_LABELS
 from scheduler.engine.objects.storage import CLASS, IS_DEFAULT
@@ -30,15 +30,7 @@ from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.engine.workloads.clone_set import INSTANCE_ID, SPECIFIED_DELETE
 from scheduler.engine.workloads.deletion_order import DELETION_COST
 from scheduler.engine.workloads.indexes import INDEX_LABEL
-from scheduler.engine.workloads.pod_identity import (
-    HASH,
-    JOB_NAME_LABELS,
-    JOB_UID_LABELS,
-    POD_INDEX,
-    POD_NAME,
-    REVISION_HASH,
-    TEMPLATE_GENERATION,
-)
+from scheduler.engine.workloads.pod_identity import HASH, POD_INDEX, POD_NAME, REVISION_HASH, TEMPLATE_GENERATION
 from scheduler.manifests.warnings import CREATED_BY_ITSELF, HOSTNAME
 
 

@@ -11,6 +11,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import LabelSelector
 from scheduler.engine.objects.base import Manifest, get_nested
+from scheduler.engine.objects.pods import JOB_NAME_LABELS, JOB_UID_LABELS
 from scheduler.engine.validation.affinity import validate_label_selector
 from scheduler.engine.validation.rules import (
     forbidden,
@@ -36,8 +37,6 @@ from scheduler.engine.values.syntax import (
     check_qualified_name,
 )
 
-_NAME_LABELS = ("job-name", "batch.kubernetes.io/job-name")
-_UID_LABELS = ("controller-uid", "batch.kubernetes.io/controller-uid")
 _INDEXED_FIELDS = ("backoffLimitPerIndex", "maxFailedIndexes", "successPolicy")
 _INDEXES = re.compile(r"[0-9]{1,10}(-[0-9]{1,10})?")
 _INTERVAL = re.compile(r"@every [-+]?(0|([0-9.]+(ns|us|µs|ms|s|m|h))+)")
@@ -58,7 +57,11 @@ def validate_uid_labels(old: Manifest, new: Manifest) -> Iterator[Invalid]:
 
 def _list_uid_labels(job: Manifest) -> dict[str, str]:
     paths = ("spec.selector.matchLabels", "spec.template.metadata.labels")
-    uids = {f"{path}[{key}]": get_nested(job, *path.split(".")).get(key) for path in paths for key in _UID_LABELS}
+    uids = {
+        f"{path}[{key}]": get_nested(job, *path.split(".")).get(key)
+        for path in paths
+        for key in reversed(JOB_UID_LABELS)
+    }
     return {path: uid for path, uid in uids.items() if uid}
 
 
@@ -69,10 +72,10 @@ def _validate_selector(job: Manifest) -> Iterator[Invalid]:
     if any(validate_label_selector("", selector)):
         return
     if not spec.get("manualSelector"):
-        uids = {key: stated.get("matchLabels", {}).get(key, "") for key in _UID_LABELS}
-        if not label_selector(selector).matches(dict.fromkeys(_NAME_LABELS, name) | uids):
+        uids = {key: stated.get("matchLabels", {}).get(key, "") for key in JOB_UID_LABELS}
+        if not label_selector(selector).matches(dict.fromkeys(JOB_NAME_LABELS, name) | uids):
             yield forbidden("spec.selector", "`selector` not auto-generated, and `manualSelector` is not true")
-        for key in (key for key in _NAME_LABELS if labels.get(key, name) != name):
+        for key in (key for key in reversed(JOB_NAME_LABELS) if labels.get(key, name) != name):
             yield invalid_value(f"spec.template.metadata.labels[{key}]", labels[key], "must be the name of the Job")
     elif "selector" not in spec:
         yield required("spec.selector")
