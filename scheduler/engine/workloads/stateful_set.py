@@ -282,7 +282,7 @@ class _Planner:
             "readyReplicas": ready,
             "availableReplicas": len(self.healthy),
             "updatedReplicas": at_updated,
-            "currentReplicas": self.given.at(current).active,
+            "currentReplicas": at_updated if is_done else self.given.at(current).active,
             "currentRevision": updated if is_done else current,
             "updateRevision": updated,
         }
