@@ -13,6 +13,7 @@ from dashboard.kube.event_forms import convert_event
 from dashboard.kube.masking import check_helm_access, mask_object
 from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import dig
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest
 
 _META, _PARTIAL = "meta.k8s.io/v1", "PartialObjectMetadata"
@@ -32,6 +33,8 @@ class Form:
     def mask(self, manifest: Manifest) -> Manifest:
         """Return the object as its user may see it, and an Event in the API that was asked."""
         masked = mask_object(manifest) if self.is_masked else manifest
+        if self.resource.hides_namespace:
+            return merge_patch(masked, {"metadata": {"namespace": None}})
         return convert_event(masked, self.resource.api_version) if self.resource.kind == "Event" else masked
 
     def format_object(self, manifest: Manifest, now_us: int) -> Manifest:

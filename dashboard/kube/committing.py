@@ -49,7 +49,7 @@ def start_clock(call: Call, written: Written) -> None:
     committed = written.committed
     if not committed.events or pause_after_rejections(call.cluster_id, committed.events):
         return
-    if are_inert(committed.events):
+    if are_inert(committed.events, call.cluster_id):
         move_run_end(call.cluster_id, committed.first_seq - 1, committed.last_seq)
     elif call.is_live:
         run_live(call.cluster_id)

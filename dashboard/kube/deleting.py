@@ -8,6 +8,7 @@ from typing import Any
 from dashboard.kube.bodies import check_request_body
 from dashboard.kube.call import Call
 from dashboard.kube.committing import build_requester, complete_stored, complete_written, start_clock, translate_errors
+from dashboard.kube.definitions import list_deletion_warnings
 from dashboard.kube.errors import StatusError, build_status
 from dashboard.kube.listing import answer_list
 from dashboard.kube.preconditions import check_preconditions
@@ -18,6 +19,7 @@ from dashboard.kube.unlogged.writing import delete_leases, delete_unlogged
 from dashboard.kube.write_options import DeleteOptions, parse_delete_options, read_delete_options
 from scheduler.engine.commands import OWN_GRACE_PERIOD
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.services import api_requests
 from scheduler.services.api_requests import Written
@@ -81,6 +83,8 @@ def _delete_object(call: Call, address: Address, options: DeleteOptions) -> Mani
     written = _commit_deletion(api_requests.delete_object, call, address, options)
     if resource.kind == "Namespace" and written.committed.events:
         delete_leases(call.cluster_id, address.name)
+    if resource.kind == DEFINITION:
+        call.warnings += list_deletion_warnings(call.cluster_id, written.manifest)
     if resource.kind == "Job" and not options.policy:
         call.warnings.append(_PODS_STAY)
     if resource.kind == "Pod" or dig(written.manifest, "metadata.deletionTimestamp"):

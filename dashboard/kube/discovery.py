@@ -9,6 +9,7 @@ from dashboard.kube.resources import Resource, list_resources
 from scheduler import store
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.definitions import DefinedNames
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.engine.versions import DEFAULT_VERSION, get_served_version
 from scheduler.manifests.record import FORMAT, RECORD_FIELD, Record, build_record
@@ -131,11 +132,12 @@ def _describe_resource(resource: Resource) -> Iterator[Manifest]:
     entry = {"name": resource.plural, "singularName": "", "namespaced": resource.is_namespaced}
     entry["kind"] = resource.api_kind
     is_common = resource.kind in _IN_ALL or (get_kind(resource.kind).is_workload and is_built_in(resource.api_version))
+    names = resource.defined_names or DefinedNames(categories=("all",) * is_common)
     yield entry | {
-        "singularName": resource.api_kind.lower(),
-        "verbs": ["create"] if resource in _list_requests() else _VERBS,
+        "singularName": names.singular or resource.api_kind.lower(),
+        "verbs": _VERBS if resource.is_stored else ["create"],
         "shortNames": resource.short_names,
-        "categories": ["all"] * is_common,
+        "categories": list(names.categories),
     }
     for part in resource.parts:
         yield entry | {"name": f"{resource.plural}/{part}", "verbs": ["get", "patch", "update"]} | _PARTS.get(part, {})

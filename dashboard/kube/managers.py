@@ -195,7 +195,7 @@ def _split_built_in(value: Any, field: str) -> dict[str, Any] | None:
 
 
 def _split_custom(value: Any, field: str) -> dict[str, Any] | None:
-    """A definition must opt in to merging a list, and Podium reads no definitions."""
+    """A definition must opt in to merging a list, and Podium reads no schemas."""
     if _is_list(value, field, _METADATA_LISTS):
         return _split_items(value, _METADATA_LISTS[field])
     return split_value(value, field) if isinstance(value, dict) else None

@@ -11,6 +11,7 @@ from dashboard.kube.errors import StatusError
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.schema import find_struct, list_merge_keys
 from scheduler.engine.uniteddeployment.strategic_merge import strategic_merge
 
@@ -20,7 +21,7 @@ _MAX_OPERATIONS, _MAX_COPIES = 10_000, 100
 
 def apply_patch(media_type: str, manifest: Manifest, patch: Any) -> Any:
     struct = find_struct(manifest["apiVersion"], manifest["kind"])
-    accepted = [_JSON, _MERGE, _STRATEGIC] if struct else [_JSON, _MERGE]
+    accepted = [_JSON, _MERGE, _STRATEGIC] if struct or manifest["kind"] == DEFINITION else [_JSON, _MERGE]
     if media_type not in accepted:
         raise refuse_media_type([*accepted, APPLY_TYPE])
     if media_type == _JSON and isinstance(patch, list):

@@ -87,7 +87,7 @@ def list_objects(
         if is_merged:
             implied = [(manifest, 1) for manifest in _list_implied(cluster_id, selection.address.resource)]
             entries = _merge_entries(entries, implied, after)
-        last = get_place(entries[limit - 1][0]) if limit and len(entries) > limit else None
+        last = key_of(selection.kind, entries[limit - 1][0])[1:] if limit and len(entries) > limit else None
         entries = [entry for entry in entries[: limit or None] if _may_match(selection, entry[0], names)]
         return Listing(present_entries(selection, entries, moment), moment.seq, moment.now_us, last)
 
@@ -163,6 +163,8 @@ def _may_match(selection: Selection, manifest: Manifest, names: Collection[str] 
     key = key_of(selection.kind, manifest)
     if not selection.has_key(key) or (names and key[2] not in names):
         return False
+    if (resource := selection.address.resource).defined_names:  # another group may have used the kind's name
+        return bool(dig(manifest, "apiVersion", "").startswith(f"{resource.group}/"))
     if selection.kind != "Pod":
         return True
     return selection.matches_early(manifest) and selection.selector.matches(list_pod_labels(manifest))

@@ -5,19 +5,26 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
 
+from django.db.models import Min
+
 from dashboard.kube.errors import StatusError, refuse_path
 from dashboard.kube.event_forms import NEWER_VERSION
 from scheduler.engine.admission.requests import guess_plural
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
+from scheduler.engine.objects.definitions import DEFINITION, DefinedNames, Definition
 from scheduler.engine.objects.inert_kinds import INERT_KINDS, NAMESPACED
-from scheduler.engine.objects.kinds import TABLE
+from scheduler.engine.objects.kinds import TABLE, is_custom_kind
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.models import KubeObject
+from scheduler.services.definitions import load_definitions
+from scheduler.services.projection.tables import chunks
 
 _PATH = re.compile(
     r"(?:api/(?P<core>v1)|apis/(?P<grouped>[^/]+/[^/]+))(?:/namespaces/(?P<namespace>[^/]+)(?=/(?!status$|finalize$)))?"
     r"/(?P<plural>[^/]+)(?:/(?P<name>[^/]+)(?:/(?P<part>[^/]+).*)?)?"
 )
+_VERSION = re.compile(r"v([0-9]{1,18})(?:(beta|alpha)([0-9]{1,18}))?")
+_STAGES = (None, "beta", "alpha")
 _SHORT_NAMES = {
     "ConfigMap": "cm", "CustomResourceDefinition": "crd crds", "Endpoints": "ep", "Event": "ev", "Ingress": "ing",
     "NetworkPolicy": "netpol",
@@ -37,6 +44,12 @@ class Resource:
     plural: str
     is_namespaced: bool
     is_stored: bool = True
+    defined_names: DefinedNames | None = None  # if a CustomResourceDefinition adds it
+
+    @property
+    def hides_namespace(self) -> bool:
+        """Whether its objects have no namespace, but are stored in "default", as those of every such custom kind."""
+        return self.defined_names is not None and not self.is_namespaced
 
     @property
     def group(self) -> str:
@@ -53,6 +66,8 @@ class Resource:
 
     @property
     def short_names(self) -> list[str]:
+        if self.defined_names:
+            return list(self.defined_names.short_names)
         return (get_kind(self.kind).short or _SHORT_NAMES.get(self.kind, "")).split()
 
     @property
@@ -73,7 +88,7 @@ class Address:
 
     @property
     def key(self) -> ObjectKey:
-        return self.resource.kind, self.namespace, self.name
+        return self.resource.kind, "default" if self.resource.hides_namespace else self.namespace, self.name
 
     def refuse(self, code: int, text: str, reason: str = "", lead: str = "") -> StatusError:
         """Return an error such as `pods "web" not found`."""
@@ -118,15 +133,47 @@ def _list_known_resources() -> list[Resource]:
     for name, api_version in INERT_KINDS.items():
         if "beta" not in api_version:
             resources.append(Resource(name, api_version, guess_plural(api_version, name), name in NAMESPACED))
-    return sorted(resources, key=lambda resource: not is_built_in(resource.api_version))
+    return sorted(resources, key=_rank_resource)
 
 
-def _list_other_resources(cluster_id: int) -> Iterator[Resource]:
-    """Yield the custom resources and the metrics of which the cluster has an object."""
-    rows = KubeObject.objects.filter(cluster_id=cluster_id)
-    known = {resource.kind for resource in _list_known_resources()}
-    for kind in sorted(set(rows.order_by().values_list("kind", flat=True).distinct()) - known):
-        for namespace, manifest in rows.filter(kind=kind).values_list("namespace", "manifest")[:1]:
+def _rank_resource(resource: Resource) -> tuple[object, ...]:
+    """Order as an API server does. `kubectl get all` follows that, and a group's first version is the preferred one."""
+    version = resource.api_version.rpartition("/")[2]
+    match = _VERSION.fullmatch(version)
+    priority = (_STAGES.index(match[2]), -int(match[1]), -int(match[3] or 0)) if match else (len(_STAGES),)
+    return not is_built_in(resource.api_version), resource.group, priority, version, resource.plural
+
+
+def _list_other_resources(cluster_id: int) -> list[Resource]:
+    """Return the kinds that the cluster defines, and the other custom resources and metrics of which it has one."""
+    rows = KubeObject.objects.filter(cluster_id=cluster_id).order_by()
+    first_rows = dict(rows.values_list("kind").annotate(Min("pk")))
+    definitions = load_definitions(cluster_id) if DEFINITION in first_rows else []
+    other_kinds = first_rows.keys() - {resource.kind for resource in _list_known_resources()}
+    present = list(_infer_resources([first_rows[kind] for kind in other_kinds]))
+    defined = {(definition.group, definition.names.kind) for definition in definitions}
+    undefined = [resource for resource in present if (resource.group, resource.api_kind) not in defined]
+    return sorted([*_list_defined_resources(definitions, present), *undefined], key=_rank_resource)
+
+
+def _infer_resources(row_ids: list[int]) -> Iterator[Resource]:
+    for chunk in chunks(row_ids):
+        rows = KubeObject.objects.filter(pk__in=chunk).order_by("kind")
+        for kind, namespace, manifest in rows.values_list("kind", "namespace", "manifest"):
             api_version = str(manifest.get("apiVersion") or "")
             if api_version.count("/") == 1:
                 yield Resource(kind, api_version, guess_plural(api_version, api_kind(kind)), bool(namespace))
+
+
+def _list_defined_resources(definitions: list[Definition], present: list[Resource]) -> Iterator[Resource]:
+    """Of the groups that share a kind's name, one stores under it: the one that already does, or else the first."""
+    groups = {resource.kind: resource.group for resource in present}
+    for definition in definitions:
+        names, kind = definition.names, definition.qualified_kind
+        if is_custom_kind(names.kind) and kind not in groups:
+            holder = groups.setdefault(names.kind, definition.group)
+            kind = names.kind if holder == definition.group else kind
+        for version in definition.versions:
+            if version.served:
+                api_version = f"{definition.group}/{version.name}"
+                yield Resource(kind, api_version, names.plural, definition.is_namespaced, defined_names=names)

@@ -52,7 +52,7 @@ def _may_act(call: Call, asked: Manifest) -> bool:
     verb, group, plural, part = (dig(asked, name, "") for name in ("verb", "group", "resource", "subresource"))
     if verb in _READS or (verb == "create" and plural in _REVIEW_PLURALS):
         return True
-    if store.is_mirror(call.cluster_id) or (verb, plural) == ("create", "customresourcedefinitions"):
+    if store.is_mirror(call.cluster_id):
         return False
     if verb == "create" and (plural, part) in _STANDS_FOR:
         return is_allowed(call.user, _STANDS_FOR[plural, part], "Pod")

@@ -111,7 +111,8 @@ def parse_selection(address: Address, query: Mapping[str, str]) -> Selection:
         selector = labels.parse(label_text)
     except Invalid as error:
         raise StatusError(400, f"unable to parse requirement: {error}") from None
-    terms = [_Term(field, True, value) for field, value in zip(_NAMES, address.key[1:], strict=True) if value]
+    place = address.namespace, address.name
+    terms = [_Term(field, True, value) for field, value in zip(_NAMES, place, strict=True) if value]
     for text in _CLAUSE.findall(field_text):
         match = _TERM.fullmatch(text)
         if match is None:

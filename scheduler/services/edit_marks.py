@@ -8,10 +8,13 @@ from django.db import connection
 
 from scheduler import store
 from scheduler.engine.commands import Command, InitializeObjects
-from scheduler.engine.events import Event, ObjectPatched, read_termination
+from scheduler.engine.events import Event, ObjectDeleted, ObjectPatched, read_termination
+from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.inert_kinds import INERT_KINDS
+from scheduler.engine.objects.kinds import api_kind, is_custom_kind
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
+from scheduler.services.definitions import load_definitions
 
 _Journal = Sequence[tuple[Command, Sequence[Event]]]
 _LOGGED = ("manifest", "steps", "configuration", "settings")
@@ -78,7 +81,7 @@ def mark_edit(
     if not any(map(is_change, events)):
         return
     first, last, commands = events[0].seq, events[-1].seq, _list_commands(journal, events)
-    is_inert = are_inert(events)
+    is_inert = are_inert(events, cluster_id)
     own = Edit.objects.filter(cluster_id=cluster_id, session=session, end_seq=first - 1)
     if session and (previous := own.first()):
         joined = previous.commands and commands and [*previous.commands, *commands]
@@ -90,9 +93,19 @@ def mark_edit(
     )
 
 
-def are_inert(events: Sequence[Event]) -> bool:
-    """Return whether they change only objects that no simulation reads. An owner's deletion can change others."""
-    return all(getattr(event.happening, "object_kind", "") in INERT_KINDS for event in events)
+def are_inert(events: Sequence[Event], cluster_id: int | None = None) -> bool:
+    """Return whether they change only objects that no simulation reads. An owner's deletion can change others.
+
+    With `cluster_id`, the kinds that its definitions add count among those.
+    """
+    kinds = {getattr(event.happening, "object_kind", "") for event in events} - INERT_KINDS.keys()
+    if not kinds:
+        return True
+    if cluster_id is None or "" in kinds or not all(map(is_custom_kind, kinds)):
+        return False
+    deletions = (event.happening for event in events if isinstance(event.happening, ObjectDeleted))
+    kinds -= {deletion.object_kind for deletion in deletions if deletion.by.startswith(f"{DEFINITION}/")}
+    return set(map(api_kind, kinds)) <= {definition.names.kind for definition in load_definitions(cluster_id)}
 
 
 def is_change(event: Event) -> bool:

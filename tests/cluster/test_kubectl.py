@@ -20,7 +20,7 @@ from tests.cluster.transcripts import LABS, Shell, read_lab
 IS_FULL = bool(os.environ.get("TEST_FULL"))
 SAMPLE = ["drain-budget", "rollout-undo", "mistyped", "node-selector", "preemption", "quota", "spread", "taints"]
 SAMPLE += ["finished-job", "job-fields"]
-SAMPLE += ["same-name", "controller-events", "events-api", "stored-kinds"]
+SAMPLE += ["same-name", "controller-events", "events-api", "stored-kinds", "definitions"]
 SAMPLE += ["server-side", "explain", "bound-replicas"]
 NAMES = sorted(path.stem for path in LABS.glob("*.txt")) if IS_FULL else SAMPLE
 URGENT = """kubectl run urgent --image=app --override-type=strategic --overrides='{"spec": {"schedulerName": "mine",

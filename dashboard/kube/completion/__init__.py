@@ -4,6 +4,7 @@ from collections.abc import Callable, Sequence
 
 from dashboard.kube.completion import others, pods, workloads
 from dashboard.kube.completion.generations import add_generations
+from dashboard.kube.definitions import complete_definition
 from dashboard.kube.moment import Moment
 from dashboard.kube.resources import Resource
 from dashboard.kube.selection import dig
@@ -19,6 +20,7 @@ _COMPLETERS: dict[str, Callable[[Manifest, Moment], None]] = {
     "ClusterRoleBinding": others.complete_role_binding,
     "ControllerRevision": workloads.complete_revision,
     "CronJob": workloads.complete_cron_job,
+    "CustomResourceDefinition": complete_definition,
     "DaemonSet": workloads.complete_daemon_set,
     "Deployment": workloads.complete_deployment,
     "HorizontalPodAutoscaler": others.complete_autoscaler,
@@ -56,6 +58,8 @@ def complete_objects(resource: Resource, rows: Sequence[tuple[Manifest, int]], m
         )
         shaped["metadata"]["resourceVersion"] = str(versions[key_of(resource.kind, manifest)])
         shaped["metadata"].setdefault("uid", derive_uid(key_of(resource.kind, manifest)))
+        if resource.defined_names:  # an imported one may lack the namespace by which a watch finds it
+            shaped["metadata"].setdefault("namespace", "default")
         if resource.kind in _COMPLETERS:
             _COMPLETERS[resource.kind](shaped, moment)
         completed.append(shaped)
@@ -80,6 +84,6 @@ def _choose_version(resource: Resource, manifest: Manifest) -> str:
     kind = get_kind(resource.kind)
     if kind.name == "Event":  # it is converted as it leaves
         return kind.api_version
-    if kind.is_stored and not kind.is_optional:
+    if resource.defined_names or (kind.is_stored and not kind.is_optional):
         return resource.api_version
     return str(manifest.get("apiVersion") or resource.api_version)

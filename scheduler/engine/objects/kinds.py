@@ -24,8 +24,9 @@ from scheduler.engine.objects.admission_policies import (
 )
 from scheduler.engine.objects.autoscaling import HorizontalPodAutoscaler, PodMetrics
 from scheduler.engine.objects.base import KubernetesObject, Manifest, ObjectKey, Opaque
+from scheduler.engine.objects.definitions import DEFINITION, drop_schemas
 from scheduler.engine.objects.events import Event
-from scheduler.engine.objects.inert_kinds import CLUSTER_WIDE
+from scheduler.engine.objects.inert_kinds import CLUSTER_WIDE, INERT_KINDS
 from scheduler.engine.objects.karpenter import POOL_LABEL, InstanceTypeCatalog, NodeClaim, NodeClass, NodePool
 from scheduler.engine.objects.nodes import Node
 from scheduler.engine.objects.pod_groups import SchedulingPodGroup, SchedulingWorkload
@@ -257,6 +258,11 @@ def get_kind(name: str) -> Kind:
     return _BY_NAME.get(name, _UNKNOWN)
 
 
+def is_custom_kind(name: str) -> bool:
+    """Return whether a stored kind is neither in the table nor one of the built-in kinds that do nothing."""
+    return name not in _BY_NAME and name not in INERT_KINDS
+
+
 def select_kinds(condition: Callable[[Kind], object]) -> tuple[str, ...]:
     """Return the names of the stored kinds that meet a condition, in the order of `TABLE`."""
     return tuple(kind.name for kind in STORED_KINDS if condition(kind))
@@ -302,6 +308,8 @@ def decode(kind: str, manifest: dict[str, Any]) -> KubernetesObject:
     value: KubernetesObject = (
         msgspec.json.decode(cast(bytes, manifest), type=schema) if is_raw else msgspec.convert(manifest, schema)
     )
+    if kind == DEFINITION:
+        value = drop_schemas(cast(Opaque, value))
     if (reported := getattr(value, field, None)) is None or not has_urls(reported):
         return value
     cleaned = msgspec.convert({field: clean_urls(msgspec.to_builtins(reported))}, schema)

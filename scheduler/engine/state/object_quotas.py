@@ -9,10 +9,12 @@ import msgspec
 from scheduler.engine.admission.quota import Quota
 from scheduler.engine.admission.rejections import Rejected, RejectionCode
 from scheduler.engine.admission.requests import guess_plural
-from scheduler.engine.objects import GROUPS, KubernetesObject, Quantity, api_kind, decode, get_kind, key_of
+from scheduler.engine.objects import GROUPS, KubernetesObject, Opaque, Quantity, api_kind, decode, get_kind, key_of
 from scheduler.engine.objects.admission_policies import ResourceQuota
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.inert_kinds import NAMESPACED
+from scheduler.engine.objects.kinds import is_custom_kind
+from scheduler.engine.state.definitions import find_definition
 from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.policies import CONSUMERS
 from scheduler.engine.state.state import SimulationState
@@ -34,9 +36,9 @@ def check_object_quotas(state: SimulationState, kind: str, new: Manifest) -> Non
     key = key_of(kind, new)
     if kind in CONSUMERS or not any(state.list_namespace("ResourceQuota", key[1])):
         return
-    added = measure_object(kind, decode(kind, new))
+    added = _measure_stored(state, kind, decode(kind, new))
     if old := state.cluster.get(*key):
-        added -= measure_object(kind, old)
+        added -= _measure_stored(state, kind, old)
     # Nothing updates an imported quota's status, so it would go on counting deleted objects.
     for quota, name, used, limit in find_excesses(
         state, state, key[1], added, trusts_status=not is_listed(state, kind)
@@ -75,11 +77,19 @@ def measure_object(kind: str, found: KubernetesObject) -> Counter[str]:
     return usage
 
 
+def _measure_stored(state: SimulationState, kind: str, found: KubernetesObject) -> Counter[str]:
+    """A custom resource counts under the name of its definition."""
+    if not is_custom_kind(kind):
+        return measure_object(kind, found)
+    definition = find_definition(state, kind, str(cast(Opaque, found).api_version))
+    return Counter([f"count/{definition.name}"] if definition and definition.is_namespaced else ())
+
+
 def count_quota_objects(state: SimulationState, namespace: str) -> Counter[str]:
     usage = Counter[str]()
-    for kind in GROUPS.keys() - {*CONSUMERS, "Event"}:
+    for kind in (*GROUPS.keys() - {*CONSUMERS, "Event"}, *filter(is_custom_kind, state.cluster.objects)):
         for found in state.list_namespace(kind, namespace) if get_kind(kind).is_namespaced else ():
-            usage.update(measure_object(kind, found))
+            usage.update(_measure_stored(state, kind, found))
     for kind, api_version in NAMESPACED.items():
         usage.update(
             dict.fromkeys(list_quota_names(api_version, kind), len(list(state.list_namespace(kind, namespace))))

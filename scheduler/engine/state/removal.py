@@ -1,4 +1,4 @@
-"""Removes an object with what goes with it: its dependents, a namespace's contents, and a claim's volume.
+"""Removes an object with what goes with it: dependents, a namespace's or definition's objects, a claim's volume.
 
 Source: v1.34.1 pkg/controller/{garbagecollector,namespace,volume/pvcprotection,volume/persistentvolume}.
 """
@@ -18,11 +18,13 @@ from scheduler.engine.objects import (
     Workload,
 )
 from scheduler.engine.objects.base import get_controller, get_key, namespace_of, read_field
+from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.kinds import build_key
 from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.state.attachments import ClaimUsers
 from scheduler.engine.state.claim_retention import STATEFUL_KINDS, sync_claim_owners
+from scheduler.engine.state.definitions import is_in_group, list_defined_objects
 from scheduler.engine.state.garbage import list_deleted_owners, list_dependents, names_owner
 from scheduler.engine.state.objects import discard, patch, replace_owners
 from scheduler.engine.state.state import SimulationState
@@ -106,6 +108,8 @@ def _remove_one(
         garbage += _list_held_claims(state, old)
     elif isinstance(old, PersistentVolumeClaim) and (cause in (_OWNER_DELETED, _NAMESPACE_DELETED) or by == BY_USER):
         _reclaim_volume(state, old)
+    elif key[0] == DEFINITION:
+        garbage += [(member, key) for member in list_defined_objects(state, old)]
     return garbage
 
 
@@ -124,7 +128,7 @@ def _collect(
     cause, by = _OWNER_DELETED, f"{owner[0]}/{owner[2]}"
     if is_held_claim(dependent):
         cause, by = dependent.annotations[DELETION_CAUSE], dependent.annotations.get(DELETED_BY, by)
-    elif not all(names_owner(reference, owner) for reference in dependent.metadata.owner_references or ()):
+    elif _outlives_owner(dependent, owner):
         replace_owners(state, key[0], dependent, [owner])
         return []
     if dependent.metadata.finalizers and "orphan" in read_field(dependent.metadata.finalizers, list[str], []):
@@ -136,6 +140,13 @@ def _collect(
         _hold_claim(state, key[0], dependent, cause, by)
         return []
     return _remove_one(state, key, dependent, cause, by)
+
+
+def _outlives_owner(dependent: KubernetesObject, owner: ObjectKey) -> bool:
+    """Another owner keeps an object, unless its kind is gone."""
+    if owner[0] == DEFINITION and is_in_group(dependent, owner[2].partition(".")[2]):
+        return False
+    return not all(names_owner(reference, owner) for reference in dependent.metadata.owner_references or ())
 
 
 def orphan_dependents(state: SimulationState, key: ObjectKey) -> None:

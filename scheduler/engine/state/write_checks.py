@@ -13,7 +13,9 @@ from scheduler.engine.admission.writes import complete_update, list_change_error
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import PriorityClass, RuntimeClass, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.state.claim_resizes import validate_claim_update
+from scheduler.engine.state.definitions import validate_definition_write
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.listing import is_hand_written, is_listed
 from scheduler.engine.state.service_addresses import validate_addresses
@@ -71,6 +73,8 @@ def _find_conflicts(
 ) -> Iterator[Invalid]:
     if kind == "Service":
         yield from validate_addresses(state, old, new, is_served=is_served, is_validated=is_validated)
+    elif kind == DEFINITION and is_served:  # what-if keeps only a part of one
+        yield from validate_definition_write(state, old, new)
     elif kind == "PriorityClass" and new.get("globalDefault") and not old.get("globalDefault"):
         defaults = {other.name for other in state.objects(kind) if cast(PriorityClass, other).global_default}
         if others := defaults - {new["metadata"]["name"]}:

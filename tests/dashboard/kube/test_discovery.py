@@ -71,3 +71,12 @@ def test_the_reported_version_is_one_that_has_the_served_apis(kube, cluster, ver
     about = kube.get("version")
     assert (about["gitVersion"], about["minor"]) == (f"v{reported}+podium", "31")
     assert about["podium"]["kube_version"].startswith(version)
+
+
+def test_get_all_has_the_order_of_a_real_cluster(kube):
+    groups = [group for path in ("api", "apis") for group in kube.get(path, accept=AGGREGATED)["items"]]
+    resources = [resource for group in groups for resource in group["versions"][0]["resources"]]
+    assert [resource["resource"] for resource in resources if "all" in resource["categories"]] == [
+        "pods", "replicationcontrollers", "services", "daemonsets", "deployments", "replicasets", "statefulsets",
+        "horizontalpodautoscalers", "cronjobs", "jobs",
+    ]  # fmt: skip
