@@ -28,6 +28,8 @@ def apply_patch(media_type: str, manifest: Manifest, patch: Any) -> Any:
         return _apply_operations(manifest, patch)
     if media_type == _JSON or not isinstance(patch, dict):
         raise StatusError(400, "a JSON patch must be a list of operations, and any other patch an object")
+    if media_type == _STRATEGIC:  # an API server knows the result's type, and does not read it from the patch
+        patch = patch | {name: manifest[name] for name in ("apiVersion", "kind")}
     if struct is None or media_type == _MERGE:
         return merge_patch(manifest, patch)
     try:

@@ -166,3 +166,12 @@ def test_only_a_real_write_in_the_live_context_starts_a_run(cluster, clock, want
     assert Cluster.objects.get(pk=cluster.pk).wanted == "paused"
     kube.create(PODS, build_pod("web"))
     assert Cluster.objects.get(pk=cluster.pk).wanted == wanted
+
+
+@pytest.mark.parametrize("part", ["", "/scale"])
+def test_only_a_strategic_patch_may_name_another_kind(kube, part):
+    kube.create(DEPLOYMENTS, build_deployment("web"))
+    patch = {"apiVersion": "batch/v1", "kind": "Job", "spec": {"replicas": 3}}
+    assert kube.patch(f"{DEPLOYMENTS}/web{part}", patch, "merge").status_code == 400
+    require_success(kube.patch(f"{DEPLOYMENTS}/web{part}", patch))
+    assert kube.get(f"{DEPLOYMENTS}/web")["spec"]["replicas"] == 3
