@@ -1,5 +1,7 @@
 """Aggregated discovery, and the documents that older clients ask for one by one."""
 
+import re
+
 import pytest
 
 from scheduler.services.profiles import change_version
@@ -80,3 +82,15 @@ def test_get_all_has_the_order_of_a_real_cluster(kube):
         "pods", "replicationcontrollers", "services", "daemonsets", "deployments", "replicasets", "statefulsets",
         "horizontalpodautoscalers", "cronjobs", "jobs",
     ]  # fmt: skip
+
+
+def test_openapi_v2_has_definitions_in_json_only(kube):
+    response = kube.send("GET", "openapi/v2", accept="application/json, */*")
+    definitions = response.json()["definitions"]
+    assert set(re.findall('"#/definitions/([^"]+)', response.text)) <= definitions.keys()
+    kinds = definitions["io.k8s.api.autoscaling.v2.HorizontalPodAutoscaler"]["x-kubernetes-group-version-kind"]
+    assert kinds == [{"group": "autoscaling", "version": "v2", "kind": "HorizontalPodAutoscaler"}]
+    assert definitions["io.k8s.apimachinery.pkg.util.intstr.IntOrString"]["format"] == "int-or-string"
+    assert definitions["io.kruise.apps.v1alpha1.CloneSet"]["properties"]["spec"] == {"type": "object"}
+    protobuf = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"
+    assert kube.send("GET", "openapi/v2", accept=protobuf).content == b"\x0a\x032.0"
