@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from math import inf
 
 from dashboard.kube.containers import list_arguments
+from dashboard.kube.derived_endings import add_derived
 from dashboard.kube.selection import dig
 from scheduler.engine.clock import duration_us
 from scheduler.engine.controllers.initialization import runs_at_creation
@@ -45,7 +46,7 @@ def add_ending(kind: str, manifest: Manifest) -> tuple[Manifest, list[str]]:
     added = {name: text for name, text in _format_ending(outcome).items() if name not in stated}
     if DURATION_ANNOTATION in added and (is_awaited or not outcome.is_certain or not outcome.seconds):
         warnings.append(_describe_ending(kind, added | stated, is_assumed=not outcome.is_certain))
-    manifest = merge_patch(manifest, {"metadata": {"annotations": added}} if added else {})
+    manifest = add_derived(manifest, added)
     return manifest, [*warnings, *_list_differences(kind, manifest, added | stated)]
 
 
@@ -60,7 +61,7 @@ def keep_ending(kind: str, stored: Manifest, updated: Manifest) -> Manifest:
     if EXIT_CODE_ANNOTATION in old:
         return merge_patch(updated, {"metadata": {"annotations": old | new}})
     if kind == "Pod" and new and not old and _can_end(updated):
-        return merge_patch(updated, {"metadata": {"annotations": {EXIT_CODE_ANNOTATION: "0"}}})
+        return add_derived(updated, {EXIT_CODE_ANNOTATION: "0"})
     return updated
 
 

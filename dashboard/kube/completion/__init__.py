@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 from dashboard.kube.completion import others, pods, workloads
 from dashboard.kube.completion.generations import add_generations
 from dashboard.kube.definitions import complete_definition
+from dashboard.kube.derived_endings import hide_derived
 from dashboard.kube.moment import Moment
 from dashboard.kube.resources import Resource
 from dashboard.kube.selection import dig
@@ -62,6 +63,7 @@ def complete_objects(resource: Resource, rows: Sequence[tuple[Manifest, int]], m
             shaped["metadata"].setdefault("namespace", "default")
         if resource.kind in _COMPLETERS:
             _COMPLETERS[resource.kind](shaped, moment)
+        hide_derived(shaped)
         completed.append(shaped)
     add_generations(resource.kind, completed, moment)
     _add_creation_times(resource.kind, completed, moment)

@@ -6,8 +6,10 @@ from scheduler import services, store
 from scheduler.analysis.dry_run import SettlingRun
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.commands import AdvanceClock
+from scheduler.engine.values.endings import select_ending
 from scheduler.engine.workloads.indexes import format_indexes, iterate_free_indexes, parse_indexes
 from scheduler.services.commit import write
+from scheduler.services.objects import manifest_of
 from scheduler.services.undo import undoables
 from scheduler.what_if.run import Run
 from tests.dashboard.edits.forecasting import finish_run, forecast_last
@@ -16,6 +18,10 @@ from tests.dashboard.kube.client import PODS, build_pod, require_success
 JOBS, CRON_JOBS = (f"apis/batch/v1/namespaces/default/{plural}" for plural in ("jobs", "cronjobs"))
 DURATION, EXIT_CODE = "podium.dev/duration", "podium.dev/exit-code"
 INDEXED = {"completionMode": "Indexed", "completions": 2, "parallelism": 2}
+
+
+def read_stored_ending(kube):
+    return select_ending(manifest_of(kube.cluster.pk, ("Job", "default", "sum"))["metadata"]["annotations"])
 
 
 def build_job(script, name="sum", cpu="100m", annotations=None, restart="Never", **spec):
@@ -63,7 +69,8 @@ def list_conditions(kube):
 def test_a_job_gets_an_ending_and_a_warning(kube, script, options, annotations, warning):
     job = build_job(script, **options)
     response = kube.send("POST", JOBS, job)
-    assert require_success(response)["metadata"]["annotations"] == annotations
+    assert "annotations" not in require_success(response)["metadata"]
+    assert read_stored_ending(kube) == annotations
     assert warning in response.get("Warning", "")
     assert bool(warning) == ("Warning" in response)
     assert not kube.patch(f"{JOBS}/sum", job).has_header("Warning")
@@ -75,7 +82,8 @@ def test_an_init_container_that_fails_ends_the_pod(kube):
     check = {"name": "check", "image": "app:1", "command": ["sh", "-c", "sleep 2; exit 7"]}
     sidecar = {"name": "proxy", "image": "app:1", "command": ["sleep", "infinity"], "restartPolicy": "Always"}
     job["spec"]["template"]["spec"]["initContainers"] = [sidecar, check]
-    assert kube.create(JOBS, job)["metadata"]["annotations"] == {DURATION: "2s", EXIT_CODE: "7"}
+    kube.create(JOBS, job)
+    assert read_stored_ending(kube) == {DURATION: "2s", EXIT_CODE: "7"}
 
 
 @pytest.mark.parametrize("annotations", [{DURATION: "soon"}, {DURATION: "0s"}, {EXIT_CODE: "256"}, {EXIT_CODE: ""}])
@@ -86,9 +94,18 @@ def test_a_malformed_ending_is_refused(kube, annotations):
 
 
 def test_an_update_keeps_the_ending_that_its_client_does_not_know(kube):
-    annotations = kube.create(JOBS, build_job("sleep 3"))["metadata"]["annotations"]
+    kube.create(JOBS, build_job("sleep 3") | {"metadata": {"name": "sum", "annotations": {"team": "a"}}})
     updated = require_success(kube.patch(f"{JOBS}/sum", {"metadata": {"annotations": None}}))
-    assert updated["metadata"]["annotations"] == annotations
+    assert "annotations" not in updated["metadata"]
+    assert read_stored_ending(kube) == {DURATION: "3s", EXIT_CODE: "0"}
+
+
+@pytest.mark.parametrize("duration", ["3s", "9s"])
+def test_an_ending_is_served_once_a_client_states_it(kube, duration):
+    kube.create(JOBS, build_job("sleep 3"))
+    require_success(kube.patch(f"{JOBS}/sum", {"metadata": {"annotations": {DURATION: duration}}}))
+    assert kube.get(f"{JOBS}/sum")["metadata"]["annotations"] == {DURATION: duration}
+    assert read_stored_ending(kube) == {DURATION: duration, EXIT_CODE: "0"}
 
 
 @pytest.mark.parametrize(
