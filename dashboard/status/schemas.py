@@ -1,10 +1,16 @@
 """What the status line says, and the page for which it says that."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Literal, NamedTuple
+from urllib.parse import urlsplit
 
+from dashboard.common.forecasts import ForecastBar
 from dashboard.status.markers import Marker
+from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog
+from scheduler.selectors.history import Position
+from scheduler.selectors.steps import Steps
 
 PageKind = Literal["lanes", "quiet", "admin"]
 State = Literal["past", "running", "stopped", "reversal", "forecast", "end", "step", "unchanged"]
@@ -16,6 +22,24 @@ class StatusPage(NamedTuple):
     kind: PageKind
     address: str
     since: int = 0
+
+    @property
+    def path(self) -> str:
+        return urlsplit(self.address).path
+
+
+class Words(NamedTuple):
+    """The fields of a `StatusLine` that its state decides."""
+
+    sentence: str = ""
+    note: str = ""
+    edit_title: str = ""
+    links: Mapping[str, str] = {}
+    why_url: str = ""
+    is_note_a_problem: bool = False
+    is_note_plain: bool = False
+    shows_edit: bool = False
+    yields_to_cycle: bool = False
 
 
 @dataclass
@@ -54,3 +78,24 @@ class StatusLine:
     offers_keyed_draws: bool = False
     shows_edit: bool = False  # whether the step is part of the latest edit
     yields_to_cycle: bool = False  # a board that shows the run's last cycle makes the sentence its note
+
+    def set_words(self, words: Words) -> None:
+        for name, value in words._asdict().items():
+            setattr(self, name, value)
+        self.links = dict(words.links)
+
+
+class Moment(NamedTuple):
+    """What the words are chosen from. The `line` has its markers and details, and is only read."""
+
+    cluster: Cluster
+    line: StatusLine
+    bar: ForecastBar | None
+    position: Position
+    steps: Steps | None
+
+    @property
+    def is_on_board(self) -> bool:
+        """A saved run's line has no address."""
+        page = self.line.page
+        return page.kind == "lanes" and page.path in ("", self.cluster.get_absolute_url())

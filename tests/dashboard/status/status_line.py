@@ -11,5 +11,9 @@ def read_text(markup, pattern):
     return " ".join(html.unescape(strip_tags(match[1] if match else "")).split())
 
 
+def read_note(line):
+    return read_text(line, r'id="status-note"[^>]*>(.*?)</p>')
+
+
 def read_sentence(line):
     return read_text(line, r'id="status-sentence">(.*?)</p>')

@@ -7,6 +7,7 @@ import msgspec
 import pytest
 from django.utils.html import strip_tags
 
+from dashboard.common.links import get_object_url
 from dashboard.templatetags.status import clauses
 from scheduler import services
 from scheduler.models import Cluster
@@ -14,7 +15,7 @@ from scheduler.services import forecasts
 from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
 from tests.dashboard.edits.forecasting import finish_run, forecast_last
-from tests.dashboard.status.status_line import read_sentence, read_text
+from tests.dashboard.status.status_line import read_note, read_sentence, read_text
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.what_if.manifests import workload
 
@@ -158,6 +159,14 @@ def test_the_end_names_a_pending_pod_unless_the_page_does(cluster, admin_client)
     assert f'<a href="{pod_page}"><code>default/huge' in load_line(admin_client, "quiet")
     for page in (pod_page, "/c/test/problems/"):
         assert read_sentence(load_line(admin_client, "quiet", page)) == "The run has ended."
+
+
+def test_the_end_does_not_repeat_the_heading_of_a_workloads_page(cluster, admin_client):
+    services.objects_apply(cluster.pk, [workload("Deployment", "api", 1)])
+    finish_run(cluster)
+    for page, is_told in (("/c/test/", True), (get_object_url(cluster, ("Deployment", "default", "api")), False)):
+        line = load_line(admin_client, page=page)
+        assert ("has 1 of 1 pod Ready" in read_sentence(line) + read_note(line)) == is_told
 
 
 def strand_a_pod(cluster):
