@@ -38,7 +38,15 @@ def anonymise_given(given: Input, names: Names | None = None) -> Input:
     manifests, configuration, settings = anonymise_cluster(
         list(given.manifests), given.configuration, given.settings, names
     )
-    return replace(given, manifests=manifests, configuration=configuration, settings=settings, stored=None, context="")
+    return replace(
+        given,
+        manifests=manifests,
+        configuration=configuration,
+        settings=settings,
+        stored=None,
+        context="",
+        load_placement_record=lambda owner: given.load_placement_record(owner)._replace(changes=(), total=0),
+    )
 
 
 def build_report(

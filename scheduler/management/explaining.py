@@ -12,6 +12,7 @@ from scheduler.analysis.expansion import (
     initialize_unapplied,
 )
 from scheduler.analysis.placement.pods import PodPlacement, explain_placement
+from scheduler.analysis.placement.record import NO_RECORD, PlacementRecord
 from scheduler.analysis.placement.replicas import group_replicas, list_replicas
 from scheduler.analysis.placement.summaries import PatternSummary, summarize_patterns
 from scheduler.analysis.placement.workloads import WorkloadPlacement, explain_workload_placement
@@ -74,6 +75,7 @@ class Explained:
     placement: PodPlacement | None = None
     wait: str = ""
     retry: str = ""
+    record: PlacementRecord = NO_RECORD
 
     @cached_property
     def conflict(self) -> Conflict | None:
@@ -86,7 +88,7 @@ class Explained:
             return ()
         groups = group_replicas(self.simulation, list_replicas(self.simulation, self.pod)).values()
         peers = next((pods for pods in groups if any(pod.key == self.pod.key for pod in pods)), [])
-        return summarize_patterns(self.simulation, peers)
+        return summarize_patterns(self.simulation, peers, self.record)
 
     @property
     def has_result(self) -> bool:
@@ -140,6 +142,7 @@ class Explainer:
         self.simulation = simulation = given.load_simulation()
         pods = dict(simulation.pods)
         self.placement: WorkloadPlacement | None = None
+        self._load_record = given.load_placement_record
         self.absent: AbsentPod | None = None
         self.workloads: list[dict[str, Any]] = []
         key = key if not key or "/" in key else f"default/{key}"
@@ -194,7 +197,7 @@ class Explainer:
         self.workloads = [one for one in self.workloads if (one["kind"], one["namespace"], one["name"]) == top]
         if not self.workloads and (summary := summarize_workloads(self.simulation).get(top)):
             self.workloads = complete_reports(self.simulation, [report_workload(self.simulation, summary)])[:1]
-        self.placement = explain_workload_placement(self.simulation, key)
+        self.placement = explain_workload_placement(self.simulation, key, record=self._load_record(top))
         if self.placement:
             self.workloads = [report | {"placement": self.placement.as_json()} for report in self.workloads]
 
@@ -259,7 +262,8 @@ class Explainer:
         is_healthy = diagnosis.outcome is Outcome.SCHEDULABLE or not (pod.node_name or diagnosis.reported)
         found, placement = None if is_healthy else diagnosis, explain_placement(state, pod)
         is_ours, wait = has_matching_profile(state, pod), describe_wait(self.finder.evidence, pod)
-        return Explained(pod, state.cluster, None, None, is_ours, state, "", found, placement, wait)
+        record = self._load_record(find_top_owner(state, get_key("Pod", pod)))
+        return Explained(pod, state.cluster, None, None, is_ours, state, "", found, placement, wait, record=record)
 
 
 def _restore_withdrawn(state: Simulation, summary: WorkloadSummary) -> list[tuple[Simulation, Pod]]:

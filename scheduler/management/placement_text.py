@@ -38,7 +38,11 @@ def format_workload_placement(
     replays = [line for summary in placement.replays for line in format_replay(summary)]
     hints = format_sentences(placement.hints)
     lead = [*replays, *hints] if placement.is_notable else [*hints, *replays]
-    lines = [*section("Placement", [*lead, *format_sentences(placement.texts)]), *section("Nodes left out", left_out)]
+    recorded = format_sentences(placement.record.texts)
+    lines = [
+        *section("Placement", [*recorded, *lead, *format_sentences(placement.texts)]),
+        *section("Nodes left out", left_out),
+    ]
     if with_replica and placement.replica and (not replays or sum(placement.pods_by_node.values()) == 1):
         return [*lines, "", *format_placement(placement.replica, with_scores=with_scores)]
     return [*lines, "", REPLAY_CAVEAT] if replays and with_replica else lines

@@ -41,6 +41,8 @@ class Fact:
 def list_facts(pattern: Pattern) -> list[Fact]:
     """Return the facts that bear on the placement, the best supported first."""
     facts = [*_list_returns(pattern), *([] if was_crowded(pattern) else list_newer_nodes(pattern))]
+    if pattern.lacks_pods:
+        return [fact for fact in facts if fact.is_replayed]
     if pattern.replay.differing or not all(fact.is_replayed for fact in facts):
         history = _WorkloadHistory(pattern)
         facts = [*history.list_closures(), *history.list_scale_downs(), *facts, *history.list_rollouts()]

@@ -46,13 +46,17 @@ def find_packing_plugin(profile: Profile) -> str:
 
 @dataclass
 class Pattern:
-    """The placement of one group of replicas. `cycle` is the attempt of the newest on today's cluster without them."""
+    """The placement of one group of replicas. `cycle` is the attempt of the newest on today's cluster without them.
+
+    It `lacks_pods` if the log shows that pods have left since the snapshot. That accounts for a replay that differs.
+    """
 
     state: Simulation
     title: str
     pods: list[Pod]
     replay: Replay
     cycle: Cycle
+    lacks_pods: bool = False
 
     @property
     def newest(self) -> Pod:

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
@@ -16,6 +16,7 @@ from scheduler.analysis.placement.patterns import (
     find_patterns,
 )
 from scheduler.analysis.placement.pods import describe_requests
+from scheduler.analysis.placement.record import NO_RECORD, PlacementRecord
 from scheduler.analysis.placement.rules import find_idle_rules, find_missing_labels, is_breached
 from scheduler.analysis.placement.turns import IMAGE_PLUGINS, Turn
 from scheduler.analysis.placement.usage import find_hidden_loads
@@ -98,8 +99,11 @@ def _encode_turn(turn: Turn) -> dict[str, Any]:
     }
 
 
-def summarize_patterns(state: Simulation, pods: Iterable[Pod]) -> tuple[PatternSummary, ...]:
-    return tuple(map(_summarize_pattern, find_patterns(state, pods)))
+def summarize_patterns(
+    state: Simulation, pods: Iterable[Pod], record: PlacementRecord = NO_RECORD
+) -> tuple[PatternSummary, ...]:
+    patterns = (replace(pattern, lacks_pods=record.has_departures) for pattern in find_patterns(state, pods))
+    return tuple(map(_summarize_pattern, patterns))
 
 
 def _summarize_pattern(pattern: Pattern) -> PatternSummary:
@@ -129,7 +133,11 @@ def _describe_causes(pattern: Pattern, flaws: list[str], facts: list[Fact], caus
     """Yield the headline and further causes: flaws of the rules first, then dated facts, then those in the replay."""
     shape, differing = _describe_shape(pattern), pattern.replay.differing
     clauses = [*flaws, *(fact.text for fact in facts), *causes]
-    if differing and not (flaws or facts):
+    if differing and pattern.lacks_pods:
+        yield f"{shape}."
+        share = _format_share(pattern, len(differing))
+        yield f"Scheduling again gives another result{share}, without the pods that have left."
+    elif differing and not (flaws or facts):
         subject, share = "it" if len(pattern.pods) == 1 else "them", _format_share(pattern, len(differing))
         mismatch = f"{shape}. Scheduling {subject} again gives another result{share}"
         gap = next((fact for fact in list_facts(pattern) if fact.kind != "node"), None)

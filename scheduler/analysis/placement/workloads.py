@@ -11,6 +11,7 @@ from typing import Any
 import numpy as np
 
 from scheduler.analysis.placement.pods import PodPlacement, explain_placement
+from scheduler.analysis.placement.record import NO_RECORD, PlacementRecord
 from scheduler.analysis.placement.replicas import list_owned_pods, list_replicas
 from scheduler.analysis.placement.selectors import list_unused_labels
 from scheduler.analysis.placement.summaries import PatternSummary, summarize_patterns
@@ -71,6 +72,7 @@ class WorkloadPlacement:
     replica: PodPlacement | None = None
     hints: tuple[str, ...] = ()  # what the template may lack
     replays: tuple[PatternSummary, ...] = ()
+    record: PlacementRecord = NO_RECORD
 
     @property
     def is_notable(self) -> bool:
@@ -87,7 +89,7 @@ class WorkloadPlacement:
         ]
         return {
             "pods_by_node": self.pods_by_node,
-            "texts": [strip_markup(text) for text in (*self.texts, *self.hints)],
+            "texts": [strip_markup(text) for text in (*self.record.texts, *self.texts, *self.hints)],
             "left_out": left_out,
             "replays": [summary.as_json() for summary in self.replays],
             "replica": {"pod": self.replica.pod.key} | self.replica.as_json() if self.replica else None,
@@ -95,7 +97,7 @@ class WorkloadPlacement:
 
 
 def explain_workload_placement(
-    state: Simulation, key: ObjectKey, *, with_replays: bool = True
+    state: Simulation, key: ObjectKey, *, with_replays: bool = True, record: PlacementRecord = NO_RECORD
 ) -> WorkloadPlacement | None:
     """Explain where a workload runs, or return None if it is no DaemonSet and has no pod on a node."""
     pods = list_owned_pods(state, key)
@@ -109,7 +111,7 @@ def explain_workload_placement(
         return None
     replica = explain_placement(state, min(placed, key=lambda pod: (-by_node[pod.node_name], pod.name)))
     replicas = list_replicas(state, placed[0]) if key[0] == "Job" and len(placed) == 1 else placed
-    replays = summarize_patterns(state, replicas) if with_replays else ()
+    replays = summarize_patterns(state, replicas, record) if with_replays else ()
     is_drawn = sum(len(summary.pattern.replay.turns) for summary in replays) >= len(placed)
     texts = [] if is_drawn else [f"Pods by node: {format_counts(by_node)}."]
     texts += _describe_spread(state, placed, by_node, replica.cycle)
@@ -120,7 +122,7 @@ def explain_workload_placement(
     ]
     # A WorkloadSpread adds the node affinity that the template lacks.
     hints = () if spreads else tuple(_describe_missing_selector(workload, replica))
-    return WorkloadPlacement(by_node, (*spreads, *texts), replica=replica, hints=hints, replays=replays)
+    return WorkloadPlacement(by_node, (*spreads, *texts), replica=replica, hints=hints, replays=replays, record=record)
 
 
 def _describe_missing_selector(workload: KubernetesObject | None, replica: PodPlacement) -> Iterator[str]:

@@ -1,0 +1,32 @@
+"""What a stored cluster's log knows about a workload's placement, which a replay could only guess."""
+
+from typing import NamedTuple
+
+from scheduler.engine.formatting import count
+
+
+class RecordedChange(NamedTuple):
+    """A sentence with names in backticks. `cycle` placed the pod, or is 0."""
+
+    text: str
+    cycle: int = 0
+
+
+class PlacementRecord(NamedTuple):
+    """`changes` are the latest of `total`, newest first. With `has_departures`, a replay lacks pods that took part."""
+
+    changes: tuple[RecordedChange, ...] = ()
+    total: int = 0
+    has_departures: bool = False
+
+    @property
+    def texts(self) -> list[str]:
+        earlier = [f"{count(self.unlisted, 'change')} came before these."] if self.unlisted else []
+        return [*(change.text for change in self.changes), *earlier]
+
+    @property
+    def unlisted(self) -> int:
+        return self.total - len(self.changes)
+
+
+NO_RECORD = PlacementRecord()

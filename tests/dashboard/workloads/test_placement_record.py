@@ -1,0 +1,56 @@
+"""What the log records about a workload's pods outranks what a replay guesses."""
+
+from io import StringIO
+
+import pytest
+from django.core.management import call_command
+
+from scheduler import services
+from scheduler.models import Node
+from scheduler.selectors.placement_record import load_placement_record
+from scheduler.services.workloads import workloads_scale
+from tests.dashboard.edits.editing import WEB, import_objects
+from tests.dashboard.edits.forecasting import finish_run, import_production
+from tests.what_if import manifests as build
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
+
+
+def drain(cluster, node="a1"):
+    services.nodes_drain(cluster.pk, [node], ignore_budgets=False, graceful=True, requeues=False)
+
+
+def preempt(cluster):
+    urgent = build.pod("urgent", cpu="4", priorityClassName="high", nodeSelector={build.HOSTNAME: "a1"})
+    services.objects_apply(cluster.pk, [build.priority_class("high", 9), urgent])
+
+
+@pytest.mark.parametrize(
+    ("edit", "texts"),
+    [
+        (drain, ["Edit 1 moved a pod from `a` to `b`: `a1` is drained."]),
+        (preempt, ["A pod moved from `a` to `b`: preempted by `default/urgent`."]),
+        (lambda cluster: workloads_scale(cluster.pk, [WEB], 2), ["A pod was placed on `b1`."]),
+        (lambda cluster: services.nodes_cordon(cluster.pk, ["a1"]), []),
+    ],
+)
+def test_each_change_has_its_recorded_cause(tmp_path, edit, texts):
+    cluster = import_objects(tmp_path, [*build.zoned_nodes()[:2], *build.running(build.deployment("web", 1), "a1")])
+    edit(cluster)
+    finish_run(cluster)
+    record = load_placement_record(cluster, WEB)
+    assert (record.texts, record.has_departures) == (texts, edit in (drain, preempt))
+    assert all(change.cycle for change in record.changes)
+
+
+@pytest.mark.slow
+def test_a_drain_is_not_blamed_on_an_old_rollout(admin_client):
+    cluster = import_production()
+    drain(cluster, Node.objects.get(name__startswith="ip-10-0-46-163").name)
+    finish_run(cluster)
+    output = StringIO()
+    call_command("explain", "deployment/reviews", "-n", "shop", "--cluster", "production", stdout=output)
+    page = admin_client.get("/c/production/workloads/Deployment/shop/reviews/placement/")
+    for text in (page.text, output.getvalue()):
+        assert "Edit 1 moved a pod from " in text
+        assert "probably" not in text
