@@ -7,9 +7,10 @@ from enum import Enum
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.analysis.health import describe_short
 from scheduler.analysis.lost_nodes import name_lost_zone
-from scheduler.analysis.workloads import list_short_workloads, summarize_workloads
+from scheduler.analysis.workloads import find_top_owner, list_short_workloads, summarize_workloads
 from scheduler.engine.formatting import count, format_name, list_objects, list_some
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import get_controller
 from scheduler.what_if.edit_outcome import has_only_cuts, list_failing_rows, looks_whole
 from scheduler.what_if.forecast.clauses import name_pods
 from scheduler.what_if.forecast.pairs import RunPair
@@ -63,10 +64,28 @@ def list_failure_clauses(pair: RunPair, tense: Tense) -> list[str]:
     if counted := select_counted(pair):
         short = len({*list_short_workloads(summarize_workloads(pair.edited.after).values()), *counted})
         zone = name_lost_zone(pair.edited.after) if pair.assessment.lost and short == len(counted) else ""
-        clauses.append(describe_short(short, len(counted), tense.inflect("be", short), zone))
+        shortfall = describe_short(short, len(counted), tense.inflect("be", short), zone)
+        clauses.append(shortfall + _describe_preemption(pair, counted, tense))
         groups = [[row for row in rows if row.key not in counted] for rows in groups]
-    clauses += [_describe_group(pair, rows, tense) for rows in groups if rows]
+    for rows in filter(None, groups):
+        clauses.append(
+            _describe_group(pair, rows, tense) + _describe_preemption(pair, [row.key for row in rows], tense)
+        )
     return [*clauses, _describe_blockers(pair, tense)] if pair.result.blockers else clauses
+
+
+def _describe_preemption(pair: RunPair, owners: list[ObjectKey], tense: Tense) -> str:
+    """Return the end of a clause about these workloads, or "" if none of their pods is preempted."""
+    run = pair.edited
+    victims = [pod for name, pod in run.disrupted.items() if run.victims.get(name) and get_controller(pod)]
+    own = [pod.key for pod in victims if find_top_owner(run.after, pair.assessment.find_controller(pod)) in owners]
+    if not own:
+        return ""
+    preemptors = list(dict.fromkeys(f"`{run.victims[name]}`" for name in own))
+    verb = "preempted"
+    if tense is not Tense.PAST:
+        verb = "preempt" if preemptors[1:] else "preempts"
+    return f", after {list_some(preemptors, 1)} {verb} {len(own):,} of {'their' if owners[1:] else 'its'} pods"
 
 
 def _describe_group(pair: RunPair, rows: list[WorkloadResult], tense: Tense) -> str:

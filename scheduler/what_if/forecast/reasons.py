@@ -3,7 +3,7 @@
 from scheduler.analysis.caveat_codes import CAVEAT_GROUPS
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.engine.explain.pending.narrowing import narrow_nodes
-from scheduler.engine.formatting import format_name, strip_markup
+from scheduler.engine.formatting import format_name, list_some, strip_markup
 from scheduler.engine.framework.failures import Distance
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import ObjectKey, Pod
@@ -43,7 +43,8 @@ def explain_doubt(pair: RunPair, subjects: set[ObjectKey]) -> str:
     rows = (row for row in pair.result.workloads if row.status == "unknown" and {row.key} == subjects)
     own = next((row.cause for row in rows if doubt.subject and doubt.subject.key == row.key), "")
     is_general = doubt.subject is None and doubt.code != "ties"
-    return make_clause(doubt.text if is_general else own) or make_clause(_MEANINGS.get(doubt.code, ""))
+    reason = make_clause(doubt.text) if is_general else _add_subject(pair, subjects, make_clause(own))
+    return reason or make_clause(_MEANINGS.get(doubt.code, ""))
 
 
 def explain_failure(pair: RunPair) -> str:
@@ -51,23 +52,30 @@ def explain_failure(pair: RunPair) -> str:
     groups = group_failing_rows(pair)
     if not groups:
         blocker = pair.result.blockers[0]
-        return make_clause(pair.assessment.staying.get(blocker.key, blocker.cause))
+        return _add_subject(pair, {blocker.key}, make_clause(pair.assessment.staying.get(blocker.key, blocker.cause)))
     counted = select_counted(pair)
     rows = [row for row in merge_by_owner(pair.result.workloads) if row.key in counted] or groups[0]
     if find_pod_end(pair, rows[0]) is PodEnd.STOPPED:
         return _explain_losses(pair, [format_name(row.key) for row in rows])
     is_alike = len({row.reason or row.explanation for row in rows}) == 1
-    return _explain_shortfall(pair, rows[0]) if is_alike else ""
+    return _add_subject(pair, {row.key for row in rows}, _explain_shortfall(pair, rows[0])) if is_alike else ""
+
+
+def _add_subject(pair: RunPair, subjects: set[ObjectKey], reason: str) -> str:
+    """The reason follows the edit's title. Without a subject, it would be taken for the edited object's."""
+    if not reason or subjects == set(pair.assessment.edited):
+        return reason
+    return f"for {list_some(sorted(map(format_name, subjects)), 1)}, {reason}"
 
 
 def _explain_losses(pair: RunPair, names: list[str]) -> str:
     if not all(name in pair.edited.disrupted for name in names):
         return ""
-    pronoun = {1: "it", 2: "both"}.get(len(names), "them")
+    lost = list_some(names, 2)
     preemptors = {pair.edited.victims.get(name, "") for name in names}
     if len(preemptors) == 1 and (preemptor := preemptors.pop()):
-        return f"{preemptor} would preempt {pronoun}"
-    return f"no controller would recreate {'them' if names[1:] else 'it'}"
+        return f"{preemptor} would preempt {lost}"
+    return f"no controller would recreate {lost}"
 
 
 def _explain_shortfall(pair: RunPair, row: WorkloadResult) -> str:

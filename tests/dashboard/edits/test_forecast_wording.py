@@ -38,7 +38,7 @@ def test_a_cordon_names_what_the_other_nodes_lack():
     assert read_words(tour) == (
         "`shop/report` would stay Pending.",
         "`shop/report` stayed Pending.",
-        "no other node has enough cpu",
+        "for shop/report, no other node has enough cpu",
     )
 
 
@@ -65,8 +65,29 @@ def test_victims_share_a_clause_and_their_preemptor_is_the_reason(tmp_path):
     assert read_words(cluster) == (
         "`default/p` and `default/q` would not run.",
         "`default/p` and `default/q` stopped running.",
-        "default/big would preempt both",
+        "default/big would preempt default/p and default/q",
     )
+
+
+@pytest.mark.parametrize(
+    ("workloads", "ending", "subject"),
+    [
+        ({"filler": 4}, "after `default/urgent` preempts 4 of its pods.", "default/filler"),
+        ({"x": 2, "y": 1, "z": 1}, "after `default/urgent` preempts 4 of their pods.", "default/x and 2 more"),
+    ],
+)
+def test_a_preempted_workload_names_its_preemptor_and_is_the_subject_of_the_reason(
+    tmp_path, workloads, ending, subject
+):
+    objects = [a_node("a"), build.priority_class("high", 9)]
+    for name, replicas in workloads.items():
+        objects += build.running(build.deployment(name, replicas), *"a" * replicas)
+    cluster = import_objects(tmp_path, objects)
+    services.object_create(cluster.pk, a_pod("urgent", cpu="4", priorityClassName="high"))
+    heading, played, reason = read_words(cluster)
+    assert heading.endswith(ending)
+    assert played.endswith(ending.replace("preempts", "preempted"))
+    assert reason == f"for {subject}, no node would have enough free cpu"
 
 
 def test_a_drain_that_kubectl_refuses_blames_none_of_the_pods_that_could_leave(tmp_path, admin_client):
