@@ -47,6 +47,11 @@ class Notice:
     is_omission: bool = False
 
     @property
+    def is_gap(self) -> bool:
+        """Whether the input may lack objects. Other omissions are in the input, but not simulated."""
+        return self.code in ("partial-dump", "error-output") or self.code.startswith("list-")
+
+    @property
     def may_hide_pods(self) -> bool:
         """Whether objects were lost by accident, so that nobody can say that no pod stays Pending."""
         return self.code in (MISSPELT_KIND, "list-failed")

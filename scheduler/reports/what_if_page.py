@@ -142,9 +142,10 @@ def _draw_ready_pods(result: Result) -> Panel | None:
     if not (series := result.pictures.ready):
         return None
     failing = {row.key for row in (*result.blockers, *(row for row in result.workloads if row.status in FAILING))}
-    return Panel(
-        "Ready pods during the release", "deepest dips first; time is not to scale", build_ready_chart(series, failing)
-    )
+    note = "deepest dips first; time is not to scale"
+    if undrawn := result.pictures.undrawn_ready:
+        note = f"{len(series)} of {len(series) + undrawn:,} workloads, {note}"
+    return Panel("Ready pods during the release", note, build_ready_chart(series, failing))
 
 
 def _arrange_chips(group: Group, max_rows: int) -> _ChipRow:

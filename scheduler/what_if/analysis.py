@@ -23,7 +23,7 @@ from scheduler.what_if import drain, outage, profile, scale_up
 from scheduler.what_if.assessment import TaskResult, list_all_workloads, list_existing_problems
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.fixing.search import add_fixes
-from scheduler.what_if.headings import mention_quiet_pool
+from scheduler.what_if.headings import mention_omissions, mention_quiet_pool
 from scheduler.what_if.over_time import comparison
 from scheduler.what_if.pictures import complete_map
 from scheduler.what_if.question import Kind, Question
@@ -218,8 +218,7 @@ class Analysis:
         result.set_caveats(self._list_caveats(result, baseline))
         if result.verdict == "ok" and (verdict := decide_verdict(result.caveats)) != "ok":
             result.verdict = verdict
-            lead = "The outcome is unknown: part of the input is not simulated. What follows leaves that part out. "
-            result.set_summary(lead, *result.list_summary_parts())
+            mention_omissions(result, are_gaps=self._has_only_gaps(result))
         result.condition = result.describe_new_nodes() if result.verdict == "ok" else ""
         mention_quiet_pool(result)
         if not (result.pictures.before or baseline.run.stop or self.question.is_over_time):
@@ -229,6 +228,10 @@ class Analysis:
         result.existing_problems = list_existing_problems(baseline)
         titles = [amendment.title for amendment in self.question.amendments]
         result.baseline = msgspec.structs.replace(baseline.changes, fixes=titles)
+
+    def _has_only_gaps(self, result: Result) -> bool:
+        gaps = format_omissions(notice for notice in list_input_notices(self.simulation, ()) if notice.is_gap)
+        return all(caveat.text in gaps for caveat in select_level(result.caveats, Level.UNKNOWN))
 
     def _list_caveats(self, result: Result, baseline: Baseline) -> Iterator[Caveat]:
         """Yield the result's caveats among those of the input."""

@@ -31,6 +31,7 @@ _BLOCKER_NAMES = {
     "several-budgets": "a pod with several budgets",
 }
 _MAX_REASON = 110
+_PLAIN_START = re.compile(r"^(?!Karpenter|Kubernetes|Cluster Autoscaler)[A-Z][a-z]* ")
 TODAYS_NODES = "todays-nodes"
 
 
@@ -110,6 +111,19 @@ def rank_failing(rows: Iterable[WorkloadResult]) -> list[WorkloadResult]:
     return sorted(
         (row for row in rows if row.status in FAILING), key=lambda row: (row.within_budget, row.kind == "Pod")
     )
+
+
+def mention_omissions(result: Result, *, are_gaps: bool) -> None:
+    """Limit the summary of a result that only its input keeps from being `ok`. With `are_gaps`, all was simulated."""
+    first, *rest = result.list_summary_parts()
+    if not are_gaps:
+        lead = "The outcome is unknown: part of the input is not simulated. What follows leaves that part out. "
+        result.set_summary(lead, first, *rest)
+        return
+    lead = "As far as this input shows"
+    if new_nodes := result.describe_new_nodes():
+        lead += f", and if {new_nodes}"
+    result.set_summary(f"{lead}, ", _PLAIN_START.sub(lambda word: word[0].lower(), str(first)), *rest)
 
 
 def mention_quiet_pool(result: Result) -> None:

@@ -5,15 +5,18 @@ import pytest
 
 from scheduler.analysis.availability import assess_availability
 from scheduler.analysis.workloads import summarize_workload
+from scheduler.engine.notices import Coverage, build_omission
 from scheduler.reports.what_if_answer import build_short_answer
 from scheduler.reports.what_if_page import arrange_result, build_result_page
 from scheduler.reports.what_if_text import format_markdown, format_table
+from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.nodes import set_cordon
+from scheduler.what_if.question import Question, Release
 from scheduler.what_if.result import Result
 from tests.what_if.asking import ask, find, load
-from tests.what_if.manifests import KEY, SCRATCH, ZONE, budget, deployment, pod, running, workload, zoned_nodes
+from tests.what_if.manifests import KEY, SCRATCH, ZONE, budget, deployment, node, pod, running, workload, zoned_nodes
 from tests.what_if.node_pools import TYPES, WEB, a_cluster, limited
 
 
@@ -136,3 +139,23 @@ def test_a_comparison_names_the_changes_and_does_not_reassure_despite_a_doubt():
     changes = "default/web is scaled from 2 to 5 and node c1 is cordoned."
     assert compare_states(run.before, run.after).summary == f"{changes} No workload runs worse."
     assert compare_states(run.before, run.after, doubts=["Unsure."]).summary == f"{changes} The outcome is unknown."
+
+
+@pytest.mark.parametrize(
+    ("code", "lead"),
+    [
+        ("partial-dump", "As far as this input shows, the release fits"),
+        ("list-failed", "As far as this input shows, the release fits"),
+        ("unread-setting", "The outcome is unknown: part of the input is not simulated."),
+    ],
+)
+def test_objects_that_a_dump_may_lack_are_not_called_unsimulated(code, lead):
+    small = node("a")
+    small["status"]["allocatable"]["pods"] = "5"
+    state = load([small])
+    state.settings = state.settings.replace_coverage(Coverage(notices=(build_omission(code, "A gap."),)))
+    release = Release([deployment(name, 1, "10m") for name in "vwxyz"])
+    result = Analysis(state, Question("apply", release=release)).answer()
+    assert (result.verdict, result.summary[: len(lead)]) == ("unknown", lead)
+    assert result.summary.endswith("a ends at its limit of 5 pods.")
+    assert (len(result.pictures.ready), result.pictures.undrawn_ready) == (4, 1)

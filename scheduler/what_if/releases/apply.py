@@ -8,10 +8,11 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.more_replicas import count_more_replicas, list_pod_makers
 from scheduler.analysis.subsets import list_parts
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count, join_sentences
+from scheduler.engine.formatting import count, join_sentences, list_some
 from scheduler.engine.objects import api_kind, select_kinds
 from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.durations import describe_duration
@@ -66,9 +67,24 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
         text = "The room for more replicas is that on the nodes at the end, without further ones."
         result.add_caveats(Caveat.assumption("room-on-present-nodes", text))
     duration = describe_duration(assessment) if result.verdict == "ok" else ""
-    result.summary = join_sentences(_summarize(assessment, result), duration)
+    result.summary = join_sentences(_summarize(assessment, result), duration, _describe_full_nodes(run))
     outcome.assessment = assessment if result.verdict == "fails" else None
     return outcome
+
+
+def _describe_full_nodes(run: Run) -> str:
+    """Name the nodes that the release fills to their limit of pods, which their cpu and memory do not show."""
+    before, after = _find_full_nodes(run.before), _find_full_nodes(run.after)
+    names = sorted(after.keys() - before.keys())
+    if len(names) == 1:
+        return f"{names[0]} ends at its limit of {count(after[names[0]], 'pod')}."
+    return f"{list_some(names, 2)} end at their limits of pods." if names else ""
+
+
+def _find_full_nodes(state: Simulation) -> dict[str, int]:
+    """Return the limit of each node that can take no further pod."""
+    limits = ((info, node_allocatable(info.node).get(PODS, 0)) for info in state.cluster if info.node)
+    return {info.name: limit for info, limit in limits if 0 < limit <= len(info.pods)}
 
 
 def _await_backoffs(run: Run) -> None:

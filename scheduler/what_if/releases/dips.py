@@ -77,7 +77,9 @@ class Dips:
             share = self.count_fewest(key) / self._before[key] if self._before[key] else 2
             return key not in blocked, rows[key].status == "removed", share
 
-        owners = sorted((key for key in rows if key[0] not in _BATCH_KINDS), key=rank)[:_MAX_DRAWN]
+        ranked = sorted((key for key in rows if key[0] not in _BATCH_KINDS), key=rank)
+        owners = ranked[:_MAX_DRAWN]
+        result.pictures.undrawn_ready = len(ranked) - len(owners)
         moments = sorted({at_us for key in owners for at_us, _ in self._changes[key]})
         width = min(len(moments), _MAX_COLUMNS)
         columns = {at_us: number * width // len(moments) for number, at_us in enumerate(moments)}
