@@ -68,6 +68,17 @@ ROWS = {
             "untolerated taint (`dedicated=ml:NoSchedule`)."
         ),
     ),
+    "a cordoned node is no more eligible than a tainted one": (
+        [a_pod(cpu="9"), a_node("a"), a_node("b"), a_node("c", taints=TAINT), a_node("d", unschedulable=True)],
+        "It needs 9 cpu. Both eligible nodes have at most 4 allocatable.",
+    ),
+    "nor is one that is tainted for a while": (
+        [
+            *(a_pod(cpu="9"), a_node("a"), a_node("b"), a_node("c", taints=TAINT)),
+            a_node("d", taints=[{"key": "maintenance", "effect": "NoExecute"}]),
+        ],
+        "It needs 9 cpu. Both eligible nodes have at most 4 allocatable.",
+    ),
     "the pod limit": (
         [a_pod(), a_node("a", pods="1"), a_node("b", pods="0"), a_pod("x", node="a")],
         "Both nodes are at their pod limit.",

@@ -62,6 +62,11 @@ def narrow_nodes(cycle: Cycle) -> Narrowing | None:
         if not (left := _exclude(rows, groups)).any():
             break
         rows, excluded = left, excluded + groups
+    if level is Distance.TOO_SMALL and any(group.level is Distance.RESERVED for group in excluded):
+        # A count that leaves out one tainted node must leave out the others too.
+        closed = [group for group in obstacles if group.level is Distance.UNAVAILABLE]
+        if (left := _exclude(rows, closed)).any():
+            rows, excluded = left, excluded + closed
     order = np.lexsort((np.array(cycle.snapshot.names), total, ~rows))
     nearest = int(order[0])
     groups.sort(key=lambda group: (-group.constraint.distances[nearest] * group.rows[nearest], -group.rows.sum()))
@@ -107,6 +112,8 @@ def describe_remaining_nodes(cycle: Cycle, narrowing: Narrowing) -> str:
     if (rows != narrowing.rows).any():
         remaining = cycle.snapshot.columns.node_objects(np.flatnonzero(narrowing.rows))
         has_closed_nodes = any(node.spec.unschedulable or is_down(node) for node in remaining)
+        taints = (item for item in narrowing.constraints if item.reason.code is ReasonCode.UNTOLERATED_TAINT)
+        has_closed_nodes |= any(taint.rows[narrowing.rows].any() for taint in taints)
         words = ["matching" if has_closed_nodes else "eligible", *(word for word in words if word != "selected")]
     nodes, noun = int(narrowing.rows.sum()), " ".join([*words, "node"])
     if nodes == 1:
