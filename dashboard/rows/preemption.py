@@ -1,10 +1,12 @@
 """A preemption in the rows: each node's victims, and the rules that chose among the nodes."""
 
 from collections.abc import Iterable
+from decimal import Decimal
 
 from dashboard.rows.bars import describe_amount, get_request
 from dashboard.rows.schemas import PreemptionRule, RowPreemption, RowsPreemption
 from dashboard.rows.verdicts import has_verdicts, summarize_status
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.explain.preemption import describe_nomination
 from scheduler.engine.formatting import age, capitalize, count, list_some
@@ -23,6 +25,7 @@ _TITLES = (
     "Latest start",
 )
 _SUM, _START = 2, 4
+_AGE_UNITS_US = (3600 * SECOND_US, 60 * SECOND_US, SECOND_US, 1000, 1)
 
 
 def find_preemption(attempt: Attempt) -> Preemption | None:
@@ -69,6 +72,7 @@ def _present_rule(attempt: Attempt, record: Preemption, index: int) -> Preemptio
         "title": _TITLES[index],
         "result": capitalize(result),
         "left": len(comparison.kept),
+        "hint": "Each victim adds 2³¹ to the sum, so fewer victims usually win." if index == _SUM else "",
     }
 
 
@@ -77,22 +81,38 @@ def _format_measure(attempt: Attempt, record: Preemption, index: int, node: str)
     if value is None:
         return "not started"
     if index == _START:
-        return _format_start(attempt, value)
-    if index == _SUM:  # each victim adds 2³¹, so their number counts first
-        total = sum(pod.priority for pod in victims)
-        offset = f"{count(len(victims), 'victim')} × 2³¹"
-        return f"{offset} {'−' if total < 0 else '+'} {abs(total):,}" if total else offset
-    return f"{value:,}"
+        return _format_start(attempt, record, value)
+    if index != _SUM:
+        return f"{value:,}"
+    total = f"{sum(pod.priority for pod in victims):,}"
+    sizes = {len(record.candidates[name].pods) for name in record.comparisons[index].values}
+    return f"{total} for {count(len(victims), 'pod')}" if len(sizes) > 1 else total
 
 
-def _format_start(attempt: Attempt, started_us: int) -> str:
-    return f"{age(max(0, attempt.record.popped_us - started_us))} ago"
+def _format_start(attempt: Attempt, record: Preemption, started_us: int) -> str:
+    """Give the age in the largest unit that tells the latest of the compared starts from the others."""
+    popped_us = attempt.record.popped_us
+    starts_us = {at_us for at_us in record.comparisons[_START].values.values() if at_us is not None}
+    rivals_us = [max(0, popped_us - at_us) for at_us in sorted(starts_us)[-2:]]
+    age_us = max(0, popped_us - started_us)
+    if len(set(map(age, rivals_us))) == len(set(rivals_us)):
+        return f"{age(age_us)} ago"
+    unit_us = next(unit for unit in _AGE_UNITS_US if rivals_us[0] // unit != rivals_us[1] // unit)
+    return f"{_format_exact_age(age_us - age_us % unit_us)} ago"
 
 
-def _describe_starts(attempt: Attempt, victims: Iterable[PodInfo]) -> str:
+def _format_exact_age(age_us: int) -> str:
+    minutes, rest_us = divmod(age_us, 60 * SECOND_US)
+    hours, minutes = divmod(minutes, 60)
+    days, hours = divmod(hours, 24)
+    parts = {"d": days, "h": hours, "m": minutes, "s": Decimal(rest_us) / SECOND_US}
+    return "".join(f"{amount}{unit}" for unit, amount in parts.items() if amount) or "0s"
+
+
+def _describe_starts(attempt: Attempt, record: Preemption, victims: Iterable[PodInfo]) -> str:
     starts = {pod.key: start_us(pod) for pod in victims}
     return ", ".join(
-        f"{key} not started" if at_us == NOW else f"{key} started {_format_start(attempt, at_us)}"
+        f"{key} not started" if at_us == NOW else f"{key} started {_format_start(attempt, record, at_us)}"
         for key, at_us in starts.items()
     )
 
@@ -114,7 +134,7 @@ def present_victims(attempt: Attempt, record: Preemption, node: str, resource: s
         remarks.append(f"{verb} free {describe_amount(resource, freed)}")
     compared = [index for index, comparison in enumerate(record.comparisons) if node in comparison.values]
     if _START in compared and (len(victims) > 1 or not is_made):  # a row has a column for one start
-        remarks.append(_describe_starts(attempt, victims))
+        remarks.append(_describe_starts(attempt, record, victims))
     return {
         "victims": [pod.key for pod in victims],
         "text": "; ".join(remarks),

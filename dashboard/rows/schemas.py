@@ -2,7 +2,7 @@
 
 from typing import Literal, NotRequired, TypedDict
 
-PodState = Literal["", "terminating", "nominated", "candidate", "victim", "deleted"]
+PodState = Literal["", "terminating", "nominated", "candidate", "victim", "deleted", "old"]
 
 
 class BarPod(TypedDict):
@@ -30,6 +30,7 @@ class Verdict(TypedDict):
     text: str
     filter: str  # the first that rejected the node, as its version names it
     is_short: bool  # of a resource
+    note: NotRequired[str]  # why it was not examined
 
 
 class RowPreemption(TypedDict):
@@ -80,6 +81,7 @@ class PreemptionRule(TypedDict):
     title: str
     result: str
     left: int  # candidates that it kept
+    hint: NotRequired[str]
 
 
 class RowsPreemption(TypedDict):

@@ -45,7 +45,8 @@ def judge_node(attempt: Attempt, row: int, *, is_feasible: bool) -> Verdict:
         return {"state": "passed", "text": "passes", "filter": "", "is_short": False}
     status = attempt.trace.first_failures.get(row)
     if status is None:
-        return {"state": "unexamined", "text": "not examined", "filter": "", "is_short": False}
+        note = _explain_unexamined(attempt)
+        return {"state": "unexamined", "text": "not examined", "filter": "", "is_short": False, "note": note}
     return {
         "state": "rejected",
         "text": _describe_rejection(attempt.cycle, row, status),
@@ -147,9 +148,13 @@ def group_unexamined(attempt: Attempt) -> Group:
     is_examined[cycle.feasible] = True
     for _, rows in attempt.trace.diagnosis.all_groups():
         is_examined[rows] = True
-    note = ""
+    rows = np.flatnonzero(~is_examined).tolist()
+    return Group("unexamined", "unexamined", rows, "not examined", _explain_unexamined(attempt))
+
+
+def _explain_unexamined(attempt: Attempt) -> str:
     if attempt.trace.took_nominated_node:
-        note = "The pod fits its nominated node, so no other is tried."
-    elif len(cycle.feasible):
-        note = f"Filter stops at {count(len(cycle.feasible), 'feasible node')}. A better one may be among these."
-    return Group("unexamined", "unexamined", np.flatnonzero(~is_examined).tolist(), "not examined", note)
+        return "The pod fits its nominated node, so no other is tried."
+    if feasible := len(attempt.cycle.feasible):
+        return f"Filter stops at {count(feasible, 'feasible node')}, and may miss a better one."
+    return ""

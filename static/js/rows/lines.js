@@ -211,7 +211,7 @@ function buildResults(scene, node) {
   const isPassed = verdict.state === 'passed';
   const opens = {
     'data-action': (attempt.number > 0 || isPodPage) && 'filters',
-    title: [verdict.filter, verdict.text].filter(Boolean).join(': '),
+    title: [verdict.filter, verdict.text, verdict.note].filter(Boolean).join(': '),
   };
   const reason = buildCell({ class: 'rows-text rows-reason', ...opens }, h('span', {}, verdict.text));
   if (mode === 'compact') return [isPassed && scores?.rows.totals ? buildTotal(scene, scores, node) : reason];
@@ -235,7 +235,7 @@ function buildResults(scene, node) {
         { class: 'rows-band', ...opens, ...span(layout, getAfterFilter(layout), 'total') },
         h('span', { class: 'clip' }, verdict.text),
         ' ',
-        h('small', {}, verdict.filter),
+        h('small', {}, verdict.note ?? verdict.filter),
       ),
     ];
   }

@@ -10,8 +10,8 @@ import { LAST, span } from './columns.js';
 /** @param {Preemption} preemption */
 export function buildPreemptionHeadings({ rules, nominated }) {
   if (!nominated) return [buildHeading({}, buildHiddenText('Preemption'))];
-  const headings = rules.map(({ heading, left }, at) =>
-    buildHeading({ class: 'rows-column' }, buildOrdinal(at + 1, left === 1), heading)
+  const headings = rules.map(({ heading, left, hint }, at) =>
+    buildHeading({ class: 'rows-column', title: hint || null }, buildOrdinal(at + 1, left === 1), heading)
   );
   return [buildHeading({ class: 'rows-text' }, 'Victims'), ...headings, buildHeading({}, buildHiddenText('Result'))];
 }
@@ -42,10 +42,10 @@ export function buildPreemptionCells(scene, { rules, nominated }, { name, preemp
 /** @param {Preemption} preemption */
 export function buildNomination({ rules, nominated, ending }) {
   if (!nominated) return [];
-  const cards = rules.map(({ title, result, left }, at) =>
+  const cards = rules.map(({ title, result, left, hint }, at) =>
     h(
       'li',
-      { class: 'rows-card', 'data-state': left === 1 && 'win' },
+      { class: 'rows-card', 'data-state': left === 1 && 'win', title: hint || null },
       h('p', {}, buildOrdinal(at + 1, left === 1), ' ', h('b', {}, title)),
       h('p', {}, result),
       h('small', {}, `${plural(left, 'node')} left`),

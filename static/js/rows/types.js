@@ -4,12 +4,12 @@
 /**
  * @typedef {{key: string, owner: string, colour: number, priority: number, amounts: number[], requests: string, state: string}} BarPod
  * @typedef {{allocatable: number[], usage: string, pods: BarPod[], scale?: number[], oversize?: string}} PodBar
- * @typedef {{state: string, text: string, filter: string, is_short: boolean}} Verdict
+ * @typedef {{state: string, text: string, filter: string, is_short: boolean, note?: string}} Verdict
  * @typedef {{name: string, short?: string, zone: string, facts: string[], flags: string[], taints: string[], bar: PodBar, verdict?: Verdict,
  *   place?: number, preemption?: {victims: string[], text: string, measures: string[]}, change?: string,
  *   is_named?: boolean, deleted?: BarPod[], free?: string[]}} NodeRow
  * @typedef {{key: string, state: string, count: number, text: string, note: string, nodes: NodeRow[]}} Group
- * @typedef {{summary: string, nominated: string, tied: string[], ending: string, rules: {heading: string, title: string, result: string, left: number}[]}} Preemption
+ * @typedef {{summary: string, nominated: string, tied: string[], ending: string, rules: {heading: string, title: string, result: string, left: number, hint?: string}[]}} Preemption
  * @typedef {{number: number, run_number: number, phase: string, pod: BarPod, has_controller?: boolean,
  *   passed: number | null, winner: string, note: string, error: string}} Attempt
  * @typedef {import('./parts.js').View} Scores

@@ -7,6 +7,7 @@ from dashboard.cycles.schemas import RowsView
 from dashboard.rows.changes import find_deleted_pods
 from dashboard.rows.scale import compute_scale
 from scheduler import services
+from scheduler.engine.clock import parse_time
 from scheduler.engine.objects import decode
 from scheduler.services.imports import DEMOS, rollout_create
 from tests.dashboard.shapes import faults
@@ -108,7 +109,35 @@ def test_a_shortage_counts_the_room_that_is_kept_for_a_nominated_pod():
 def test_the_sum_of_priorities_is_told_as_victims():
     pods = [a_pod("x", cpu="4", nodeName="a"), *(a_pod(name, cpu="2", nodeName="b") for name in "yz")]
     view = load_rows(step_once(a_node("a"), a_node("b"), *pods, a_pod("high", cpu="4", priority=9)))
-    assert view["preemption"]["rules"][-1]["result"] == "1 victim × 2³¹ against 2 victims × 2³¹"
+    assert view["preemption"]["rules"][-1]["result"] == "0 for 1 pod against 0 for 2 pods"
+
+
+@pytest.mark.parametrize(
+    ("later", "result"),
+    [
+        ("02T00:00:00", "19d ago against 20d ago"),
+        ("01T00:00:01", "20d29m ago against 20d30m ago"),
+        ("01T00:10:00", "20d20m ago against 20d30m ago"),
+    ],
+)
+def test_the_deciding_starts_never_look_equal(later, result):
+    starts = {"a": "01T00:00:00", "b": later}
+    pods = [
+        a_pod(f"on-{node}", cpu="4", nodeName=node) | {"status": {"startTime": f"2026-01-{start}Z"}}
+        for node, start in starts.items()
+    ]
+    cluster = a_cluster(0, 0, 0, more=[a_node("a"), a_node("b"), *pods, a_pod("high", cpu="4", priority=9)])
+    services.clock_advance(cluster.pk, parse_time("2026-01-21T00:30:00Z"))
+    services.take_step(cluster.pk)
+    assert load_rows(cluster)["preemption"]["rules"][-1]["result"] == result
+
+
+@pytest.mark.slow
+def test_a_node_that_a_search_finds_says_why_it_was_not_examined():
+    cluster = step_once(*create_nodes(110), a_pod("web"))
+    [group] = [group for group in get_json(cluster, of="cycle", group="unexamined")["groups"] if group["nodes"]]
+    found = get_json(cluster, of="cycle", q=group["nodes"][0]["name"])["nodes"][0]
+    assert found["verdict"]["note"] == group["note"] == "Filter stops at 100 feasible nodes, and may miss a better one."
 
 
 def test_a_reconcile_says_what_changed_in_each_subset():
