@@ -102,9 +102,9 @@ def _name_change(state: Simulation, scheduler_name: str, weights: Mapping[str, i
     """Return a title such as "Node affinity ×1 → ×2". More than two weights are only counted."""
     old = next((get_weights(profile) for profile in state.profiles if profile.scheduler_name == scheduler_name), {})
     changes = [
-        f"{abbreviate_plugin(name)} ×{old[name]:,} → ×{weight:,}"
+        f"{abbreviate_plugin(name)} ×{old.get(name, 0):,} → ×{weight:,}"
         for name, weight in weights.items()
-        if old.get(name, weight) != weight
+        if old.get(name, 0) != weight
     ]
     if len(changes) > _MAX_NAMED_WEIGHTS:
         return f"Change {len(changes)} weights"

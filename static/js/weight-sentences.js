@@ -11,10 +11,12 @@ const NAMED_LEADERS = 3;
 
 /** The plugins that are enabled in `weights`, but have no scores in the cycle. @param {Cycle} cycle @param {Weights} weights */
 const listAdded = ({ algorithms }, weights) =>
-  Object.keys(weights).filter((name) => !algorithms.some((column) => column.name === name));
+  Object.keys(weights).filter((name) => weights[name] && !algorithms.some((column) => column.name === name));
 
 /** @param {import('./weights.js').Preview} preview */
 export function describePreview({ cycle, weights, leaders, totals, order }) {
+  const added = listAdded(cycle, weights);
+  if (added.length) return `this cycle has no scores of ${LIST.format(added)}, so the totals leave them out.`;
   const best = count(totals[order[0]]);
   const names = leaders.length > NAMED_LEADERS
     ? plural(leaders.length, 'node')
@@ -26,8 +28,6 @@ export function describePreview({ cycle, weights, leaders, totals, order }) {
   if (cycle.winner && !isSame) sentences.push(`The cycle chose \`${cycle.winner}\`.`);
   const disabled = listScored(cycle).filter(({ name }) => weights[name] === 0);
   if (disabled.length) sentences.push(`0 disables scoring by ${LIST.format(disabled.map(({ title }) => title))}.`);
-  const added = listAdded(cycle, weights);
-  if (added.length) sentences.push(`Not counted: ${LIST.format(added)}, enabled after this cycle.`);
   return sentences.join(' ');
 }
 

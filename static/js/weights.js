@@ -7,7 +7,7 @@
  * @typedef {(number[] | null)[]} Layer
  * @typedef {{names: string[], zones: string[], bins: number[], raw: Layer, normalized: Layer, totals: number[] | null}} Rows
  * @typedef {{number: number, pod: string, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows,
- *   node_rows?: {is_grouped: boolean}, is_own?: boolean}} Cycle
+ *   node_rows?: {is_grouped: boolean, version?: string}, is_own?: boolean}} Cycle
  * @typedef {{key: string, texts: Record<string, string>}} Draft what was typed for the cycle with this key
  * @typedef {{cycle: Cycle | null, past?: boolean, draft?: Draft | null, allScores?: {key: string, rows: Rows | null},
  *   cluster: {seq: number, wanted: string, weights?: Record<string, Weights>, latest_weights?: Record<string, Weights> | null}}} State
@@ -52,7 +52,7 @@ export function readDraft(state) {
   const { texts } = state.draft;
   const saved = getProfileWeights(state, cycle) ??
     Object.fromEntries(cycle.algorithms.map(({ name, weight }) => [name, weight]));
-  const edited = Object.keys(texts).filter((name) => texts[name] !== String(saved[name]));
+  const edited = Object.keys(texts).filter((name) => texts[name] !== String(saved[name] ?? 0));
   const invalid = edited.filter((name) => !isValidWeight(texts[name]));
   const changes = Object.fromEntries(
     edited.filter((name) => !invalid.includes(name)).map((name) => [name, Number(texts[name])]),
@@ -116,6 +116,7 @@ export function applyPreview(view, { cycle, weights, rows, totals, rank, order, 
     rows: { ...labels, ...layers, totals: pick(totals), rank: pick(rank) },
     leaders,
     winner: '',
+    old_winner: cycle.winner,
     tie: null,
     tie_break: null,
   };

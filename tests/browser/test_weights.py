@@ -76,3 +76,18 @@ def test_anybody_can_preview_a_winner_that_had_no_row(visit):
     page.get_by_role("spinbutton", name="TaintToleration").fill("2")
     expect(line).to_contain_text("510 nodes would tie")
     assert too_wide(page, (390,)) == []
+
+
+def test_a_column_that_was_tried_with_weight_0_stays_and_can_be_enabled_again(visit, writer):
+    elsewhere(DEMOS["tour"])
+    elsewhere(services.cycle_step, load_cluster("tour").pk)
+    page = visit().log_in().open("/c/tour/")
+    field = page.get_by_role("spinbutton", name="Weight of NodeResourcesFit")
+    for weight, title in (("0", "×1 → ×0"), ("2", "×0 → ×2")):
+        field.fill(weight)
+        page.locator("weight-preview").get_by_role("button", name="Try").click()
+        expect(page.locator("#status-note")).to_contain_text(title)
+        page.get_by_role("button", name="Step", exact=True).click()
+        expect(page.locator("#status")).to_have_attribute("data-state", "step")
+        expect(field).to_have_value(weight)
+        expect(page.locator(".rows-score", has_text="off").first).to_be_visible(visible=weight == "0")

@@ -138,10 +138,10 @@ test('the heatmap leaves out rejected nodes, unfinished tasks and equal columns,
 });
 
 /** Score the nodes a, b and so on in the columns A (weight 2), B and C. */
-function decide(normalized, { isShown = true, winner = '' } = {}) {
+function decide(normalized, { isShown = true, winner = '', oldWinner = '' } = {}) {
   const totals = normalized[0].map((score, row) => 2 * score + normalized[1][row] + normalized[2][row]);
   const { tones, contenders, differences } = findDecision(
-    { ...VIEW, rows: { names: [...'abcd'], raw: normalized, normalized, totals } },
+    { ...VIEW, old_winner: oldWinner, rows: { names: [...'abcd'], raw: normalized, normalized, totals } },
     isShown,
     winner,
   );
@@ -151,6 +151,12 @@ function decide(normalized, { isShown = true, winner = '' } = {}) {
 test('the columns in which the best two or all tied nodes differ have decided', () => {
   assert.deepEqual(decide([[5, 9, 0], [7, 2, 0], [3, 3, 0]]), ['decides decides quiet', 'ba', [8, -5, 0]]);
   assert.deepEqual(decide([[5, 5, 4, 0], [1, 1, 3, 0], [3, 3, 3, 3]]), ['decides decides equal', 'abc', null]);
+});
+
+test('a preview compares the new winner with the old one, unless that still wins', () => {
+  const scores = [[9, 9, 0], [2, 1, 5], [3, 3, 3]];
+  assert.deepEqual(decide(scores, { oldWinner: 'c' }), ['decides decides equal', 'ac', [18, -3, 0]]);
+  assert.deepEqual(decide(scores, { oldWinner: 'a' }), decide(scores));
 });
 
 test('no column has decided before the totals, among identical nodes, or against a real scheduler', () => {

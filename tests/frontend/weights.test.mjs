@@ -36,7 +36,7 @@ test('a preview names the winner or the tie, and what the cycle chose', () => {
   assert.equal(describe({ Fit: '2' }), '`b` would win with 260. The cycle chose `a`.');
   assert.equal(describe({ Fit: '2', Taint: '5' }), '`a`, `b` and `c` would tie at 300. The cycle chose `a`.');
   assert.equal(describe({ Fit: '0' }), '`a` would still win with 180. 0 disables scoring by Fit.');
-  assert.match(describe({ Fit: '2' }, { ...USED, Quiet: 1 }), /Not counted: Quiet/);
+  assert.match(describe({ Fit: '2' }, { ...USED, Quiet: 1 }), /no scores of Quiet/);
 });
 
 test('there is no preview of unchanged weights, of another cycle, or of only some nodes', () => {

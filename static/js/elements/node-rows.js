@@ -1,6 +1,7 @@
 // @ts-check
 // One row per node, from its pods to its score. This element decides which view is shown, and answers clicks; rows/picture.js draws it.
 import { isSaved } from '../address.js';
+import { listDisabledColumns } from '../disabled-columns.js';
 import { isMirror } from '../commands.js';
 import { h, reducedMotion, sentence, setProps } from '../dom.js';
 import { count } from '../format.js';
@@ -13,7 +14,7 @@ import { ScoreDock } from '../rows/dock.js';
 import { describeSelection } from '../rows/head.js';
 import { PAGE_ROWS } from '../rows/lines.js';
 import { RowsLoader } from '../rows/loader.js';
-import { listLeading, listNodes, overlayPreview, overlayProgress } from '../rows/overlays.js';
+import { listLeading, listNodes, overlayDisabled, overlayPreview, overlayProgress } from '../rows/overlays.js';
 import { getTaskKey, listParts, WINNER } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
@@ -235,6 +236,7 @@ export class NodeRows extends HTMLElement {
     const isScoring = isOwn && progress?.cycle === cycle.number && cycle.outcome === 'open';
     if (preview) view = overlayPreview(view, preview, view.is_grouped && !ui.find);
     else if (isScoring) view = overlayProgress(view, cycle);
+    if (isOwn) view = overlayDisabled(view, listDisabledColumns(cycle));
     const parts = view.scores
       ? [...listParts(view.scores), ...(isScoring ? view.scores.tasks.map(getTaskKey) : [])]
       : [];
@@ -283,6 +285,12 @@ export class NodeRows extends HTMLElement {
       view.attempt.passed === 0 && !cycle.is_own && !view.preemption?.nominated && this.store && !isSaved &&
       !this.state.hidesAnswers
     ) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
+    const listsUnexamined = listNodes(view).some(({ verdict }) => verdict?.state === 'unexamined');
+    if (listsUnexamined && view.scores && this.store && !isSaved) {
+      const profile = Object.keys(this.state.cluster.weights).indexOf(cycle.profile);
+      const href = `${this.base}profiles/#f-${profile}-percentageOfNodesToScore`;
+      notes.push(h('a', { href }, 'percentageOfNodesToScore'), ' sets where Filter stops. ');
+    }
     const { today, version } = cycle.node_rows.scores ?? {};
     if (today && parts.has(WINNER) && !view.scores?.leaders) {
       notes.push(...sentence(today.sentence), ' ');

@@ -40,7 +40,7 @@ export class WeightFields {
     if (!cycle || state.cluster.wanted === 'running') return buildFixedWeight(column);
     const { name } = column;
     const draft = readDraft(state);
-    const used = cycle.algorithms.find((candidate) => candidate.name === name)?.weight;
+    const used = cycle.algorithms.find((candidate) => candidate.name === name)?.weight ?? 0;
     const saved = getProfileWeights(state, cycle)?.[name] ?? used;
     const value = draft?.texts[name] ?? String(draft ? saved : used);
     const input = h('input', {

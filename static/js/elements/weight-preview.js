@@ -2,6 +2,7 @@
 // The line below a cycle's scores: what edited weights would do, with Try and Discard.
 import { isSaved } from '../address.js';
 import { isMirror, postPastEdit } from '../commands.js';
+import { listDisabledColumns, rememberDisabledColumns } from '../disabled-columns.js';
 import { announce, h, sentence } from '../dom.js';
 import { morph } from '../morph.js';
 import { describeInvalid, describePreview, describeProfileChange, suggestWeight } from '../weight-sentences.js';
@@ -100,7 +101,8 @@ class WeightPreview extends HTMLElement {
 
   /** @param {Draft['cycle']} cycle @param {Draft['weights']} all */
   createTryButton(cycle, all) {
-    const weights = Object.fromEntries(listScored(cycle).map(({ name }) => [name, all[name]]));
+    const columns = [...listScored(cycle), ...listDisabledColumns(cycle).filter(({ name }) => name in all)];
+    const weights = Object.fromEntries(columns.map(({ name }) => [name, all[name]]));
     const command = { command: 'try-weights', profile: cycle.profile, weights, pod: cycle.pod };
     const title = 'Go back to just before this cycle, with the latest profile and these weights as an edit';
     const onclick = () => this.tryWeights(cycle, command);
@@ -124,7 +126,7 @@ class WeightPreview extends HTMLElement {
     setDraft(this.store, null);
   }
 
-  /** Make the weights an edit just before the cycle, and show its forecast. @param {Draft['cycle']} cycle @param {object} command */
+  /** Make the weights an edit just before the cycle, and show its forecast. @param {Draft['cycle']} cycle @param {{weights: Draft['weights']}} command */
   async tryWeights(cycle, command) {
     if (this.isSaving) return;
     this.isSaving = true;
@@ -132,6 +134,7 @@ class WeightPreview extends HTMLElement {
     this.isSaving = false;
     this.store.dispatch({ type: 'command', command: { error } });
     if (!ok) return;
+    rememberDisabledColumns(cycle, command.weights, address);
     this.endPreview();
     if (address === location.pathname) this.stepper.goTo(null);
     else location.assign(address);

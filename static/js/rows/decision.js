@@ -10,9 +10,14 @@ import { listColumns } from './parts.js';
 /** @param {(number | null)[]} values */
 const varies = (values) => values.some((value) => value !== values[0]);
 
-/** The rows of all nodes that tie for the best total, or else of the best two. @param {number[]} totals */
-function listContenders(totals) {
+/**
+ * The rows of the best node and of an `oldWinner` that it overtakes, or of all that tie for the best total, or else of
+ * the best two.
+ * @param {number[]} totals @param {number} oldWinner the row that won before the weights were edited, or -1
+ */
+function listContenders(totals, oldWinner) {
   const order = totals.map((_, row) => row).sort((a, b) => totals[b] - totals[a]);
+  if (oldWinner >= 0 && totals[oldWinner] < totals[order[0]]) return [order[0], oldWinner];
   const tied = order.filter((row) => totals[row] === totals[order[0]]);
   return tied.length > 1 ? tied : order.slice(0, 2);
 }
@@ -24,7 +29,7 @@ export function findDecision(scores, isShown, winner) {
     ...column,
     values: normalized[column.at] ?? (column.normalizes ? null : raw[column.at]) ?? [],
   }));
-  const rows = isShown && totals ? listContenders(totals) : [];
+  const rows = isShown && totals ? listContenders(totals, names.indexOf(scores.old_winner ?? '')) : [];
   const contenders = rows.map((row) => names[row]);
   const margin = totals && rows.length > 1 ? totals[rows[0]] - totals[rows[1]] : 0;
   const isBestChosen = !winner || totals?.[names.indexOf(winner)] === totals?.[rows[0]]; // a real scheduler's choice may rank anywhere
@@ -32,11 +37,12 @@ export function findDecision(scores, isShown, winner) {
     isBestChosen && weight && varies(rows.map((row) => values[row]))
   );
   const tones = Object.fromEntries(columns.map((column) => {
+    if (column.state === 'off') return [column.name, 'equal'];
     if (column.values.length && !varies(column.values)) return [column.name, 'equal'];
     if (!deciding.length) return [column.name, 'varies'];
     return [column.name, deciding.includes(column) ? 'decides' : 'quiet'];
   }));
   if (!deciding.length) return { tones, contenders: [], differences: null };
-  const differences = columns.map(({ values, weight }) => (values[rows[0]] - values[rows[1]]) * weight);
+  const differences = columns.map(({ values, weight }) => weight && (values[rows[0]] - values[rows[1]]) * weight);
   return { tones, contenders, differences: margin && sum(differences) === margin ? differences : null };
 }

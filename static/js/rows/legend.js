@@ -22,7 +22,9 @@ export function describeTones({ view: { scores, nodes }, layout, parts, decision
 }
 
 /** @param {import('./types.js').Scores} scores */
-function describeDeciding({ rows, leaders }) {
+function describeDeciding({ rows, leaders, old_winner: oldWinner }) {
+  const isOvertaken = oldWinner && rows.names.includes(oldWinner) && !leaders?.includes(oldWinner);
+  if (isOvertaken) return 'would decide between the new best and the old';
   const [best, next] = (rows.totals ?? []).toSorted((a, b) => b - a);
   if (best === next) return 'differs between the tied nodes';
   return `${leaders ? 'would decide' : 'decided'} between the best two`;

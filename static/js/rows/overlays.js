@@ -45,6 +45,14 @@ export function overlayProgress(view, { algorithms, rows, tasks }) {
   return { ...view, scores: { ...scores, rows: { ...rows, ...layers }, tasks: [...finished.values()] } };
 }
 
+/** Add columns without scores. @param {RowsView} view @param {{name: string, title: string}[]} columns @returns {RowsView} */
+export function overlayDisabled(view, columns) {
+  if (!view.scores || !columns.length) return view;
+  const unscored = { state: 'off', weight: 0, error: '', normalizes: false, whole_list: false };
+  const algorithms = [...view.scores.algorithms, ...columns.map((column) => ({ ...column, ...unscored }))];
+  return { ...view, scores: { ...view.scores, algorithms } };
+}
+
 /** The nodes that lead under edited weights. @param {import('../weights.js').Preview} preview @param {number} size */
 export const listLeading = ({ order, rows }, size) => order.slice(0, size).map((row) => rows.names[row]);
 
@@ -61,9 +69,11 @@ export function overlayPreview(view, preview, isRanked) {
       known.get(name) ?? createPlaceholder(name, names.indexOf(name))
     )
     : view.nodes;
-  const listed = [...listNodes({ ...view, nodes }).map(({ name }) => name), ...view.scores.rows.names].map((name) =>
-    names.indexOf(name)
-  ).filter((row) => row >= 0);
+  const listed = [
+    ...listNodes({ ...view, nodes }).map(({ name }) => name),
+    ...view.scores.rows.names,
+    view.scores.winner,
+  ].map((name) => names.indexOf(name)).filter((row) => row >= 0);
   const best = preview.order.slice(0, Math.max(2, preview.leaders.length));
   return { ...view, nodes, scores: applyPreview(view.scores, preview, [...new Set([...best, ...listed])]) };
 }

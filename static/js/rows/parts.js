@@ -14,7 +14,7 @@ import { count, plural } from '../format.js';
  *   has_equal_chances: boolean}} TieBreak
  * @typedef {{number: number, phase: string, version: string, is_classic: boolean, has_functions: boolean,
  *   max_score: number, algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string, map_heading: string, skipped: string[],
- *   tasks: Task[], winner: string, leaders?: string[], tie: {count: number, seed: number, nodes: string[], overruled?: string} | null, is_choosable?: boolean,
+ *   tasks: Task[], winner: string, leaders?: string[], old_winner?: string, tie: {count: number, seed: number, nodes: string[], overruled?: string} | null, is_choosable?: boolean,
  *   tie_break: TieBreak | null, today: {version: string, sentence: string, has_scores: boolean} | null}} View
  */
 

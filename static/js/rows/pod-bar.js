@@ -29,6 +29,7 @@ const STATES = {
   candidate: 'could be preempted',
   victim: 'preempted',
   deleted: 'deleted',
+  old: 'old revision',
 };
 
 /** @param {BarPod} pod */

@@ -46,6 +46,9 @@ export function buildScoreCells(scene, scores, node) {
 
 /** @param {Scene} scene @param {Scores} scores @param {NodeRow} node @param {Column} column */
 function buildScore({ parts, decision }, scores, node, column) {
+  if (column.state === 'off') {
+    return buildCell({ class: 'rows-cell' }, h('span', { class: 'rows-score', 'data-tone': 'equal' }, 'off'));
+  }
   const { raw, score, failure } = readScore(scores, parts, node, column);
   const tone = decision.tones[column.name];
   const isCompared = tone === 'decides' && decision.contenders.includes(node.name);
