@@ -104,11 +104,12 @@ class Painter:
             if following and following.at_us == stretch.at_us and (index or stretch.place == UNQUEUED):
                 continue
             shade, label = _label_stretch(stretch, self._node_names.get(stretch.node, stretch.node))
-            if stretch.place == BACKOFF and following and stretch.cause:
-                label = format_duration(round(following.at_us - stretch.at_us, -4))
             title = f"{self._axis.format_time(stretch.at_us)}: {_describe_state(stretch)}"
             if stretch.cause:
                 title += f": {strip_markup(stretch.cause)}"
+            if stretch.cause and stretch.backoff_us:
+                label = format_duration(stretch.backoff_us)
+                title += f". Its backoff is {label}, from its last attempt"
             if stretch.place != GONE:
                 bars.append(Bar(xs[index], xs[index + 1], shade, label, title))
         return bars

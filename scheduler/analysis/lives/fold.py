@@ -21,6 +21,7 @@ from scheduler.analysis.lives.records import (
 )
 from scheduler.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine import events
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.controllers.node_lifecycle import TAINT_EVICTION
 from scheduler.engine.explain.causes import describe_cause
 from scheduler.engine.formatting import age
@@ -153,7 +154,9 @@ class Lives:
             cause, cycle = causes.describe_failure(self._finished), self._finished.number
         elif move.target == GATED:
             cause = f"{move.entry.gating_plugin} holds it back"
-        self._move(move.pod, cause, place=_merge_backoff(move.target), cycle=cycle)
+        place = _merge_backoff(move.target)
+        backoff_us = _measure_backoff(move.entry) if place == BACKOFF else 0
+        self._move(move.pod, cause, place=place, cycle=cycle, backoff_us=backoff_us)
 
     def _follow_cycle(self, cycle: events.CycleFinished) -> None:
         self._finished = cycle
@@ -362,7 +365,15 @@ class Lives:
         self._count(life, 1)
 
     def _move(
-        self, key: str, cause: str, *, place: str = "", node: str | None = None, cycle: int = 0, ending: str = ""
+        self,
+        key: str,
+        cause: str,
+        *,
+        place: str = "",
+        node: str | None = None,
+        cycle: int = 0,
+        ending: str = "",
+        backoff_us: int = 0,
     ) -> None:
         """Begin a stretch, unless the pod is already there. What is not given stays."""
         life = self.by_pod[key][-1]
@@ -372,7 +383,7 @@ class Lives:
             return
         self._wake(life)
         self._count(life, -1)
-        life.stretches.append(Stretch(self.seq, self.now_us, *where, cause, cycle, last.ending or ending))
+        life.stretches.append(Stretch(self.seq, self.now_us, *where, cause, cycle, last.ending or ending, backoff_us))
         self._residents[where[1]].add(key)
         self._count(life, 1)
         self._note_move(life)
@@ -410,6 +421,11 @@ def _merge_backoff(queue: str) -> str:
     return BACKOFF if queue == ERROR_BACKOFF else queue
 
 
+def _measure_backoff(entry: events.Entry) -> int:
+    """A backoff is a whole number of seconds, but its expiry may have been rounded down to one."""
+    return max(entry.backoff_expiry_us // SECOND_US - entry.timestamp_us // SECOND_US, 0) * SECOND_US
+
+
 def _name_ending(cause: str) -> str:
     return cause if cause in _ENDINGS else "deleted"
 
@@ -425,4 +441,4 @@ def _describe_step(step: events.ScenarioStepPlayed) -> str:
     if step.edit_seq:
         return f"Skipped: {step.name}" if step.refused else step.name
     participle = _PAST_ACTIONS.get(step.action, f"{step.action}ed")
-    return f"{step.name} not {participle}" if step.refused else f"{step.name} {participle}"
+    return f"Skipped: {step.action} {step.name}" if step.refused else f"{step.name} {participle}"

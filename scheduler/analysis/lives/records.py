@@ -33,6 +33,7 @@ class Stretch(NamedTuple):
 
     `cause` is a phrase with names in backticks, and "" if the pod was there before the run. `cycle` is the cycle that
     put it there, or 0. `ending` is such as "preempted", "evicted" or "deleted", once the pod is on its way out.
+    In BackoffQ, `backoff_us` is its backoff, which began at its failure. The stay can be shorter or longer.
     """
 
     seq: int
@@ -43,6 +44,7 @@ class Stretch(NamedTuple):
     cause: str = ""
     cycle: int = 0
     ending: str = ""
+    backoff_us: int = 0
 
 
 class Series(Generic[_Value]):

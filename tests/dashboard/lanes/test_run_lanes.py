@@ -16,7 +16,7 @@ from scheduler.services.retention import prune_history
 from scheduler.what_if.analysis import Analysis, Task
 from scheduler.what_if.question import Question
 from tests.sampling import IS_FULL
-from tests.scheduler.builders import a_cluster, a_node
+from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed, change_randomly
 from tests.scheduler.random_life import Life
 from tests.scheduler.run_stories import FRONT, begin_rollout, build_template, change, finish
@@ -167,3 +167,14 @@ def test_more_pods_than_wanted_are_not_told_as_a_share(admin_client):
     finish(change(cluster, [FRONT], {"spec": {"template": build_template("10m"), "replicas": 6}}))
     change(cluster, [FRONT], {"spec": {"replicas": 2}})
     assert get(admin_client, cluster, "step")["progress"] == "`default/front`: 6 pods, 2 wanted."
+
+
+@pytest.mark.slow
+def test_a_stay_in_backoffq_is_labelled_with_the_backoff(admin_client):
+    cluster = a_cluster(1, 0, 0, more=[a_pod("huge", cpu="3"), a_pod("resident", cpu="3", nodeName="node-0")])
+    for number in range(5):
+        services.cycle_step(cluster.pk)
+        services.objects_apply(cluster.pk, [a_node("node-0", cpu=f"{4001 + number}m")])
+        services.clock_advance(cluster.pk, store.state_at(cluster.pk).now_us + 300_000)
+    [bars] = [lane["bars"] for lane in get(admin_client, cluster)["picture"]["lanes"] if lane["name"] == "huge"]
+    assert [bar["label"] for bar in bars if bar["shade"] == "backoff"] == ["1s", "2s", "4s", "8s", "10s"]
