@@ -8,6 +8,7 @@ from django.core.files.uploadedfile import UploadedFile
 from django.http import QueryDict
 from msgspec.structs import replace
 
+from dashboard.what_if.release_input import read_upload
 from scheduler.engine.config.strategy import set_strategy
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.sensitive_values import has_sensitive_values
@@ -16,7 +17,6 @@ from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior, get_behavior
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.manifests.sensitive import is_masked
 from scheduler.models import Cluster, Node
-from scheduler.services.what_if import MAX_TEXT_BYTES
 from scheduler.what_if.option import Names, Option
 from scheduler.what_if.question import OPTIONS, Question, Release
 
@@ -46,7 +46,7 @@ def read_fields(
         if data.get(name, "").strip():
             fields[name] = _parse_value(option, data.get(name, ""))
     if upload is not None:
-        fields["manifest"] = _read_upload(upload)
+        fields["manifest"] = read_upload(upload)
     if "selector" in fields:  # this field also takes node names, and overrides the list of labels
         fields.pop("each", None)
         names = _split_names(fields["selector"])
@@ -122,14 +122,3 @@ def _parse_value(option: Option, text: str) -> Any:
 
 def _split_names(text: str) -> list[str]:
     return text.replace(",", " ").split()
-
-
-def _read_upload(upload: "UploadedFile[bytes]") -> str:
-    try:
-        return str(
-            upload.read(MAX_TEXT_BYTES + 4).decode(
-                "utf-8-sig", "strict" if (upload.size or 0) <= MAX_TEXT_BYTES else "replace"
-            )
-        )
-    except UnicodeDecodeError:
-        raise Invalid("not UTF-8 text, expected YAML or JSON", "manifest") from None

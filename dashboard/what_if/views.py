@@ -19,10 +19,12 @@ from dashboard.common.tries import may_try, try_and_open_board
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters, profile_form
 from dashboard.what_if.picker import build_picker
+from dashboard.what_if.release_input import ReleaseInput, read_release_input, report_problems
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.list_writer import yaml_text
+from scheduler.manifests.release import InvalidRelease
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.profile_comparison import export_profile
@@ -92,11 +94,15 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
         raise PermissionDenied("Log in to run an analysis.")
     row, at = cluster_or_404(cluster), request.POST.get("at", "")
     edited = _get_edited(request, row, request.POST.get("edit", ""))
+    release = ReleaseInput()
     try:
+        release = read_release_input(request)
         seq = read_seq(row, at)
         with store.reading(row.pk, seq) as simulation:
             configuration, behavior = simulation.configuration, simulation.settings.behavior
-        fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration, behavior)
+        fields = forms.read_fields(request.POST, None, row, configuration, behavior)
+        if "file" in request.FILES:
+            fields["manifest"] = release.text
         uploads = convert_uploads(request.FILES.getlist("instance_types"))
         keep = set(request.POST.getlist("keep")) - ({"release"} if "manifest" in fields else set())
         keep -= {"instance_types"} if uploads or "instance_types" in fields else set()
@@ -105,11 +111,17 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
             keep -= profile_form.list_unused_documents(request.POST["method"])
         keep -= {"scenario"} if fields.get("scenario") else set()
         kept = what_if.keep_documents(edited, keep, request.user) if edited else None
-        job = what_if.submit_question(row, fields, request.user, seq, uploads, kept)
+        job = what_if.submit_question(row, fields, request.user, seq, uploads, kept, release.files)
     except (Invalid, Refused, LookupError) as error:
         kind = request.POST.get("kind", "").replace("-", "_")
-        given = {kind: request.POST.dict() | {"error": _describe(error)}}
-        response = _render_questions(request, row, edited, given=given)
+        form: dict[str, Any] = request.POST.dict()
+        if 0 < len(release.text.encode()) <= what_if.MAX_TEXT_BYTES:
+            form["manifest"] = release.text
+        if isinstance(error, InvalidRelease) and error.problems:
+            form["report"] = report_problems(release, error.problems)
+        else:
+            form["error"] = _describe(error)
+        response = _render_questions(request, row, edited, given={kind: form})
         response.status_code = 400
         return response
     return redirect("what-if-job", row.name, job.pk)

@@ -36,6 +36,7 @@ class InvalidRelease(Invalid):
     def __init__(self, faults: Iterable[object]) -> None:
         errors = [error.fault if isinstance(error, FileError) else error for error in faults]
         self.lines = list(map(str, errors))
+        self.problems = [error for error in errors if isinstance(error, InputProblem)]
         super().__init__(
             "\n".join(error.text if isinstance(error, InputProblem) else str(error) for error in errors), "manifest"
         )

@@ -101,9 +101,15 @@ def submit_question(
     seq: int | None = None,
     type_uploads: Iterable[Source] = (),
     kept: dict[str, Any] | None = None,
+    manifest_files: Iterable[Source] = (),
 ) -> WhatIfJob:
-    """Do `parse_question` and `start_job`, but leave large files of instance types for the job to parse."""
-    question, type_files = _parse_request(data, type_uploads, kept, partial(_read_state, cluster, seq, user))
+    """Do `parse_question` and `start_job`, but leave large files of instance types for the job to parse.
+
+    If `manifest` joins several `manifest_files`, those are read in its place.
+    """
+    question, type_files = _parse_request(
+        data, type_uploads, kept, partial(_read_state, cluster, seq, user), manifest_files
+    )
     if type_files and type_files.unread:
         return start_job(cluster, replace(question, instance_types=CatalogSpec()), user, seq, type_files)
     if type_files:
@@ -123,7 +129,11 @@ def _read_state(cluster: Cluster, seq: int | None, user: Any) -> Iterator[Simula
 
 
 def _parse_request(
-    data: dict[str, Any], type_uploads: Iterable[Source], kept: dict[str, Any] | None, read_state: _StateReader
+    data: dict[str, Any],
+    type_uploads: Iterable[Source],
+    kept: dict[str, Any] | None,
+    read_state: _StateReader,
+    manifest_files: Iterable[Source] = (),
 ) -> tuple[Question, TypeFiles | None]:
     try:
         fields = msgspec.structs.asdict(msgspec.json.decode(msgspec.json.encode(data), type=_Fields))
@@ -140,9 +150,8 @@ def _parse_request(
                 f"must be no more than {MAX_TEXT_BYTES // MIB} MiB. For larger files, use the command line", name
             )
     if manifest.strip():
-        fields["release"] = read_release(
-            [Source("manifest", content=manifest.encode())], namespace or "default", get_digest_secret()
-        )
+        sources = list(manifest_files) or [Source("manifest", content=manifest.encode())]
+        fields["release"] = read_release(sources, namespace or "default", get_digest_secret())
     fields = (kept or {}) | fields
     if scenario.strip():
         fields["scenario"] = _read_scenario(scenario, read_state)

@@ -104,7 +104,7 @@ def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
         ({"kind": "outage", "selector": "pool=<b>"}, "Nodes: "),
         ({"kind": "drain", "selector": "a1 z9"}, "z9&quot; not found"),
         ({"kind": "drain", "selector": "a1", "surge": "-1"}, "whole number"),
-        ({"kind": "apply", "manifest": "kind: [unclosed"}, "Manifest: Line 2: "),
+        ({"kind": "apply", "manifest": "kind: [unclosed"}, "manifest:2"),
         ({"kind": "apply"}, "manifest is required"),
         ({"kind": "profile", "to": "kind: Other"}, "Configuration: "),
     ],
@@ -173,3 +173,21 @@ def test_unfinished_jobs_are_limited(cluster):
         start(cluster)
     with pytest.raises(Refused, match="unfinished"):
         start(cluster)
+
+
+def upload_files(**texts):
+    return [SimpleUploadedFile(f"{name}.yaml", text.encode()) for name, text in texts.items()]
+
+
+def test_a_release_of_several_files_shows_the_line_of_an_error_and_can_be_edited(cluster, operator):
+    good, bad = json.dumps(deployment("one", 1)), "kind: Pod\n<<<<<<< <b>\nmetadata: {}\n"
+    response = operator.post(f"{PAGE}start/", {"kind": "apply", "file": upload_files(one=good, two=bad)})
+    [fault] = response.context["form"]["report"]["faults"]
+    assert (fault["file"], dict(fault["excerpt"])[2]) == ("two.yaml", "<<<<<<< <b>")
+    assert "< <b>" not in response.text
+    other = json.dumps(deployment("two", 1))
+    edited = response.context["form"]["manifest"].replace(bad, other)
+    for fields in ({"manifest": edited}, {"file": upload_files(one=good, two=other)}):
+        assert operator.post(f"{PAGE}start/", {"kind": "apply", **fields}).status_code == 302
+        objects = WhatIfJob.objects.first().question["release"]["objects"]
+        assert [manifest["metadata"]["name"] for manifest in objects] == ["one", "two"]

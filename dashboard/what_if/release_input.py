@@ -1,0 +1,51 @@
+"""Reads the manifests of the What-if form, and shows their errors as Import does."""
+
+from dataclasses import asdict
+from typing import Any, NamedTuple
+
+from django.core.files.uploadedfile import UploadedFile
+from django.http import HttpRequest
+
+from scheduler.engine.errors import Invalid
+from scheduler.manifests.excerpts import MAX_EXCERPTS, excerpts
+from scheduler.manifests.file_errors import InputProblem
+from scheduler.manifests.sources import Source
+from scheduler.services.what_if import MAX_TEXT_BYTES
+
+
+class ReleaseInput(NamedTuple):
+    """`text` joins the `files`, so that a refused form can offer them for editing."""
+
+    text: str = ""
+    files: tuple[Source, ...] = ()
+
+
+def read_release_input(request: HttpRequest) -> ReleaseInput:
+    """Uploaded files take the place of pasted text. Raises `Invalid`."""
+    texts: list[str] = []
+    files = []
+    for upload in request.FILES.getlist("file"):
+        if sum(map(len, texts)) > MAX_TEXT_BYTES:  # the question refuses that much
+            break
+        texts.append(read_upload(upload))
+        files.append(Source(upload.name or "file", content=texts[-1].encode()))
+    if files:
+        return ReleaseInput("\n---\n".join(texts), tuple(files))
+    text = request.POST.get("manifest", "")
+    return ReleaseInput(text, (Source("manifest", content=text.encode()),))
+
+
+def read_upload(upload: "UploadedFile[bytes]") -> str:
+    """Of a file that is too large, return enough for the question to refuse it."""
+    errors = "strict" if (upload.size or 0) <= MAX_TEXT_BYTES else "replace"
+    try:
+        return str(upload.read(MAX_TEXT_BYTES + 4).decode("utf-8-sig", errors))
+    except UnicodeDecodeError:
+        raise Invalid("not UTF-8 text, expected YAML or JSON", "manifest") from None
+
+
+def report_problems(release: ReleaseInput, problems: list[InputProblem]) -> dict[str, Any]:
+    """Return the `report` of imports/problems.html."""
+    lines = excerpts(release.files, problems)
+    faults = [asdict(problem) | {"excerpt": lines.get(problem, [])} for problem in problems[:MAX_EXCERPTS]]
+    return {"faults": faults, "fault_count": len(problems), "untold": len(problems) - len(faults)}
