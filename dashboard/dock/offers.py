@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from dashboard.workloads.presenters.scaling import Scaling
 from scheduler.analysis.workloads import SERVING_KINDS, WorkloadSummary, get_workload, is_controllable
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import Pod, Workload, api_kind, get_kind
+from scheduler.engine.objects import KubernetesObject, Pod, Workload, api_kind, get_kind
 from scheduler.engine.objects.pods import is_static
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.state.autoscalers import find_autoscaler
@@ -31,6 +31,7 @@ class Offers:
     original: Pod | None = None
     refusal: str = ""
     caution: str = ""
+    autoscaler: KubernetesObject | None = None
 
 
 def decide_offers(state: SimulationState, workload: WorkloadSummary) -> Offers:
@@ -43,6 +44,7 @@ def decide_offers(state: SimulationState, workload: WorkloadSummary) -> Offers:
         return offers
     offers.replicas = workload.desired if stored.replicas is None else stored.replicas
     offers.caution = scaling.caution
+    offers.autoscaler = scaling.autoscaler
     offers.can_add_replica = not scaling.check_replicas(offers.replicas + 1)
     if scaling.autoscaler and not offers.can_add_replica:
         spec = scaling.autoscaler.read_spec()

@@ -51,8 +51,10 @@ def controllers_step(cluster_id: int, actor: str = "") -> Committed:
 def explain_replica_override(autoscaler: HorizontalPodAutoscaler | None, replicas: int) -> str:
     """Return why a workload's autoscaler would not leave it this number of replicas, or ""."""
     if autoscaler and (kept := clamp_replicas(autoscaler, replicas)) != replicas:
+        remedy = "Raise its maxReplicas" if replicas > kept else "Lower its minReplicas"
         return (
-            f"Not scaled: HorizontalPodAutoscaler {autoscaler.name} would at once set it to {count(kept, 'replica')}."
+            f"Not scaled: HorizontalPodAutoscaler {autoscaler.name} would at once set it to {count(kept, 'replica')}. "
+            f"{remedy} first."
         )
     return ""
 
