@@ -1,6 +1,6 @@
 """Presents a dry run of draining or deleting a node, with the outcome for each pod."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from dashboard.common.formatting import count
 from scheduler.engine.commands import DeleteNodes, DrainNodes
@@ -83,13 +83,11 @@ class Preview:
 
 def drain_preview(simulation: Simulation, cluster_id: int, node: str, *, ignore_budgets: bool) -> Preview:
     result = preview_evictions(simulation, cluster_id, DrainNodes((node,), ignore_budgets))
-    subject = "Draining"
+    preview = _build_preview(simulation.seq, result, f"Draining `{node}` would evict")
     if with_data := sum(one.loses_local_data for one in result.evictions):
-        subject = (
-            f"kubectl drain would evict nothing: {count(with_data, 'pod has', 'pods have')} local storage (emptyDir). "
-            "With `--delete-emptydir-data`, as here, that data is lost and draining"
-        )
-    return _build_preview(simulation.seq, result, f"{subject} `{node}` would evict")
+        loss = f"{count(with_data, 'pod')} would lose emptyDir data, so kubectl drain needs `--delete-emptydir-data`."
+        return replace(preview, sentence=f"{preview.sentence} {loss}")
+    return preview
 
 
 def delete_preview(simulation: Simulation, cluster_id: int, node: str) -> Preview:

@@ -333,7 +333,8 @@ def test_a_node_that_is_not_there_is_refused():
 def test_the_preview_says_that_kubectl_refuses_local_storage():
     cluster = a_cluster(more=[a_pod("cache", nodeName="node-2", volumes=[{"name": "tmp", "emptyDir": {}}])])
     sentence = drain_preview(store.state_at(cluster.pk), cluster.pk, "node-2", ignore_budgets=False).sentence
-    assert sentence.startswith("kubectl drain would evict nothing: 1 pod has local storage (emptyDir).")
+    assert sentence.startswith("Draining `node-2` would evict ")
+    assert sentence.endswith("1 pod would lose emptyDir data, so kubectl drain needs `--delete-emptydir-data`.")
 
 
 def test_a_node_page_says_which_listed_pods_it_does_not_count(mira):
