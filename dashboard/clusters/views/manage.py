@@ -5,7 +5,7 @@ from typing import Any
 
 from django.contrib import messages
 from django.core.exceptions import PermissionDenied
-from django.db.models import Count
+from django.db.models import Count, QuerySet
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
@@ -40,7 +40,10 @@ FEW = 12  # up to this many clusters are shown as cards, and more as a table
 
 @require_safe
 def home(request: HttpRequest) -> HttpResponse:
-    counts = {model: _count_by_cluster(model) for model in (Node, Pod, QueueEntry)}
+    unfinished = Pod.objects.exclude(phase__in=("Succeeded", "Failed"))  # as the board counts them
+    counts = {
+        rows.model: _count_by_cluster(rows) for rows in (Node.objects.all(), unfinished, QueueEntry.objects.all())
+    }
     rows: list[dict[str, Any]] = [
         {
             "cluster": cluster,
@@ -71,8 +74,8 @@ def home(request: HttpRequest) -> HttpResponse:
     )
 
 
-def _count_by_cluster(model: type[Node] | type[Pod] | type[QueueEntry]) -> dict[int, int]:
-    return dict(model.objects.order_by().values_list("cluster").annotate(rows=Count("pk")))
+def _count_by_cluster(rows: QuerySet[Any]) -> dict[int, int]:
+    return dict(rows.order_by().values_list("cluster").annotate(rows=Count("pk")))
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
