@@ -93,6 +93,13 @@ def place_pods(
     return [replace(pod, state=state) for pod, state in zip(placed, states, strict=True)]
 
 
+def find_old_pods(subset: str, result: ReconcileResult, rollout: RolloutPreview | None) -> set[str]:
+    """Return the names of the subset's pods that are drawn as old."""
+    workload = result.existing.get(subset)
+    states = (state for _, state in _list_pods(subset, result, rollout, ()))
+    return {pod.name for pod, state in zip(workload.pods if workload else (), states, strict=False) if state == "old"}
+
+
 def _list_pods(
     name: str, result: ReconcileResult, rollout: RolloutPreview | None, departing: Sequence[OwnedPod]
 ) -> list[tuple[str, str]]:

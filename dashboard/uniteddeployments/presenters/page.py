@@ -175,7 +175,8 @@ def _build_flow(read: PageData, rows: list[dict[str, Any]], shown: part.Part, se
     nodes = rollout.nodes if is_forecast else read.simulation.cluster.infos
     for lane in drawn["subsets"]:
         if lane["has_bars"]:
-            add_node_bars(lane, nodes, read.planned, read.key[1])
+            old = flow.find_old_pods(lane["name"], read.done, rollout if is_forecast else None)
+            add_node_bars(lane, nodes, read.planned, read.key[1], old)
     by_name, listed = {row["name"]: row for row in rows}, shown.shown
     return {
         **drawn,
