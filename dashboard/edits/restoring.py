@@ -70,7 +70,7 @@ def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
             save_reversal(cluster, Reversal(text, "Redo", head, cluster.seq))
         return text
     text = f"Edit {edit.number:,} is undone{steps}."
-    if edit is not log.last:
+    if edit.number != log.total:
         text = f"Undo took back {log.name_edits_from(edit)}."
     undo_reversibly(cluster, edit.undo_seq, actor, text, "Redo")
     return text

@@ -13,7 +13,7 @@ from dashboard.status.ties import describe_tie_choice
 from scheduler import store
 from scheduler.engine.formatting import capitalize, count, join_sentences
 from scheduler.models import Cluster
-from scheduler.selectors.edits import EditLog
+from scheduler.selectors.edits import EditLog, number_edits
 from scheduler.selectors.history import Position
 from scheduler.selectors.mirrors import select_pending_pods
 from scheduler.selectors.steps import Outlook, format_wait
@@ -149,7 +149,8 @@ def name_edits(log: EditLog, bar: ForecastBar | None = None) -> tuple[str, str]:
     """Return the numbers of the forecast's edits, or else of the last one. If it is one edit, also say what it does."""
     last = log.edits[-1]
     if bar and len(bar.edits) > 1:
-        return f"Edits {last.number - len(bar.edits) + 1} to {last.number}", ""
+        first = last.number - max(number_edits(bar.edits).values()) + 1
+        return f"Edits {first} to {last.number}" if first < last.number else f"Edit {first}", ""
     return f"Edit {last.number}", join_subject(last.action, last.subject and f"`{last.subject}`")
 
 

@@ -70,7 +70,7 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         old, new, is_same = load_edits(base.pk, base_seq), load_edits(cluster.pk, seq), base.pk == cluster.pk
         is_related = is_same or (base.pk, base_seq) == (cluster.parent_id, cluster.parent_seq)
         edits = [edit for edit in (*new.earlier, *new.edits) if is_related and edit.first_seq > old.state_seq]
-        has_unlisted = is_related and new.total - old.total > len(edits)
+        has_unlisted = is_related and new.total - old.total > len({edit.number for edit in edits})
         warnings = list_edit_warnings(cluster, seq, edits, old.state_seq + 1)
         result = _compare_edited(before, after, edits, new, has_unlisted, warnings)
         names = _name_state(old, "" if is_same else base.name), _name_state(new, "" if is_same else cluster.name)

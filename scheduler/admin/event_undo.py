@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from itertools import groupby
 from urllib.parse import urlencode
 
 from django.urls import reverse
@@ -11,6 +12,7 @@ from django.utils.safestring import SafeString
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
+from scheduler.selectors.edits import number_edits
 from scheduler.services.forecasts import list_edits_since
 
 
@@ -25,16 +27,20 @@ def render_edit_buttons(events: Iterable[Event], next_url: str) -> dict[int, Saf
 def _render_buttons(cluster: Cluster, events: list[Event], next_url: str) -> Iterator[tuple[int, SafeString]]:
     edits = list_edits_since(cluster, 0, cluster.seq)
     address = f"{reverse('undo', args=(cluster.name,))}?{urlencode({'next': next_url})}"
-    for index, edit in enumerate(edits):
-        if event := next((event for event in events if edit.first_seq <= event.seq <= edit.last_seq), None):
+    numbers = number_edits(edits)
+    for number, group in groupby(edits, lambda part: numbers[part.first_seq]):
+        parts = list(group)
+        edit = parts[0]
+        own = (event for event in events for part in parts if part.first_seq <= event.seq <= part.last_seq)
+        if event := next(own, None):
             button = format_html(
                 '<button class="button" formaction="{}" name="range" value="{}-{}">Undo edit {}</button>'
                 '<span class="quiet">{}</span>',
                 address,
                 edit.first_seq,
                 cluster.seq,
-                index + 1,
-                _describe_losses(cluster, edit, later_edits=len(edits) - index - 1),
+                number,
+                _describe_losses(cluster, edit, later_edits=numbers[edits[-1].first_seq] - number),
             )
             yield event.pk, button
 

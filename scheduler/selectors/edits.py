@@ -1,8 +1,8 @@
 """Lists the edits that separate a cluster's state from its snapshot."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import takewhile
+from itertools import groupby
 
 from scheduler import store
 from scheduler.engine.objects import ObjectKey, Pod
@@ -11,7 +11,6 @@ from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
 from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
 from scheduler.services.edit_wording import Change, describe_edit
-from scheduler.services.helm_commands import is_helm_session
 from scheduler.services.history import is_in_lineage
 from scheduler.services.reversals import Reversal, find_reversal
 from scheduler.services.withholding import screen_outcome
@@ -25,6 +24,7 @@ class ListedEdit:
     """The events `first_seq` to `end_seq` are the change and, if it has an `outcome`, its run.
 
     For an edit in the past they include the planning of later edits, and `replaced_seq` is the end of the old run.
+    Steps can come between the writes of one kubectl or Helm command. Its parts then share their `number`.
     """
 
     number: int
@@ -52,7 +52,7 @@ class ListedEdit:
 
 def select_warned(edits: Sequence[ListedEdit]) -> list[ListedEdit]:
     """Return the edits with a warning. A later run of the same workload replaces an earlier one."""
-    latest = {edit.outcome.workload or edit.number: edit for edit in edits if edit.outcome}
+    latest = {edit.outcome.workload or edit.first_seq: edit for edit in edits if edit.outcome}
     return [edit for edit in latest.values() if edit.warning]
 
 
@@ -126,15 +126,12 @@ class EditLog:
 
     @property
     def undone_first(self) -> ListedEdit | None:
-        """The earliest edit that Undo takes back. Half of a Helm command would leave its release pending."""
-        if self.last is None or not is_helm_session(session := self.last.session):
-            return self.last
-        return list(takewhile(lambda edit: edit.session == session, reversed(self.edits)))[-1]
+        """The first part of the last edit. Undoing half of a Helm command would leave its release pending."""
+        return next((edit for edit in self.edits if edit.number == self.total), None)
 
     @property
     def undone_name(self) -> str:
-        first = self.undone_first
-        return self.name_edits_from(first) if first and first is not self.last else f"edit {self.total}"
+        return f"edit {self.total}"
 
     @property
     def is_stepped(self) -> bool:
@@ -151,6 +148,8 @@ class EditLog:
         return select_warned((*self.earlier, *self.edits))
 
     def name_edits_from(self, first: ListedEdit) -> str:
+        if first.number == self.total:
+            return self.undone_name
         return f"edits {first.number:,} {'and' if self.total == first.number + 1 else 'to'} {self.total:,}"
 
     def find_latest(self, key: ObjectKey) -> ListedEdit | None:
@@ -180,8 +179,18 @@ def read_edits(cluster: Cluster, seq: int) -> EditLog:
 def load_numbered_edit(cluster: Cluster, first_seq: int) -> tuple[int, Edit]:
     """Return the number and the row of the edit that begins at an event."""
     lineage = store.lineage(cluster.pk, first_seq)
-    number = sum(is_in_lineage(lineage, mark.first_seq) for mark in load_edit_marks(cluster.pk))
-    return number, Edit.objects.get(cluster_id=cluster.pk, first_seq=first_seq)
+    marks = [mark for mark in load_edit_marks(cluster.pk) if is_in_lineage(lineage, mark.first_seq)]
+    return _count_edits(marks), Edit.objects.get(cluster_id=cluster.pk, first_seq=first_seq)
+
+
+def number_edits(parts: Iterable[Edit | EditMark]) -> dict[int, int]:
+    """Map the first event of each part to its edit's number. Successive parts of one command are one edit."""
+    commands = groupby(parts, lambda part: part.session or part.first_seq)
+    return {part.first_seq: number for number, (_, own) in enumerate(commands, 1) for part in own}
+
+
+def _count_edits(parts: Iterable[EditMark]) -> int:
+    return max(number_edits(parts).values(), default=0)
 
 
 def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
@@ -190,7 +199,7 @@ def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
     cluster_id = cluster.pk
     lineage = store.lineage(cluster_id, seq)
     kept = [mark for mark in marks if is_in_lineage(lineage, mark.first_seq)]
-    numbers = {mark.first_seq: number for number, mark in enumerate(kept, 1)}
+    numbers, total = number_edits(kept), _count_edits(kept)
     unlisted = _count_unlisted([mark.session for mark in kept])
     rows = Edit.objects.filter(cluster_id=cluster_id)
     listed = tuple(rows.filter(first_seq__in=[mark.first_seq for mark in kept[unlisted:]]))
@@ -206,16 +215,18 @@ def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
     rerun = next((mark.first_seq for mark in kept if mark.replaced_seq), None)
     carried = tuple(_iterate_carried(cluster_id, seq, store.clip_ranges(lineage, rerun))) if rerun else ()
     if lineage[-1].after < seq:
-        return EditLog(snapshot, seq, edits, len(kept), 0, earlier, carried, rows=listed)
+        return EditLog(snapshot, seq, edits, total, 0, earlier, carried, rows=listed)
     previous = store.lineage(cluster_id, seq - 1)
-    restorable = sum(mark.first_seq > lineage[-2].last and is_in_lineage(previous, mark.first_seq) for mark in marks)
-    return EditLog(snapshot, lineage[-2].last, edits, len(kept), restorable, earlier, carried, rows=listed)
+    restorable = _count_edits(
+        mark for mark in marks if mark.first_seq > lineage[-2].last and is_in_lineage(previous, mark.first_seq)
+    )
+    return EditLog(snapshot, lineage[-2].last, edits, total, restorable, earlier, carried, rows=listed)
 
 
 def _count_unlisted(sessions: list[str]) -> int:
-    """Return how many of the edits with these sessions precede the listed ones. A Helm command is listed whole."""
+    """Return how many of the edits with these sessions precede the listed ones. A command is listed whole."""
     unlisted = max(0, len(sessions) - _LISTED)
-    while unlisted and is_helm_session(sessions[unlisted]) and sessions[unlisted - 1] == sessions[unlisted]:
+    while unlisted and sessions[unlisted] and sessions[unlisted - 1] == sessions[unlisted]:
         unlisted -= 1
     return unlisted
 

@@ -5,7 +5,6 @@ from collections.abc import Mapping, Sequence
 from scheduler import store
 from scheduler.models import Cluster
 from scheduler.services.edit_marks import EditMark
-from scheduler.services.helm_commands import is_helm_session
 from scheduler.services.history import find_previous_seq, is_in_lineage
 
 
@@ -19,7 +18,7 @@ def find_start_seq(
     """Return the latest chosen start that the run has, or else the event before its first step.
 
     The run's steps and edits follow `oldest_seq`. `edits` maps each edit's first event to its `recorded_seq`.
-    With their `marks`, the start never divides a Helm command.
+    With their `marks`, the start never divides a kubectl or Helm command.
     """
     for chosen in reversed(cluster.start_seqs or ()):
         if chosen >= oldest_seq and is_in_lineage(run, chosen):
@@ -29,16 +28,16 @@ def find_start_seq(
         seq = after
         while seq < last:
             if seq + 1 not in edits:
-                return _precede_helm_command(marks, run, start) if start > oldest_seq else start
+                return _precede_command(marks, run, start) if start > oldest_seq else start
             start = seq = min(edits[seq + 1], last)
     return start
 
 
-def _precede_helm_command(marks: Sequence[EditMark], run: list[store.EventRange], start: int) -> int:
-    """Return the event before a Helm command that goes on after `start`, or else `start`."""
-    helm_marks = [mark for mark in marks if is_helm_session(mark.session)]
-    sessions = {mark.session for mark in helm_marks if mark.end_seq == start}
-    seqs = [mark.first_seq for mark in helm_marks if mark.session in sessions and is_in_lineage(run, mark.first_seq)]
+def _precede_command(marks: Sequence[EditMark], run: list[store.EventRange], start: int) -> int:
+    """Return the event before a kubectl or Helm command that goes on after `start`, or else `start`."""
+    parts = [mark for mark in marks if mark.session]
+    sessions = {mark.session for mark in parts if mark.end_seq == start}
+    seqs = [mark.first_seq for mark in parts if mark.session in sessions and is_in_lineage(run, mark.first_seq)]
     if not seqs or seqs[-1] <= start:
         return start
     return find_previous_seq(run, seqs[0])

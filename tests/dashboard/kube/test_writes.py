@@ -1,5 +1,7 @@
 """A write is checked as by an API server, stores only its difference, and is an edit."""
 
+import re
+
 import pytest
 
 from dashboard.edits.menu import build_edit_menu
@@ -156,7 +158,12 @@ def test_evictions_with_a_run_between_them_are_one_drain(kube):
     for name in "ab":
         kube.run()
         kube.create(f"{PODS}/{name}/eviction", {"metadata": {"name": name}}, **SESSION)
-    assert list_menu(kube)[2:] == [("Drain", node, "Undo edits 3 and 4")]
+    assert list_menu(kube)[2:] == [("Drain", node, "Undo")]
+    page = log_in(create_user("olga", "operator"))
+    menu = page.get("/c/lab/edits/").text
+    assert ("<span>3 edits</span>" in menu, re.findall(r'edit-mark">(\d)', menu)) == (True, ["1", "2", "3"])
+    page.post("/c/lab/edits/restore/", {"to": "last", "edit": re.search(r'name="edit" value="(\d+)', menu)[1]})
+    assert ["deletionTimestamp" in pod["metadata"] for pod in kube.get(PODS)["items"]] == [False, False]
 
 
 @pytest.mark.parametrize(("clock", "wanted"), [("live", "running"), ("paused", "paused")])
