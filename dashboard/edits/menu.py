@@ -46,6 +46,7 @@ class EditMenu:
 
     `markers` are the button's; until the next step, the status line has them.
     Reset and Compare all go by the snapshot if they have nothing after the start.
+    Undo acts on the latest state, whose last edit begins at `seen_edit`. In the past, it may be `later`.
     """
 
     entries: list[_Entry]
@@ -55,6 +56,9 @@ class EditMenu:
     reset_target: str
     compared_since: int
     is_imported: bool
+    seen_edit: int = 0
+    later: _Entry | None = None
+    is_start_chosen: bool = False
 
     @property
     def key(self) -> str:
@@ -64,7 +68,8 @@ class EditMenu:
 def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
     entries, results = _list_entries(cluster, log, log.edits) if log.edits else ([], [_Result()])
     before_start = sum(edit.first_seq <= log.start_seq for edit in log.edits)
-    is_start_listed = log.start_seq <= log.state_seq and (before_start > 0 or log.total == len(log.edits))
+    has_unlisted = bool(log.edits) and log.edits[0].number > 1
+    is_start_listed = log.start_seq <= log.state_seq and (before_start > 0 or not has_unlisted)
     is_start_chosen = log.start_seq in (cluster.start_seqs or ())  # otherwise the next edit may join it
     reset_target = "start" if log.state_seq > log.start_seq else "snapshot"
     entries = _join_commands(cluster, log, entries, before_start) if entries[1:] else entries
@@ -77,7 +82,24 @@ def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
         reset_target=reset_target if log.is_changed else "",
         compared_since=log.start_seq + 1 if before_start < len(log.edits) else 0,
         is_imported=_is_imported(cluster),
+        seen_edit=log.last.first_seq if log.last else 0,
+        is_start_chosen=is_start_chosen,
     )
+
+
+def build_past_menu(cluster: Cluster, log: EditLog, latest: EditLog) -> EditMenu:
+    """Return the menu of an earlier `log`. An edit that the `latest` one does not list has no Undo."""
+    menu = build_edit_menu(cluster, log)
+    standing = {edit.first_seq: edit for edit in latest.edits}
+    entries = []
+    for entry in menu.entries:
+        edit = standing.get(entry.edit.first_seq)
+        label, target, note = _describe_undo(latest, edit, is_removable=False) if edit else ("", "", "")
+        entries.append(entry._replace(undo_label=label, undo_target=target, undo_note=note))
+    later = None
+    if (last := latest.undone_first) and last.first_seq > log.state_seq:
+        later = _Entry(last, "", "", [], *_describe_undo(latest, last, is_removable=False))
+    return replace(menu, entries=entries, seen_edit=latest.last.first_seq if latest.last else 0, later=later)
 
 
 def read_latest_result(cluster: Cluster, log: EditLog) -> _Result:
@@ -157,6 +179,8 @@ def _describe_undo(log: EditLog, edit: ListedEdit, *, is_removable: bool) -> tup
     if is_removable:
         return "Undo", f"only-{edit.first_seq}", steps
     note = "Returns to the old run." if edit.replaced_seq else steps
-    if edit is log.last:
+    if edit is log.undone_first:
         return "Undo", "last", note
+    if edit.number == log.total:  # the start divides its command
+        return "Undo", f"from-{edit.first_seq}", note
     return f"Undo {log.name_edits_from(edit)}", f"from-{edit.first_seq}", note

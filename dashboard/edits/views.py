@@ -1,5 +1,7 @@
 """Views that list edits, take them back, move the start, and offer a branch of a mirror."""
 
+from urllib.parse import urlsplit
+
 from django.contrib import messages
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
@@ -39,12 +41,21 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
     require_write_access(request)
     row = cluster_or_404(cluster)
     seen_edit = parse_whole_number(request.POST.get("edit", "")) or 0
+    address = get_next_url(request, row)
     try:
         text = restore(row.pk, request.POST.get("to", ""), seen_edit, request.user.get_username())
         messages.success(request, text, extra_tags="spoken")
+        if request.POST.get("to") != "reversal":
+            address = _leave_past(address)
     except Refused as error:
         messages.error(request, str(error))
-    return redirect(find_surviving_url(row, get_next_url(request, row)))
+    return redirect(find_surviving_url(row, address))
+
+
+def _leave_past(address: str) -> str:
+    parts = urlsplit(address)
+    query = [pair for pair in parts.query.split("&") if pair.partition("=")[0] not in ("at", "upto")]
+    return parts._replace(query="&".join(query)).geturl()
 
 
 @require_POST

@@ -2,11 +2,15 @@
 
 from django import template
 
-from dashboard.edits.menu import EditMenu, build_edit_menu
+from dashboard.edits.menu import EditMenu, build_edit_menu, build_past_menu
+from scheduler.selectors.edits import load_edits
 
 register = template.Library()
 
 
 @register.simple_tag(takes_context=True)
 def get_edit_menu(context: template.Context) -> EditMenu:
-    return build_edit_menu(context["cluster"], context["edit_log"])
+    cluster, log = context["cluster"], context["edit_log"]
+    if context.get("at") and context.get("can_edit"):
+        return build_past_menu(cluster, log, load_edits(cluster.pk, context["head_seq"]))
+    return build_edit_menu(cluster, log)
