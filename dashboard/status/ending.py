@@ -14,7 +14,7 @@ from dashboard.status.schemas import Moment, StatusLine, StatusPage, Words
 from scheduler.analysis.health import describe_short
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences
 from scheduler.engine.objects import ObjectKey
-from scheduler.models import Cluster
+from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.run_end import RunEnd
 from scheduler.services.purposes import PurposeReport, read_purpose, report_purpose
@@ -50,14 +50,33 @@ def describe_ending(moment: Moment) -> Words:
     assert steps is not None
     end = steps.outlook.end
     assert end is not None
+    own_decision = _describe_own_decision(moment) if line.page.kind == "lanes" else ""
     if end.only_awaits and not hasattr(cluster, "mirror"):
         words = _describe_wait(cluster, end)
     else:
-        follows_cycle = line.page.kind == "lanes" and steps.cycle is not None and not steps.is_own_cycle
+        follows_cycle = line.page.kind == "lanes" and steps.cycle is not None and not own_decision
         words = _describe_result(moment, end, follows_cycle=follows_cycle)
-    if steps.is_own_cycle and line.page.kind == "lanes":
-        return words._replace(sentence=line.details["Last step"], note=words.sentence)
-    return words
+    ending = join_sentences(end.losses.victims, words.sentence)
+    if own_decision:
+        return words._replace(sentence=own_decision, note=ending)
+    return words._replace(sentence=ending)
+
+
+def _describe_own_decision(moment: Moment) -> str:
+    """Return the run's last cycle if the user's scheduler made it, even if a controller has had a step since."""
+    cluster, line, _, position, steps = moment
+    if steps and steps.cycle is not None:
+        return line.details["Last step"] if steps.is_own_cycle else ""
+    cycles = Event.objects.filter(cluster=cluster.pk, kind="CycleFinished", seq__lte=line.log.state_seq)
+    last = cycles.only("seq", "payload").order_by("seq").last()
+    if last is None or "scheduler" not in last.payload.get("observation", {}):
+        return ""
+    with reveal_values():  # no cycle reads a sensitive value
+        cycle = load_latest_cycle(cluster, position.seq)
+    if cycle is None or not cycle.view.get("is_own"):
+        return ""
+    is_outdated = any(edit.first_seq > cycle.view["popped_seq"] and not edit.is_inert for edit in line.log.edits)
+    return "" if is_outdated else cycle.view.get("headline") or cycle.view["sentence"]
 
 
 def _describe_wait(cluster: Cluster, end: RunEnd) -> Words:
@@ -97,7 +116,8 @@ def _collect_findings(moment: Moment, end: RunEnd) -> _Findings:
     if has_harm:
         purpose = PurposeReport(join_sentences(shortfall, purpose.text), purpose.troubled.union(end.short))
     troubles = _list_troubles(end, shortfall)
-    problem = _describe_problem(line.page, cluster, troubles, end.drains, purpose.troubled)
+    problem = _describe_problem(line.page, cluster, troubles, end, purpose.troubled)
+    problem = problem._replace(sentence=join_sentences(problem.sentence, end.losses.unreplaced))
     return _Findings(troubles, problem, purpose.text, has_harm)
 
 
@@ -163,11 +183,11 @@ def _list_troubles(end: RunEnd, shortfall: str) -> list[_Trouble]:
 
 
 def _describe_problem(
-    page: StatusPage, cluster: Cluster, troubles: list[_Trouble], drains: str, told: frozenset[ObjectKey]
+    page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd, told: frozenset[ObjectKey]
 ) -> Words:
     """Return the worst problem that the page does not show, unless its objects are `told` of, and link to why."""
     problems_url = reverse("problems", args=(cluster.name,))
-    drains = "" if page.path == problems_url else drains
+    drains = "" if page.path == problems_url else end.drains
     why_url = problems_url if drains else ""
     for keys, noun, verbs, shown_on, sentence in troubles:
         own_url = get_object_url(cluster, keys[0]) if len(keys) == 1 and shown_on == "both" else ""
@@ -180,5 +200,7 @@ def _describe_problem(
         subject = count(len(keys), noun) if len(keys) > 1 else f"`{format_name(keys[0])}`"
         links = {subject: url} if url and page.kind != "lanes" else {}
         problem = sentence or f"{subject} {verbs[len(keys) > 1]}."
+        if len(keys) == 1 and (obstacle := end.obstacles.get(keys[0])):
+            problem = f"{subject} {verbs[0]}: {obstacle}."
         return Words(join_sentences(problem, drains), links=links, why_url=why_url)
     return Words(drains, why_url=why_url)

@@ -184,7 +184,7 @@ def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: For
 
 
 def _add_end(line: StatusLine, cluster: Cluster, end: RunEnd) -> None:
-    line.details["Now"] = end.standing
+    line.details["Now"] = join_sentences(*end.losses, end.standing)
     line.details["Run"] = cluster.wanted_reason
     if end.is_cut_short and CUT_SHORT not in line.markers:
         line.markers.append(CUT_SHORT)

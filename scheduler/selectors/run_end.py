@@ -1,5 +1,6 @@
 """Says how things stand when a run has nothing left to step."""
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from django.db.models import Q, TextField
@@ -13,10 +14,18 @@ from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
 from scheduler.analysis.own_schedulers import get_scheduler_name, list_unanswered_pods, name_schedulers
 from scheduler.analysis.preview import preview_filters
 from scheduler.analysis.settling import End, Failures
-from scheduler.analysis.workloads import find_top_owner, list_pending_pods, list_short_workloads, summarize_workloads
+from scheduler.analysis.workloads import (
+    WorkloadSummary,
+    find_obstacle,
+    find_top_owner,
+    list_pending_pods,
+    list_short_workloads,
+    summarize_workload,
+    summarize_workloads,
+)
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.formatting import count, format_name, join_sentences, list_objects
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
@@ -26,6 +35,7 @@ from scheduler.models import Cluster, Event
 from scheduler.selectors.history import find_run
 from scheduler.selectors.lives import reading_lives
 from scheduler.selectors.problems import describe_overriding_diagnosis
+from scheduler.selectors.run_losses import Losses, describe_losses
 
 
 class RunEnd(NamedTuple):
@@ -60,16 +70,24 @@ class RunEnd(NamedTuple):
     has_answered: bool = False
     is_short_otherwise: bool = False  # whether a workload without a Pending pod is short
     remarks: str = ""  # `standing` without its count of pods
+    losses: Losses = Losses()
+    obstacles: Mapping[ObjectKey, str] = {}  # what stops the only workload that is short, unready or outdated
 
     @property
     def only_awaits(self) -> bool:
         """Whether nothing is wrong, except that pods wait for another scheduler."""
         has_others = self.stranded or self.evicted or self.refused or self.drains or self.is_short_otherwise
+        if self.losses.unreplaced:
+            return False
         return bool(self.awaiting) and len(self.awaiting) == len(self.pending) and not has_others
 
     @property
     def text(self) -> str:
-        return self.standing if self.is_out_of_time else join_sentences("Nothing is left to step.", self.standing)
+        return (
+            self.standing
+            if self.is_out_of_time
+            else join_sentences("Nothing is left to step.", *self.losses, self.standing)
+        )
 
     @property
     def has_problems(self) -> bool:
@@ -113,8 +131,12 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     )
     if end.is_out_of_time:
         return end._replace(remarks=end.standing)
+    named = (summaries.get(keys[0]) for keys in (end.short, end.unready, end.outdated) if len(keys) == 1)
+    obstacles = {summary.key: _describe_obstacle(state, summary) for summary in named if summary}
+    end = end._replace(losses=describe_losses(cluster, state), obstacles=obstacles)
     remarks = join_sentences(
         outcome,
+        *(f"`{format_name(key)}`: {text}." for key, text in obstacles.items() if text),
         _list_objects("Still Pending", end.pending),
         _list_objects("Short of pods", end.short),
         describe_absent_nodes(state, pods),
@@ -123,6 +145,18 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         end.standing,
     )
     return end._replace(standing=join_sentences(_count_placed_pods(state, pods), remarks), remarks=remarks)
+
+
+def _describe_obstacle(state: Simulation, summary: WorkloadSummary) -> str:
+    """Say what refuses a workload's pods. During a rollout, only its new controller lacks any."""
+    refused = [summarize_workload(state, key) for key in summary.members if key in state.work.failures]
+    for controller in (*refused, summary):
+        obstacle = find_obstacle(state, controller)
+        if obstacle and obstacle.code != "ordered":  # that is an effect of a pod's own problem
+            return obstacle.cause.removesuffix(".")
+    if any(isinstance(member, Workload) and member.spec.paused for member in summary.members.values()):
+        return "it is paused"
+    return ""
 
 
 def _name_flush(state: Simulation) -> str:

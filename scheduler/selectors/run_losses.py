@@ -1,0 +1,55 @@
+"""Says which pods a run has lost since its last edit. Its end state does not show them."""
+
+from typing import NamedTuple
+
+from scheduler.analysis.lives.departures import Departure, list_departures
+from scheduler.engine.formatting import list_names
+from scheduler.engine.objects.pods import is_active
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster, Event
+from scheduler.selectors.edits import load_edits
+from scheduler.selectors.lives import reading_lives
+from scheduler.services.actors import SCHEDULER_SUFFIX
+
+
+class Losses(NamedTuple):
+    """Sentences about the pods that nothing replaces, and about those that a user's own scheduler deleted."""
+
+    unreplaced: str = ""
+    victims: str = ""
+
+
+def describe_losses(cluster: Cluster, state: Simulation) -> Losses:
+    with reading_lives(cluster, state.seq) as lives:
+        departures = list_departures(lives.families.values(), state.seq)
+    if not departures:
+        return Losses()
+    log = load_edits(cluster.pk, state.seq)
+    since = log.undone_first.first_seq if log.undone_first else log.snapshot_seq
+    departures = [departure for departure in departures if departure.stretch.seq >= since]
+    rows = Event.objects.filter(cluster=cluster.pk, seq__range=(since, state.seq), actor__endswith=SCHEDULER_SUFFIX)
+    scheduler_seqs = set(rows.values_list("seq", flat=True))
+    victims = [life.key for life, stretch in departures if stretch.seq in scheduler_seqs]
+    lost = [departure for departure in departures if departure.stretch.seq not in scheduler_seqs]
+    return Losses(
+        _describe_unreplaced([departure for departure in lost if _is_lost(state, departure)]),
+        f"Your scheduler deleted {list_names(victims)}." if victims else "",
+    )
+
+
+def _is_lost(state: Simulation, departure: Departure) -> bool:
+    """A pod that somebody deleted is not lost, unless it went with its node."""
+    life, stretch = departure
+    namesake = state.pod(life.key)
+    if life.owner[0] != "Pod" or (namesake and is_active(namesake)):
+        return False
+    return stretch.ending != "deleted" or state.cluster.get("Node", "", stretch.node) is None
+
+
+def _describe_unreplaced(lost: list[Departure]) -> str:
+    if not lost:
+        return ""
+    names = list_names(life.key for life, _ in lost)
+    fate = " or ".join(sorted({stretch.ending for _, stretch in lost}))
+    verb, pronoun = ("were", "them") if lost[1:] else ("was", "it")
+    return f"{names} {verb} {fate}, and no controller recreates {pronoun}."
