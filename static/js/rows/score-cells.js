@@ -113,7 +113,7 @@ function buildTask({ tasks, execution }, parts, key, text) {
 
 /** The cells below the score columns. @param {Scene} scene @param {Scores} scores */
 export function buildReduceCells({ parts, layout }, scores) {
-  const plain = layout.plugins.filter((column) => !hasTask(column));
+  const plain = layout.plugins.filter((column) => !hasTask(column) && column.state !== 'off');
   const final = h('span', {}, plain.length > 2 ? 'no reduce: the raw score is final' : 'no reduce');
   return layout.plugins.map((column) => {
     if (!hasTask(column)) {
