@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
+from django import forms
 from django.contrib import admin
 from django.http import HttpRequest, HttpResponse
 
@@ -51,6 +52,17 @@ class KubeObjectForm(ManifestForm):
 
     def field_of(self, path: str) -> str:
         return super().field_of(path) if self.instance.pk else "manifest"
+
+
+class _AutoscalerForm(KubeObjectForm):
+    parts = KubeObjectForm.parts | {"min_replicas": ("spec", "minReplicas"), "max_replicas": ("spec", "maxReplicas")}
+
+    min_replicas = forms.IntegerField(required=False, min_value=0)
+    max_replicas = forms.IntegerField(required=False, min_value=1)
+
+
+def _is_autoscaler(row: KubeObject | None) -> bool:
+    return row is not None and row.kind == "HorizontalPodAutoscaler"
 
 
 class _GroupFilter(admin.SimpleListFilter):
@@ -138,6 +150,8 @@ class KubeObjectAdmin(ScaleAction):
             kwargs["form"] = build_workload_form(kind, is_new=obj is None)
         elif _adds_priority_class(request, obj):
             kwargs["form"] = NewPriorityClassForm
+        elif _is_autoscaler(obj):
+            kwargs["form"] = _AutoscalerForm
         return super().get_form(request, obj, change, **kwargs)
 
     def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
@@ -157,7 +171,10 @@ class KubeObjectAdmin(ScaleAction):
             return ((None, {"fields": ("cluster", *NewPriorityClassForm.parts)}), YAML)
         if obj is None:
             return ((None, {"fields": ("cluster", *YAML[1]["fields"])}),)
-        return (("Labels and annotations", {"fields": ("labels", "annotations")}), YAML)
+        metadata = "Labels and annotations", {"fields": ("labels", "annotations")}
+        if _is_autoscaler(obj):
+            return (None, {"fields": (("min_replicas", "max_replicas"),)}), metadata, YAML
+        return metadata, YAML
 
     def form_context(self, obj: Any, more: dict[str, Any] | None) -> dict[str, Any]:
         return {**super().form_context(obj, more), "whole": obj is None}
