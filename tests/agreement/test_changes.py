@@ -182,7 +182,7 @@ def test_a_change_under_a_policy_a_limit_or_an_autoscaler_gets_one_verdict(seed,
 
 def test_a_forecast_claims_no_copies_of_pods_that_a_controller_has_replaced(tmp_path, admin_client):
     forecast = Answers(generate_case(174), tmp_path, admin_client).forecast
-    assert (forecast.verdict, forecast.heading) == ("ok", "`default/other-1` would be evicted and replaced.")
+    assert (forecast.verdict, forecast.heading) == ("ok", "`default/other-1` would be replaced after eviction.")
 
 
 NODES = [build.node(name, name[0]) for name in ("a1", "a2", "b1")]

@@ -53,7 +53,11 @@ def list_clauses(result: Result, effects: Sequence[Effect], tense: Tense) -> lis
         alike = list(group)
         clause = describe_effects(alike, tense)
         is_replaced = fate in (Fate.PREEMPTED, Fate.EVICTED) and all(effect.owner in recovered for effect in alike)
-        clauses.append(f"{clause} and replaced" if is_replaced else clause)
+        if is_replaced and fate is Fate.EVICTED:  # a drain's edit has evicted them already, so that is no forecast
+            clause = f"{clause.removesuffix('evicted')}replaced after eviction"
+        elif is_replaced:
+            clause += " and replaced"
+        clauses.append(clause)
     return clauses
 
 

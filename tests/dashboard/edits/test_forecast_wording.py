@@ -113,7 +113,7 @@ def test_a_failure_hides_neither_a_blocker_nor_a_lesser_harm(tmp_path):
     bare, blocker, evicted, down = outcome.heading.split("; ")
     assert (bare, down) == ("`default/bare` would not run", "`default/web` would be down for a while.")
     assert blocker.startswith("the drain would be blocked by Pod default/held-")
-    assert (evicted.startswith("`default/web-"), evicted.endswith("` would be evicted and replaced")) == (True, True)
+    assert (evicted.startswith("`default/web-"), evicted.endswith("` would be replaced after eviction")) == (True, True)
     assert "` would stay on `a`: PodDisruptionBudget held" in outcome.details
     assert "would" not in outcome.played_heading + outcome.played_details
 

@@ -116,7 +116,7 @@ def test_a_blocked_drain_fails_and_is_a_warning_until_it_goes_on(tmp_path):
     finish_run(cluster)
     assert ["blocked" in text for text in load_edit_warnings(cluster)] == [True]
     services.object_delete(cluster.pk, "PodDisruptionBudget", "default", "web")
-    assert read_answer(cluster)[1].startswith("2 pods of `default/web` would be evicted and replaced")
+    assert read_answer(cluster)[1].startswith("2 pods of `default/web` would be replaced after eviction")
     finish_run(cluster)
     assert load_edit_warnings(cluster) == []
 
