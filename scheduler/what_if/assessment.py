@@ -590,7 +590,7 @@ def explain_shortfall(
         for pod in list_withdrawn_pods(state, composite):
             if composite and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters())):
                 cause = join_sentences(strip_markup(conflict.text), describe_withdrawal(composite))
-                return Shortfall(cause, strip_markup(conflict.summary), cause)
+                return Shortfall(cause, f"{strip_markup(conflict.summary)} in subset {get_subset_name(pod)}", cause)
         cause = _describe_missing_pods(state, key, replicas)
         return Shortfall(cause, "", cause)
     pod, no_node = choose_pending(state, replicas), no_node or NoNode()

@@ -127,6 +127,13 @@ def test_an_autoscalers_nodes_are_a_condition_before_the_run_and_a_fact_after_it
     assert played.startswith("`shop/storefront` ended with **11 of 12** replicas ready, and Karpenter added ")
 
 
+@pytest.mark.slow
+def test_a_shortage_names_its_subset_when_another_subsets_node_has_room():
+    cluster = DEMOS["rollout"]()
+    workloads_scale(cluster.pk, [("UnitedDeployment", "shop", "storefront")], 13)
+    assert read_words(cluster)[2] == "insufficient cpu in subset elastic-pool"
+
+
 @pytest.mark.parametrize("pods", [1, 2])
 def test_every_fate_says_would_only_before_the_run(pods):
     for fate in Fate:
