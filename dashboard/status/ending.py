@@ -125,7 +125,8 @@ def _choose_note(moment: Moment, end: RunEnd, findings: _Findings) -> str:
     if not findings.troubles:
         return _describe_standing(moment, end)
     if end.cause and end.pending and findings.problem.why_url == get_object_url(moment.cluster, end.pending[0]):
-        return end.cause
+        follows_other_pods = bool(end.losses.unreplaced or end.drains)
+        return f"`{format_name(end.pending[0])}`: {end.cause}" if follows_other_pods else end.cause
     if end.timer_name:
         return f"In {moment.line.skip}: {end.timer_name}."
     return "" if _choose_lead(moment) else load_fullness(moment.cluster).requests
