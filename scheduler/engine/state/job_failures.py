@@ -177,11 +177,11 @@ def count_job_failure(state: SimulationState, pod: Pod, cause: str, by: str, *, 
 
 def count_failed_exit(state: SimulationState, job: Workload, pod: Pod, exit_code: int) -> None:
     """Count a pod that has just failed. The Job's next reconcile checks its limits."""
-    if job.is_finished:
+    if job.find_condition("Complete", "Failed"):
         return
     ruling = _match_policy(job, is_eviction=False, exit_code=exit_code)
     status: Manifest = {} if ruling.action == "Ignore" else {"failed": _count_failures(job) + 1}
-    if ruling.action == "FailJob":
+    if ruling.action == "FailJob" and not job.is_finished:  # of pods that fail together, the message names the first
         container = next((container.name for container in pod.spec.containers or ()), "")
         cause = f"Container {container} for pod {pod.key} failed with exit code {exit_code}"
         message = f"{cause} matching FailJob rule at index {ruling.rule}"
