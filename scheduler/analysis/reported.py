@@ -18,6 +18,7 @@ from scheduler.engine.objects.pods import ContainerState
 from scheduler.engine.objects.storage import PersistentVolumeClaim
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import is_bound, iter_claim_names
+from scheduler.engine.workloads.deployment_conditions import DEADLINE_EXCEEDED, is_past_deadline, read_conditions
 
 BEFORE_BINDING = (
     "FailedScheduling", "NotTriggerScaleUp", "TriggeredScaleUp", "FailedScaleUp", "Nominated",
@@ -213,10 +214,7 @@ def _repeats(event: Report, failure: Report) -> bool:
 
 
 def list_stalled_rollouts(summary: WorkloadSummary) -> list[Report]:
-    statuses = (member.status or {} for member in summary.members.values() if isinstance(member, Workload))
-    return [
-        Report("Progressing condition", "ProgressDeadlineExceeded", read_field(one.get("message"), str, ""))
-        for status in statuses
-        for one in read_field(status.get("conditions"), list[dict[str, object]], [])
-        if one.get("reason") == "ProgressDeadlineExceeded"
-    ]
+    """Return the conditions of those of the workload's members that have exceeded their progress deadline."""
+    statuses = (member.status for member in summary.members.values() if isinstance(member, Workload))
+    messages = (read_conditions(status)["Progressing"].get("message") for status in filter(is_past_deadline, statuses))
+    return [Report("Progressing condition", DEADLINE_EXCEEDED, read_field(message, str, "")) for message in messages]

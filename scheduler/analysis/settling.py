@@ -208,9 +208,12 @@ class Ending:
         return f"Only repeating: {list_some(list(map(_name_timer, timers)))}." if timers else ""
 
     def name_next_timer(self, state: Simulation) -> str:
-        """Return a phrase for the timer that is due first, or "" if it is not a watched one."""
+        """Return a phrase for the timer that is due first, or "" if it is neither watched nor a deadline."""
         timer = min(self.iterate_timers(state), default=None)
-        return _name_timer(timer) if timer and timer.due_us == state.next_timer_us else ""
+        if timer and timer.due_us == state.next_timer_us:
+            return _name_timer(timer)
+        overdue = [key for key, due_us in state.work.deadlines.dump() if due_us <= (state.next_timer_us or 0)]
+        return f"the progress deadline of Deployment {format_name(min(overdue))}" if overdue else ""
 
     def iterate_timers(self, state: Simulation) -> Iterator[Timer]:
         """Yield the watched timers, first those that are cheap to find, because one finite timer keeps a run going."""

@@ -39,6 +39,7 @@ from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
+from scheduler.engine.workloads.deployment_conditions import passes_deadline
 from scheduler.engine.workloads.in_place import is_in_place_patch
 
 _MAX_QUIET_EVENTS = 20_000
@@ -73,6 +74,8 @@ def is_visible(event: Event) -> bool:
         return change.source != change.target
     if isinstance(change, ObjectPatched):
         if change.object_kind == "Pod" and read_final_phase(change.patch):
+            return True
+        if passes_deadline(change):
             return True
         return "spec" in change.patch or is_in_place_patch(change.patch) or read_termination(change.patch) is not None
     if isinstance(change, _OBJECT_EVENTS):

@@ -272,6 +272,7 @@ class ProblemFinder:
             if found := (self._after if expanded else self._before).diagnose_missing(part):
                 if expanded and self._is_unfinished(summary.key):
                     found = replace(_UNFINISHED, simulated=self.run.describe_rest())
+                found = replace(found, reported=(*found.reported, *list_stalled_rollouts(summary)))
                 yield Problem(summary.key, ready, summary.desired, found, part.missing, standing=standing)
 
     def _is_unfinished(self, workload: ObjectKey) -> bool:

@@ -16,6 +16,7 @@ from scheduler.execution.presence import Presence
 from scheduler.execution.wakeup import WakeupListener
 from scheduler.models import Cluster
 from scheduler.runner import lease
+from scheduler.runner.deadlines import AwaitedDeadline, resume_for_deadline
 from scheduler.runner.run import LONGEST_SLEEP_SECONDS, Run
 from scheduler.services import Busy, run_pause, write_failures
 from scheduler.services.notifications import publish
@@ -36,6 +37,7 @@ class Runner:
         self.holder = f"{socket.gethostname()[:32]}:{os.getpid()}:{secrets.token_hex(4)}"
         self.stop = stop or threading.Event()
         self._runs: dict[int, Run] = {}
+        self._deadlines: dict[int, AwaitedDeadline] = {}
         self._failures: Counter[int] = Counter()
         self._doorbell = WakeupListener()
 
@@ -55,6 +57,7 @@ class Runner:
     def turn(self) -> None:
         """Advance each running cluster once. On a database error, pause briefly instead of raising."""
         try:
+            self._resume_due_runs()
             cluster_ids = sorted({*lease.list_available_clusters(self.holder), *self._runs, *self._failures})
         except (DatabaseError, InterfaceError) as error:
             self._back_off(error)
@@ -66,6 +69,15 @@ class Runner:
             except (DatabaseError, InterfaceError) as error:
                 self._failures[cluster_id] += 1
                 self._back_off(error)
+
+    def _resume_due_runs(self) -> None:
+        for cluster_id, deadline in list(self._deadlines.items()):
+            if not deadline.is_due:
+                continue
+            with suppress(Cluster.DoesNotExist):
+                if resume_for_deadline(cluster_id, deadline) and lease.take(cluster_id, self.holder):
+                    self._runs[cluster_id] = Run(cluster_id, self.holder, deadline)
+            del self._deadlines[cluster_id]
 
     def _back_off(self, error: Exception) -> None:
         log.warning("Database error (%s); trying again.", str(error).strip() or type(error).__name__)
@@ -126,6 +138,9 @@ class Runner:
 
     def _release_run(self, run: Run) -> None:
         del self._runs[run.cluster_id]
+        self._deadlines.pop(run.cluster_id, None)
+        if run.deadline:
+            self._deadlines[run.cluster_id] = run.deadline
         run.end()
 
     def _release_all_runs(self) -> None:

@@ -47,6 +47,7 @@ from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status
 from scheduler.engine.queue.entry import ERROR_BACKOFF, IN_FLIGHT
 from scheduler.engine.simulation.until import QUEUE_LABELS
 from scheduler.engine.state.work import AUTOSCALER, CLUSTER_AUTOSCALER, KARPENTER
+from scheduler.engine.workloads.deployment_conditions import passes_deadline
 from scheduler.engine.workloads.in_place import is_in_place_patch
 from scheduler.services.edit_wording import describe_carried_edit, pluralize_kind
 
@@ -222,6 +223,8 @@ def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) 
                 yield _Clause(_SCENARIO, f"fail to {change.action}", played, f"({change.refused})")
             else:
                 yield _Clause(_SCENARIO, change.action, played)
+        elif passes_deadline(change):
+            yield _Clause(_read_key(change), "exceed the progress deadline")
         elif _makes_ready(change):
             yield _Clause(_read_key(change), "become Ready")
         elif isinstance(change, ObjectPatched) and actor and change.object_kind == "UnitedDeployment":

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Sequence
 
-from dashboard.kube.completion import others, pods, workloads
+from dashboard.kube.completion import budgets, others, pods, workloads
 from dashboard.kube.completion.generations import add_generations
 from dashboard.kube.definitions import complete_definition
 from dashboard.kube.derived_endings import hide_derived
@@ -31,7 +31,7 @@ _COMPLETERS: dict[str, Callable[[Manifest, Moment], None]] = {
     "Node": others.complete_node,
     "PersistentVolumeClaim": others.complete_claim,
     "Pod": pods.complete_pod,
-    "PodDisruptionBudget": others.complete_budget,
+    "PodDisruptionBudget": budgets.complete_budget,
     "ReplicaSet": workloads.complete_replica_set,
     "ReplicationController": workloads.complete_replication_controller,
     "ResourceQuota": others.complete_quota,

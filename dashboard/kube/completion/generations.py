@@ -6,6 +6,8 @@ from dataclasses import dataclass, field, replace
 
 from django.db.models import Max, Q, QuerySet
 
+from dashboard.kube.completion.budgets import SYNC_FAILED
+from dashboard.kube.completion.conditions import find_condition
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
 from scheduler import store
@@ -68,12 +70,18 @@ def add_generations(kind: str, manifests: list[Manifest], moment: Moment) -> Non
             if not isinstance(status, dict) or kind in ("Job", "CronJob", "Pod"):
                 continue
             if kind == "PodDisruptionBudget":
-                status["observedGeneration"] = generation
+                _observe_budget(manifest, generation)
             elif reconciles:
                 seen_changes = bisect_right(history.changes, history.reconciles[reconciles - 1])
                 status["observedGeneration"] = generation - changes + seen_changes
             elif any(status.get(name) for name in _COUNTS):
                 status.setdefault("observedGeneration", generation - changes)
+
+
+def _observe_budget(budget: Manifest, generation: int) -> None:
+    condition = find_condition(budget, "DisruptionAllowed")
+    if condition.get("reason") != SYNC_FAILED:
+        budget["status"]["observedGeneration"] = condition["observedGeneration"] = generation
 
 
 def _load_histories(kind: str, keys: list[str], moment: Moment) -> defaultdict[str, _History]:

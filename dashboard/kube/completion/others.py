@@ -1,14 +1,11 @@
 """Completes the kinds that are neither pods nor workloads."""
 
-import msgspec
-
 from dashboard.kube.completion.conditions import build_condition, find_condition
 from dashboard.kube.moment import Moment
 from dashboard.kube.secret_data import fold_string_data
 from dashboard.kube.selection import dig
-from scheduler.engine.objects import PodDisruptionBudget, key_of
+from scheduler.engine.objects import key_of
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.state.disruption import get_current_status
 from scheduler.engine.state.object_quotas import count_quota_objects
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.service_addresses import derive_cluster_ip, derive_node_port
@@ -16,7 +13,6 @@ from scheduler.engine.validation.structs.storage import normalize_data_source
 from scheduler.engine.values.quantity import canonical, parse
 from scheduler.services.unlogged import select_leases
 
-_BUDGET_COUNTS = ("currentHealthy", "desiredHealthy", "disruptionsAllowed", "expectedPods")
 _CPU_TARGET = "targetCPUUtilizationPercentage"
 _LEASE_COUNT = "count/leases.coordination.k8s.io"
 
@@ -78,13 +74,6 @@ def complete_autoscaler(autoscaler: Manifest, moment: Moment) -> None:
         for metric in spec.pop("metrics"):
             if dig(metric, "resource.name") == "cpu" and (percent := dig(metric, "resource.target.averageUtilization")):
                 spec[_CPU_TARGET] = percent
-
-
-def complete_budget(budget: Manifest, moment: Moment) -> None:
-    typed = moment.state.cluster.get(*key_of("PodDisruptionBudget", budget))
-    if isinstance(typed, PodDisruptionBudget):
-        current = msgspec.to_builtins(get_current_status(moment.state, typed))
-        budget["status"] |= {name: current[name] for name in _BUDGET_COUNTS if isinstance(current.get(name), int)}
 
 
 def complete_quota(quota: Manifest, moment: Moment) -> None:

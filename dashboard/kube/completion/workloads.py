@@ -1,6 +1,6 @@
 """Completes workloads with their counts, conditions and generated selectors."""
 
-from dashboard.kube.completion.conditions import build_condition
+from dashboard.kube.completion.conditions import build_condition, select_writes
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
 from scheduler.analysis.workloads import (
@@ -14,14 +14,14 @@ from scheduler.engine.clock import format_second
 from scheduler.engine.controllers.deployments import REVISION, find_template_set
 from scheduler.engine.controllers.jobs import COMPLETIONS_REACHED
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, key_of
+from scheduler.engine.objects import ObjectKey, Pod, ReplicaSet, Workload, key_of
 from scheduler.engine.objects.base import Manifest, get_key, read_field
 from scheduler.engine.objects.kinds import identify_kind
-from scheduler.engine.objects.pods import JOB_UID_LABELS
+from scheduler.engine.objects.pods import JOB_UID_LABELS, is_active
 from scheduler.engine.state.garbage import list_dependents
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.endings import EXIT_CODE_ANNOTATION
-from scheduler.engine.workloads.deployment import resolve_rollout_limits
+from scheduler.engine.workloads.deployment_conditions import list_unwritten_reasons, read_conditions, set_reason
 from scheduler.engine.workloads.pod_identity import generate_job_labels
 from scheduler.selectors.revisions import complete_controller_revision
 
@@ -30,6 +30,8 @@ _OWN_ANNOTATIONS = ("deployment.kubernetes.io/", "kubectl.kubernetes.io/", "kube
 
 def complete_stateful_set(workload: Manifest, moment: Moment) -> None:
     _count_pods(workload, moment)
+    if "updateRevision" in workload["status"]:
+        workload["status"].setdefault("collisionCount", 0)
 
 
 def complete_replica_set(workload: Manifest, moment: Moment) -> None:
@@ -45,9 +47,21 @@ def complete_replica_set(workload: Manifest, moment: Moment) -> None:
 def _report_replicas(workload: Manifest, moment: Moment) -> None:
     _count_pods(workload, moment)
     status = workload["status"]
+    if status["replicas"] and "fullyLabeledReplicas" not in status and (labeled := _count_labeled(workload, moment)):
+        status["fullyLabeledReplicas"] = min(labeled, status["replicas"])
     is_short = status["replicas"] < workload["spec"]["replicas"]
     if is_short and "conditions" not in status and (failure := _find_failure(_get_key(workload), moment)):
         status["conditions"] = [failure]
+
+
+def _count_labeled(workload: Manifest, moment: Moment) -> int:
+    """Count the pods that have all of the template's labels. Those of the selector need no check."""
+    key, labels = _get_key(workload), dig(workload, "spec.template.metadata.labels", {}).items()
+    typed = moment.state.cluster.get(*key)
+    if typed is None or labels <= dig(workload, "spec.selector.matchLabels", {}).items():
+        return int(workload["status"]["replicas"])
+    pods = (moment.state.cluster.get(*member) for member in list_dependents(moment.state, key, typed))
+    return sum(isinstance(pod, Pod) and is_active(pod) and labels <= pod.labels.items() for pod in pods)
 
 
 def complete_replication_controller(workload: Manifest, moment: Moment) -> None:
@@ -81,15 +95,23 @@ def complete_deployment(workload: Manifest, moment: Moment) -> None:
     current = find_template_set(typed, sets)
     if current and (revision := sets[current].annotations.get(REVISION)):
         workload["metadata"].setdefault("annotations", {})[REVISION] = revision
-    if "conditions" in status or not (sets or status):
+    is_as_imported = "conditions" in status and not moment.state.settings.controllers and "observedGeneration" in status
+    if is_as_imported or not (sets or status):
         return
-    total = sum(member.spec.replicas or 0 for member in sets.values()) if sets else workload["spec"]["replicas"]
+    total = sum(member.spec.replicas or 0 for member in sets.values())
+    if not sets and not typed.spec.paused:  # the input lacks them
+        total = workload["spec"]["replicas"]
     if (unavailable := total - status.get("availableReplicas", 0)) > 0:
-        status["unavailableReplicas"] = unavailable
-    status["conditions"] = [_judge_availability(workload), _judge_progress(workload, current)]
+        status.setdefault("unavailableReplicas", unavailable)
+    conditions = read_conditions(status)
+    if reasons := list_unwritten_reasons(typed, status):
+        since_us = _find_last_write_us(key, moment) if conditions else moment.state.start_us
+        for reason in reasons:
+            set_reason(conditions, reason, typed, current or "", since_us)
     is_short = current and status.get("updatedReplicas", 0) < (sets[current].spec.replicas or 0)
     if is_short and (failure := _find_failure(("ReplicaSet", key[1], str(current)), moment)):
-        status["conditions"].append(failure)
+        conditions["ReplicaFailure"] = failure | {"lastUpdateTime": failure["lastTransitionTime"]}
+    status["conditions"] = list(conditions.values())
 
 
 def complete_job(job: Manifest, moment: Moment) -> None:
@@ -101,6 +123,8 @@ def complete_job(job: Manifest, moment: Moment) -> None:
         metadata.setdefault("labels", dict(labels))
     if "terminating" in status:
         status.setdefault("uncountedTerminatedPods", {})
+        if "backoffLimitPerIndex" in spec:
+            status.setdefault("failedIndexes", "")
     if "conditions" in status or "terminating" in status or not status:  # its controller writes the rest too
         return
     if spec["suspend"]:
@@ -170,29 +194,14 @@ def _count_pods(workload: Manifest, moment: Moment) -> None:
     status["replicas"] = len(summary.pods)
     if workload["kind"] in ("Deployment", "StatefulSet"):
         status["updatedReplicas"] = min(status.get("updatedReplicas", len(summary.pods)), len(summary.pods))
-    for name in ("readyReplicas", "availableReplicas", "unavailableReplicas", "conditions"):
+    for name in ("readyReplicas", "availableReplicas", "unavailableReplicas", "fullyLabeledReplicas", "conditions"):
         status.pop(name, None)
     if summary.ready:
         status |= dict.fromkeys(("readyReplicas", "availableReplicas"), summary.ready)
 
 
-def _judge_availability(deployment: Manifest) -> Manifest:
-    spec = deployment["spec"]
-    least = spec["replicas"] - resolve_rollout_limits(spec["strategy"], spec["replicas"]).unavailable
-    if deployment["status"].get("availableReplicas", 0) >= least:
-        return build_condition("Available", True, "MinimumReplicasAvailable", "Deployment has minimum availability.")
-    message = "Deployment does not have minimum availability."
-    return build_condition("Available", False, "MinimumReplicasUnavailable", message)
-
-
-def _judge_progress(deployment: Manifest, current: str | None) -> Manifest:
-    spec, status = deployment["spec"], deployment["status"]
-    if spec.get("paused"):
-        return build_condition("Progressing", True, "DeploymentPaused", "Deployment is paused") | {"status": "Unknown"}
-    subject = f'ReplicaSet "{current}"' if current else f'Deployment "{deployment["metadata"]["name"]}"'
-    if all(status.get(name, 0) == spec["replicas"] for name in ("replicas", "updatedReplicas", "availableReplicas")):
-        return build_condition("Progressing", True, "NewReplicaSetAvailable", f"{subject} has successfully progressed.")
-    return build_condition("Progressing", True, "ReplicaSetUpdated", f"{subject} is progressing.")
+def _find_last_write_us(key: ObjectKey, moment: Moment) -> int:
+    return select_writes(key, moment).values_list("at_us", flat=True).last() or moment.now_us
 
 
 def _find_failure(key: ObjectKey, moment: Moment) -> Manifest | None:
@@ -201,4 +210,8 @@ def _find_failure(key: ObjectKey, moment: Moment) -> Manifest | None:
     payload = rows.values_list("payload", flat=True).first() or {}
     if payload.get("reason") != "FailedCreate":
         return None
-    return build_condition("ReplicaFailure", True, "FailedCreate", payload["message"].removeprefix("Error creating: "))
+    message, since = (
+        payload["message"].removeprefix("Error creating: "),
+        format_second(_find_last_write_us(key, moment)),
+    )
+    return build_condition("ReplicaFailure", True, "FailedCreate", message, since)

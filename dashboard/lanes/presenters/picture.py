@@ -23,7 +23,7 @@ from scheduler.services.edit_wording import describe_edit
 from scheduler.services.history import is_in_lineage
 
 _MAX_MARKS = 40  # of edits, and of other marks
-_KINDS = ("edit", "scenario", "gap", "node")  # by which a moment is named
+_KINDS = ("edit", "scenario", "gap", "deadline", "node")  # by which a moment is named
 
 
 def present_lanes(

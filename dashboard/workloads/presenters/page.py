@@ -6,6 +6,7 @@ from scheduler.analysis.availability import CoveringBudget
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.health import Health, describe_replicas
+from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
 from scheduler.diagnosis.findings import Audit, Finding
 from scheduler.engine.formatting import format_amount, format_name, join_sentences, join_words
@@ -23,7 +24,8 @@ def write_heading(workload: WorkloadSummary, findings: Sequence[Finding]) -> str
     cause = _name_cause(workload, findings)
     if cause.startswith(subject := f"{format_key(workload.key)} "):
         cause = f"It {cause.removeprefix(subject)}"
-    return join_sentences(f"`{format_name(workload.key)}` {_describe_state(workload)}.", cause)
+    deadline = "Its rollout has exceeded the progress deadline." if list_stalled_rollouts(workload) else ""
+    return join_sentences(f"`{format_name(workload.key)}` {_describe_state(workload)}.", cause, deadline)
 
 
 def _describe_state(workload: WorkloadSummary) -> str:

@@ -35,6 +35,7 @@ from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGH
 from scheduler.engine.simulation.apply import assign_node
 from scheduler.engine.state.moves import BIND, BOUND, GONE, POP, POP_FROM_BACKOFF, REMOVE
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.workloads.deployment_conditions import passes_deadline
 
 _Write = events.ObjectAdded | events.ObjectUpdated | events.ObjectPatched
 _ENDINGS = ("preempted", "evicted", "completed")
@@ -112,6 +113,8 @@ class Lives:
                 patch = {"status": {"nominatedNodeName": change.node or None}}
                 pod = self._pods[change.pod] = cast(Pod, patch_object("Pod", self._pods[change.pod], patch))
                 self._move(change.pod, cause, node=pod.node_name or change.node)
+            case events.ObjectPatched() if passes_deadline(change):
+                self._mark("deadline", f"{change.name} exceeded its progress deadline")
             case events.ObjectAdded() | events.ObjectUpdated() | events.ObjectPatched():
                 self._follow_write(change)
             case events.ObjectDeleted():

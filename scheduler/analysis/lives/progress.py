@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.records import STRANDED, TERMINATING, Family
+from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.formatting import count, format_name, join_sentences, list_objects, list_some
@@ -59,8 +60,10 @@ def describe_outcome(lives: Lives, seq: int, summaries: Mapping[ObjectKey, Workl
     stopped = [key for key in list_unfinished_rollouts(lives, seq) if not last or key != last.owner]
     others = (other for other in summaries.values() if other is not summary)
     unready = sorted((other.key for other in others if other.unready), key=format_name)
+    overdue = sorted(key for key, other in summaries.items() if list_stalled_rollouts(other))
     return join_sentences(
         _describe_end(last, seq, summary) if last and summary and summary.desired else "",
+        f"Past the progress deadline: {list_objects(overdue)}." if overdue else "",
         f"Not fully rolled out: {list_objects(stopped)}." if stopped else "",
         f"Placed but not all Ready: {list_objects(unready)}." if unready else "",
     )

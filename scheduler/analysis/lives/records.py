@@ -158,7 +158,7 @@ class Family:
 
 
 class Mark(NamedTuple):
-    """Something that happened to the cluster. `kind` is edit, scenario, node or gap."""
+    """Something that happened to the cluster. `kind` is edit, scenario, node, deadline or gap."""
 
     seq: int
     at_us: int

@@ -16,6 +16,7 @@ from scheduler.engine.controllers.writing import write_counts
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload, decode, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import owner_reference
+from scheduler.engine.state.deadlines import get_next_deadline_us
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of, guess_deployment
 from scheduler.engine.state.policies import check_creation, check_patch
@@ -25,7 +26,20 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.values.defaults import DEFAULT_HISTORY_LIMIT
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.engine.workloads.deployment import ReplicaSetState, plan_replica_set_sizes, resolve_rollout_limits
+from scheduler.engine.workloads.deployment import (
+    ReplicaSetState,
+    plan_replica_set_sizes,
+    plan_resize,
+    resolve_rollout_limits,
+)
+from scheduler.engine.workloads.deployment_conditions import (
+    CREATED,
+    DEADLINE_EXCEEDED,
+    UPDATED,
+    plan_conditions,
+    read_conditions,
+    set_reason,
+)
 from scheduler.engine.workloads.owned import OwnedPods
 from scheduler.engine.workloads.pod_identity import HASH
 
@@ -40,6 +54,7 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
     """Reconcile a Deployment's ReplicaSets. Return the delay in µs until its next reconcile, or 0 if none is needed."""
     assert state.owners is not None
     spec, sets, seq = workload.spec, _replica_sets(state, key), state.seq
+    earlier_sets = sets
     inputs = spec, select_change_cause(workload), [(one.metadata, one.spec) for one in sets.values()]
     if (name := state.owners.current_sets.get(key, inputs)) is None:
         name, sets = _roll_out(state, key, workload, sets)
@@ -51,8 +66,35 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
         limit = DEFAULT_HISTORY_LIMIT if spec.revision_history_limit is None else spec.revision_history_limit
         _prune_replica_sets(state, sets, pods, name, limit)
     status, wait_us = _count_pods(pods, name, spec.min_ready_seconds or 0, state.now_us)
+    start = "" if sets is earlier_sets else _name_start(earlier_sets.get(name), sets.get(name))
+    if conditions := plan_conditions(workload, status, name if name in sets else "", start, state.now_us):
+        status["conditions"] = conditions
     write_counts(state, key, status)
     return wait_us
+
+
+def _name_start(before: ReplicaSet | None, after: ReplicaSet | None) -> str:
+    """Return the reason with which a rollout to this ReplicaSet has just begun, or ""."""
+    if after is None:
+        return ""
+    if before is None:
+        return "" if after.spec.replicas else CREATED  # one with replicas was only missing from the input
+    return UPDATED if _read_revision(before) != _read_revision(after) else ""
+
+
+def fail_overdue_rollouts(state: SimulationState) -> None:
+    """Report the Deployments whose deadline has come. As in Kubernetes, nothing else happens to them."""
+    next_us = get_next_deadline_us(state)
+    if next_us is None or next_us > state.now_us:
+        return
+    for key in sorted(key for key, due_us in state.work.deadlines.dump() if due_us <= state.now_us):
+        deployment = cast(Workload, state.cluster.get(*key))
+        conditions, current = (
+            read_conditions(deployment.status),
+            find_template_set(deployment, _replica_sets(state, key)),
+        )
+        set_reason(conditions, DEADLINE_EXCEEDED, deployment, current or "", state.now_us)
+        patch(state, key[0], deployment, {"status": {"conditions": list(conditions.values())}})
 
 
 def _roll_out(
@@ -66,15 +108,13 @@ def _roll_out(
         sets = _replica_sets(state, key)
     name = _new_name(state, workload, sets)
     is_new = state.cluster.get("ReplicaSet", key[1], name) is None
-    if is_new and sets and _is_held(workload, sets):
-        return name, sets
-    if is_new:
+    if is_new and not spec.paused:
         manifest = _manifest(state, key, workload, name)
-        if has_policies(state) and not spec.paused:
+        if has_policies(state):
             _check_new_replica_set(state, key, workload, sets, manifest)
         validate_and_add(state, "ReplicaSet", manifest)
         sets = _replica_sets(state, key)
-    elif annotations := _plan_annotations(workload, sets, name):
+    elif not is_new and (annotations := _plan_annotations(workload, sets, name)):
         patch(state, "ReplicaSet", sets[name], {"metadata": {"annotations": annotations}})
         sets = _replica_sets(state, key)
     sizes = _plan_sizes(state, key, workload, sets, name)
@@ -88,7 +128,8 @@ def _roll_out(
 def _is_held(workload: Workload, sets: dict[str, ReplicaSet]) -> bool:
     """Return whether the Deployment is paused and has not been scaled since, so that no ReplicaSet changes."""
     replicas = 1 if workload.spec.replicas is None else workload.spec.replicas
-    desired = (_number(one.annotations.get(DESIRED_REPLICAS_ANNOTATION)) for one in sets.values())
+    active = [replica_set for replica_set in sets.values() if replica_set.spec.replicas] or sets.values()
+    desired = (_number(replica_set.annotations.get(DESIRED_REPLICAS_ANNOTATION)) for replica_set in active)
     return bool(workload.spec.paused) and all(number in (None, replicas) for number in desired)
 
 
@@ -103,7 +144,7 @@ def _plan_annotations(workload: Workload, sets: dict[str, ReplicaSet], name: str
 def _plan_sizes(
     state: SimulationState, key: ObjectKey, workload: Workload, sets: dict[str, ReplicaSet], name: str
 ) -> dict[str, int]:
-    """Return the next size of each ReplicaSet, of which `name` is the current one. A paused rollout has none."""
+    """Return the next size of each ReplicaSet, of which `name` is the current one. A paused one is only scaled."""
     if _is_held(workload, sets):
         return {}
     spec = workload.spec
@@ -111,6 +152,9 @@ def _plan_sizes(
     pods = {one: owned_pods(state, ("ReplicaSet", key[1], one)) for one in sets}
     seconds = {one: (spec if one == name else sets[one].spec).min_ready_seconds or 0 for one in sets}
     found = {one: _read_replica_set(sets[one], pods[one], seconds[one], state.now_us) for one in sets}
+    if spec.paused:
+        *older, latest = (found[other] for other in sorted(sets, key=lambda other: _read_revision(sets[other])))
+        return plan_resize(replicas, strategy, latest, older)
     sizes = plan_replica_set_sizes(
         replicas, strategy, found[name], [one for other, one in found.items() if other != name]
     )

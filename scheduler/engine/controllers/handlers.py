@@ -13,8 +13,10 @@ from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, UnitedDep
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.pods import is_active, is_stopping
 from scheduler.engine.objects.uniteddeployment import get_subset_name
+from scheduler.engine.objects.workloads import Deployment
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.state.attachments import ClaimUsers
+from scheduler.engine.state.deadlines import track_all_deadlines, track_deadline
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import MANAGED, Owners, controller_of
 from scheduler.engine.state.state import SimulationState
@@ -35,6 +37,7 @@ def apply_controller_setting(state: SimulationState) -> None:
         due_us = state.owners.first_pass_us = state.now_us + max(state.settings.controller_us, 1)
         keys = chain.from_iterable(map(state.cluster.list_keys, MANAGED))
         state.work.reconciles.mark_all(list(filterfalse(state.ignored_workloads.__contains__, keys)), due_us)
+        track_all_deadlines(state)
 
 
 def on_added(state: SimulationState, kind: str, new: KubernetesObject) -> None:
@@ -61,6 +64,8 @@ def on_patched(state: SimulationState, kind: str, new: KubernetesObject, *, is_s
     owner = controller_of(new)
     if is_status and kind != "UnitedDeployment":
         _queue_owner(state, owner)
+        if isinstance(new, Deployment):
+            track_deadline(state, new)
     else:
         _queue_affected(state, kind, new, owner)
     if isinstance(new, Pod):
@@ -79,6 +84,7 @@ def on_deleted(state: SimulationState, kind: str, old: KubernetesObject) -> None
     if kind in MANAGED:
         key = (kind, old.namespace or "default", old.name)
         state.work.forget(key)
+        state.work.deadlines.remove(key)
         state.owners.forget(key)
     elif kind == "Node":
         state.work.forget((kind, "", old.name))
@@ -175,6 +181,8 @@ def _queue_affected(state: SimulationState, kind: str, new: KubernetesObject, ow
     _queue_owner(state, owner)
     if kind in MANAGED:
         _queue_reconcile(state, (kind, new.namespace or "default", new.name))
+        if isinstance(new, Deployment):
+            track_deadline(state, new)
     elif kind == "Node":
         _queue_daemon_sets(state)
 

@@ -72,6 +72,7 @@ class WorkloadSpec(Value, frozen=True):
     scheduling: Any = None
     lifecycle: Any = None
     persistent_volume_claim_retention_policy: Any = None
+    progress_deadline_seconds: Any = None
 
 
 class Workload(KubernetesObject, frozen=True):

@@ -85,5 +85,6 @@ def _copy_work(of: SimulationState, autoscalers: bool) -> Work:
     copy = Work()
     copy.reconciles.load(due for due in of.work.reconciles.dump() if autoscalers or due[0][0] not in AUTOSCALING_KINDS)
     copy.readying.load(of.work.readying.dump())
+    copy.deadlines.load(of.work.deadlines.dump())
     copy.failures = dict(of.work.failures)
     return copy

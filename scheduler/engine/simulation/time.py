@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from scheduler.engine.clock import LATEST_US, first_tick_from
 from scheduler.engine.commands import AdvanceClock, AdvanceToNextTimer
+from scheduler.engine.controllers.deployments import fail_overdue_rollouts
 from scheduler.engine.controllers.node_lifecycle import run_node_timers
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import ClockAdvanced
@@ -15,6 +16,7 @@ from scheduler.engine.simulation.carried_edits import play_edits
 from scheduler.engine.simulation.departures import end_due_pods
 from scheduler.engine.simulation.dispatch import run_due
 from scheduler.engine.simulation.scenarios import play_due
+from scheduler.engine.state.deadlines import get_next_deadline_us
 from scheduler.engine.state.state import SimulationState
 
 MAX_TIMER_TICKS, MAX_EVENTS = 10_000, 100_000
@@ -77,6 +79,7 @@ def next_timer_us(state: SimulationState, *, with_edits: bool = True) -> int | N
         state.node_timers.next_us(),
         state.agenda.next_us(),
         state.work.next_us(),
+        get_next_deadline_us(state),
         _next_edit_us(state) if with_edits and state.agenda.edits else None,
     )
     first = LATEST_US + 1
@@ -118,6 +121,7 @@ def run_due_timers(state: SimulationState) -> None:
     run_node_timers(state)
     play_due(state)
     run_due(state)
+    fail_overdue_rollouts(state)
     if state.open_cycle is None:
         play_due_edits(state)
 

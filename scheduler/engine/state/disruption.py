@@ -179,6 +179,15 @@ def _derive_status(state: SimulationState, budget: PodDisruptionBudget, pods: Co
     )
 
 
+def find_unscalable_kind(state: SimulationState, budget: PodDisruptionBudget) -> str:
+    """Return the kind of a controller whose replicas one of the state's budgets needs and cannot get, or ""."""
+    if budget.spec.max_unavailable is None and not isinstance(budget.spec.min_available, str):
+        return ""
+    pods = state.cluster.get_budget_index(namespace_of(budget)).covered[get_budget_key(budget)]
+    kinds = (kind_of(reference.api_version, reference.kind) for reference in pods.controllers)
+    return next((kind for kind in kinds if kind in MANAGED and not get_kind(kind).scales), "")
+
+
 def _count_expected(state: SimulationState, budget: PodDisruptionBudget, pods: CoveredPods) -> int:
     """Return the budget's expected pod count: the sum of the replicas of the pods' controllers.
 

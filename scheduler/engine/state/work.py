@@ -88,12 +88,14 @@ class DueQueue(Generic[Key]):
 class Work:
     """The controllers' pending work: workloads to reconcile and pods that are about to become ready.
 
-    `failures` counts the consecutive failed reconciles of each workload.
+    `failures` counts the consecutive failed reconciles of each workload. `deadlines` says when each rollout fails,
+    which is no work that a run waits for.
     """
 
     def __init__(self) -> None:
         self.reconciles: DueQueue[ObjectKey] = DueQueue()
         self.readying: DueQueue[str] = DueQueue()
+        self.deadlines: DueQueue[ObjectKey] = DueQueue()
         self.failures: dict[ObjectKey, int] = {}
 
     def next_us(self) -> int | None:

@@ -9,6 +9,7 @@ from copy import deepcopy
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.taints import NO_EXECUTE
 
+DEFAULT_DEADLINE_SECONDS = 600
 DEFAULT_HISTORY_LIMIT = 10
 DEFAULT_TOLERATION_SECONDS = 300
 DEFAULT_TOLERATED_KEYS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
@@ -25,7 +26,11 @@ _SPECS: dict[str, Manifest] = {
         "failedJobsHistoryLimit": 1,
     },
     "DaemonSet": {"revisionHistoryLimit": DEFAULT_HISTORY_LIMIT},
-    "Deployment": {"replicas": 1, "revisionHistoryLimit": DEFAULT_HISTORY_LIMIT, "progressDeadlineSeconds": 600},
+    "Deployment": {
+        "replicas": 1,
+        "revisionHistoryLimit": DEFAULT_HISTORY_LIMIT,
+        "progressDeadlineSeconds": DEFAULT_DEADLINE_SECONDS,
+    },
     "HorizontalPodAutoscaler": {"minReplicas": 1},
     "Job": {"parallelism": 1, "suspend": False, "completionMode": "NonIndexed", "manualSelector": False},
     "Namespace": {"finalizers": ["kubernetes"]},

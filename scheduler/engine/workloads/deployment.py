@@ -58,7 +58,7 @@ def plan_replica_set_sizes(
     """
     all_sets = [*old, new]
     if any(one.replicas and one.desired is not None and one.desired != replicas for one in all_sets):
-        return _plan_resize(replicas, strategy, new, old)
+        return plan_resize(replicas, strategy, new, old)
     sizes = {one.name: one.replicas for one in all_sets}
     if strategy.get("type") == "Recreate":
         sizes |= {one.name: 0 for one in old}
@@ -107,7 +107,7 @@ def _scale_down_old(
     return sizes
 
 
-def _plan_resize(
+def plan_resize(
     replicas: int, strategy: dict[str, Any], new: ReplicaSetState, old: Sequence[ReplicaSetState]
 ) -> dict[str, int]:
     """Return the ReplicaSets' sizes after the Deployment's replica count changed.

@@ -19,6 +19,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import cluster as codec_cluster
 from scheduler.engine.simulation.codec.cluster import ClusterData
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.deadlines import track_all_deadlines
 from scheduler.engine.state.node_timers import NodeTimers, NodeTimersData
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.parts import OpenCycle
@@ -26,7 +27,7 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 17
+CHECKPOINT_FORMAT = 18
 """The version of the checkpoint format. The store uses no other, and replays the log instead."""
 
 _READABLE_FORMATS = (4, 5, *range(11, CHECKPOINT_FORMAT + 1))  # the same layout, with fewer fields
@@ -198,6 +199,7 @@ def _restore_work(state: Simulation, data: WorkData) -> None:
     state.work.reconciles.load(data.reconciles)
     state.work.readying.load(data.readying)
     state.work.failures = dict(data.failures)
+    track_all_deadlines(state)
 
 
 # --- the queues -------------------------------------------------------------------------------------------------------

@@ -19,11 +19,11 @@ from scheduler.engine.validation.structs.fields import (
     forbid_fields,
     nest_errors,
 )
+from scheduler.engine.values.defaults import DEFAULT_DEADLINE_SECONDS
 from scheduler.engine.values.syntax import (
     check_dns_label,
 )
 
-_DEFAULT_DEADLINE_SECONDS = 600
 _ZEROS = (0, "0%")
 
 
@@ -35,7 +35,7 @@ def _validate_lasting_pods(kind: str, spec: Manifest) -> Iterator[Invalid]:
 
 
 def _validate_deadline(spec: Manifest) -> Iterator[Invalid]:
-    deadline = spec.get("progressDeadlineSeconds", _DEFAULT_DEADLINE_SECONDS)
+    deadline = spec.get("progressDeadlineSeconds", DEFAULT_DEADLINE_SECONDS)
     if deadline <= spec.get("minReadySeconds", 0):
         yield invalid_value("progressDeadlineSeconds", deadline, "must be greater than minReadySeconds")
 
