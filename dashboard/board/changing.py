@@ -7,7 +7,7 @@ from django.http import HttpRequest, HttpResponse
 from dashboard.common.views import cluster_view, json_response, read_at_seq
 from scheduler.analysis.lives.fold import Lives
 from scheduler.analysis.lives.progress import describe_progress
-from scheduler.analysis.lives.records import STRANDED
+from scheduler.analysis.lives.records import STRANDED, UNSTARTED
 from scheduler.engine.state.moves import BOUND
 from scheduler.models import Cluster
 from scheduler.selectors.history import find_run
@@ -35,7 +35,7 @@ def find_changing_nodes(lives: Lives, seq: int) -> _WorkloadNodes | None:
     new, old = set[str](), set[str]()
     for life in (life for namesakes in lives.by_pod.values() for life in namesakes if life.owner == family.owner):
         stretch = life.find_stretch(seq)
-        if stretch and stretch.place in (BOUND, STRANDED):
+        if stretch and stretch.place in (BOUND, UNSTARTED, STRANDED):
             nodes = old if family.groups[life.subset].is_old(stretch.version, seq) else new
             nodes.add(stretch.node)
     return _WorkloadNodes(name=family.owner[2], new=sorted(new), old=sorted(old - new))

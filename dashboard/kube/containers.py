@@ -1,19 +1,17 @@
-"""Warns of a pod that plainly would not keep running in a real cluster."""
+"""Warns of a pod that plainly would not keep running in a real cluster, and that every image starts."""
 
-import re
 from collections.abc import Iterator
 
 from dashboard.kube.selection import dig
+from scheduler.engine.controllers.image_pulls import FAILING_IMAGES
+from scheduler.engine.objects import get_kind, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.workloads import find_templates
 from scheduler.manifests.commands import Outcome, foresee_outcome
-from scheduler.models import Node
+from scheduler.models import Event, KubeObject, Node
 
 _SPEC_PATHS = {"Pod": "spec", "CronJob": "spec.jobTemplate.spec.template.spec"}
 _BACKOFF_RESET_SECONDS = 600  # a kubelet delays the restart of a container that ends sooner
-_MAX_IMAGE_LENGTH = 255  # in a header
-_BAD_IMAGE = re.compile(
-    r"(?<![a-z])(bad|broken|fake|invalid|missing|typo|wrong)(?![a-z])|(non|not|doesnt)[-_]?exist|not[-_]?found|no[-_]?such"
-)
 
 
 def list_arguments(container: Manifest) -> list[str]:
@@ -30,13 +28,33 @@ def list_pod_warnings(cluster_id: int, kind: str, manifest: Manifest, before: Ma
     is_new = node not in ("", dig(old_spec, "nodeName"))
     if is_new and not Node.objects.filter(cluster_id=cluster_id, name=node).exists():
         warnings.append(f"Node {node} does not exist. A real cluster would soon delete its pods, but Podium does not")
+    if before and (kind == "Pod" or get_kind(kind).is_workload) and _list_images(before) != _list_images(manifest):
+        warnings += _iterate_image_warnings(cluster_id, kind, before)
     return warnings
 
 
+def _list_images(manifest: Manifest) -> list[str]:
+    specs = [template["spec"] for template in find_templates(manifest)]
+    containers = (item for spec in specs for field in ("initContainers", "containers") for item in dig(spec, field, []))
+    return [dig(container, "image", "") for container in containers]
+
+
+def _iterate_image_warnings(cluster_id: int, kind: str, before: Manifest) -> Iterator[str]:
+    """Warn when an object leaves the images that it was created with, unless its namespace has the annotation."""
+    key = key_of(kind, before)
+    creations = Event.objects.filter(cluster_id=cluster_id, kind="ObjectAdded", object_key="/".join(key))
+    created = creations.order_by("seq").values_list("payload", flat=True).last()
+    if _list_images(dig(created, "manifest", {})) != _list_images(before):
+        return
+    namespace = KubeObject.objects.filter(cluster_id=cluster_id, kind="Namespace", name=key[1]).first()
+    if namespace is None or FAILING_IMAGES not in dig(namespace.manifest, "metadata.annotations", {}):
+        yield (
+            "Podium runs no containers and pulls no images, so every image starts. To make one fail, name it before "
+            f"you use it: kubectl annotate namespace {key[1]} {FAILING_IMAGES}=IMAGE"
+        )
+
+
 def _iterate_container_warnings(spec: Manifest) -> Iterator[str]:
-    for container in (*dig(spec, "initContainers", []), *dig(spec, "containers", [])):
-        if _BAD_IMAGE.search((image := dig(container, "image", "")[:_MAX_IMAGE_LENGTH]).lower()):
-            yield f"Podium runs no containers and pulls no images, so {image} starts whether or not it exists"
     if dig(spec, "restartPolicy", "Always") != "Always":
         return
     for container in dig(spec, "containers", []):

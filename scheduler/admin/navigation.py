@@ -29,6 +29,7 @@ class _KindGroup(NamedTuple):
 KIND_GROUPS = {
     "workloads": _KindGroup("Workloads", "workload", tuple(select_kinds(lambda kind: kind.is_workload)), "Deployment"),
     "priority-classes": _KindGroup("Priority classes", "priority class", ("PriorityClass",), "PriorityClass"),
+    "namespaces": _KindGroup("Namespaces", "namespace", ("Namespace",), "Namespace"),
 }
 
 

@@ -11,7 +11,9 @@ from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import ManifestForm
+from scheduler.admin.namespaces import NamespaceForm, NewNamespaceForm
 from scheduler.admin.navigation import GROUP, KIND_GROUPS, read_filter
+from scheduler.admin.placement import fold_fields
 from scheduler.admin.priorities import NewPriorityClassForm
 from scheduler.admin.relation_filters import OwnerFilter
 from scheduler.admin.relation_links import Linker
@@ -86,6 +88,10 @@ def _adds_priority_class(request: HttpRequest, row: KubeObject | None) -> bool:
     return row is None and _find_listed_kind(request) == "PriorityClass"
 
 
+def _is_namespace(request: HttpRequest, row: KubeObject | None) -> bool:
+    return (row.kind if row else _find_listed_kind(request)) == "Namespace"
+
+
 def _find_workload_kind(request: HttpRequest, row: KubeObject | None) -> str:
     """Return the kind of the workload that is changed, or added with `?workload=KIND`, or "" for any other object."""
     if row is not None:
@@ -152,6 +158,8 @@ class KubeObjectAdmin(ScaleAction):
             kwargs["form"] = NewPriorityClassForm
         elif _is_autoscaler(obj):
             kwargs["form"] = _AutoscalerForm
+        elif _is_namespace(request, obj):
+            kwargs["form"] = NamespaceForm if obj else NewNamespaceForm
         return super().get_form(request, obj, change, **kwargs)
 
     def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
@@ -159,8 +167,8 @@ class KubeObjectAdmin(ScaleAction):
             context |= (
                 {"noun": kind} if context["original"] else {"title": f"Add {kind}", "whole": False, "new_kind": kind}
             )
-        elif _adds_priority_class(request, context["original"]):
-            context |= {"title": "Add PriorityClass", "whole": False}
+        elif context["original"] is None and (kind := _find_listed_kind(request)):
+            context |= {"title": f"Add {kind}", "whole": False}
         return super().render_change_form(request, context, *args, **kwargs)
 
     def get_fieldsets(self, request: Any, obj: Any = None) -> Any:
@@ -169,6 +177,9 @@ class KubeObjectAdmin(ScaleAction):
             return list_workload_fieldsets(kind, is_new=obj is None)
         if _adds_priority_class(request, obj):
             return ((None, {"fields": ("cluster", *NewPriorityClassForm.parts)}), YAML)
+        if _is_namespace(request, obj):
+            fields = ("failing_images",) if obj else ("cluster", "name", "failing_images")
+            return ((None, {"fields": fields}), fold_fields("Labels and annotations", "labels", "annotations"), YAML)
         if obj is None:
             return ((None, {"fields": ("cluster", *YAML[1]["fields"])}),)
         metadata = "Labels and annotations", {"fields": ("labels", "annotations")}

@@ -10,6 +10,7 @@ from scheduler.analysis.lives.causes import EFFECT_KINDS, LoggedChange, describe
 from scheduler.analysis.lives.records import Stretch
 from scheduler.analysis.stepping import is_visible
 from scheduler.engine.clock import SECOND_US, format_second
+from scheduler.engine.controllers.image_pulls import PULL_FAILED
 from scheduler.engine.controllers.job_cleanup import EXPIRED
 from scheduler.engine.events import (
     CycleFinished,
@@ -235,6 +236,8 @@ def _iterate_clauses(events: Sequence[Event], find_stretch: FindStretch | None) 
             cause = _find_cause(event, find_stretch) or describe_cause(change.cause) or change.cause
             _, trigger = describe_trigger(change.cause, recent)
             yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}", cause=cause, trigger=trigger)
+        elif isinstance(change, EventRecorded) and (change.object_kind, change.reason) == ("Pod", PULL_FAILED):
+            yield _Clause(_read_key(change), "stay in ImagePullBackOff", cause="an image does not start")
         elif isinstance(change, EventRecorded):
             yield _Clause(_read_key(change), f"get the warning {change.reason}")
         elif isinstance(change, _ObjectChange) and not names_victims and _begins_deletion(change, "preempted"):

@@ -31,6 +31,7 @@ from scheduler.analysis.workloads import (
     summarize_workload,
 )
 from scheduler.engine.admission.rejections import RejectionCode
+from scheduler.engine.controllers.image_pulls import explain_failed_pull
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.formatting import capitalize, count, join_sentences, list_some, strip_markup
 from scheduler.engine.objects import Node, ObjectKey, Pod
@@ -257,7 +258,7 @@ class Assessment:
         """Find new pods that have a node but would not start. With spec.nodeName, only the kubelet checks them."""
         run, causes, down = self.run, {}, list_lost_nodes(self.run.after)
         for pod in run.list_placed():
-            if cause := run.explain_attaching(pod):
+            if cause := run.explain_attaching(pod) or explain_failed_pull(run.after.pod(pod.key) or pod):
                 causes[pod.key] = cause
             elif pod.node_name in down:
                 causes[pod.key] = f"{pod.key} is assigned to {pod.node_name}, which is not ready."

@@ -29,8 +29,9 @@ from scheduler.engine.commands import (
     UpdateObject,
 )
 from scheduler.engine.controllers.creation import MAX_PODS
+from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.initialization import build_add_commands
-from scheduler.engine.controllers.kubelet import awaits_volume, hold_for_volume, list_volume_conflicts, mark_ready
+from scheduler.engine.controllers.kubelet import awaits_volume, hold_new_pod, list_volume_conflicts, mark_ready
 from scheduler.engine.events import CycleFinished, Event, EventRecorded, ObjectAdded, ObjectDeleted, ObjectPatched
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
@@ -364,9 +365,9 @@ class Run(SettlingRun):
         state = self.after
         while self._pinned:
             pod = state.pod(self._pinned.pop())
-            if pod is None or is_cut_off(state, pod):
+            if pod is None or is_cut_off(state, pod) or awaits_image(pod):
                 continue
-            if not get_readiness(pod) and not awaits_volume(pod) and not hold_for_volume(state, pod):
+            if not get_readiness(pod) and not awaits_volume(pod) and not hold_new_pod(state, pod):
                 mark_ready(state, pod)
         while self._gone:
             pod = self._gone.pop(0)

@@ -22,6 +22,7 @@ SAMPLE = ["drain-budget", "rollout-undo", "mistyped", "node-selector", "preempti
 SAMPLE += ["finished-job", "job-fields"]
 SAMPLE += ["same-name", "controller-events", "events-api", "stored-kinds", "definitions"]
 SAMPLE += ["server-side", "explain", "bound-replicas"]
+SAMPLE += ["set-upgrade", "progress-deadline"]
 NAMES = sorted(path.stem for path in LABS.glob("*.txt")) if IS_FULL else SAMPLE
 URGENT = """kubectl run urgent --image=app --override-type=strategic --overrides='{"spec": {"schedulerName": "mine",
     "priorityClassName": "high", "containers": [{"name": "urgent", "resources": {"requests": {"cpu": "8"}}}]}}'"""

@@ -7,6 +7,7 @@ import msgspec
 from dashboard.kube.completion.conditions import build_condition, find_condition
 from dashboard.kube.moment import Moment
 from dashboard.kube.selection import dig
+from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.pod_reports import find_waiting_reason
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
@@ -44,6 +45,8 @@ def complete_pod(pod: Manifest, moment: Moment) -> None:
         _add_scheduling_failure(pod, moment)
     elif ending := _read_simulated_exit(pod):
         _add_kubelet_status(pod, ending)
+    elif decoded and awaits_image(decoded):
+        _add_pull_conditions(pod)
     elif "containerStatuses" in status or status["phase"] in _UNEXPLAINED_PHASES:
         return
     elif reason := find_waiting_reason(decoded or msgspec.convert(pod, Pod), lambda: moment.state):
@@ -84,6 +87,23 @@ def _add_scheduling_failure(pod: Manifest, moment: Moment) -> None:
     pod["status"]["conditions"] = [*others, build_condition("PodScheduled", False, reason, message, since)]
 
 
+def _add_pull_conditions(pod: Manifest) -> None:
+    """The simulation stores the containers' states, and a reason of its own for Ready."""
+    status, since = pod["status"], find_condition(pod, "Ready").get("lastTransitionTime", "")
+    names = " ".join(item["name"] for item in status.get("containerStatuses", ()) if not item["ready"])
+    is_initialized = all(item["ready"] for item in status.get("initContainerStatuses", ()))
+    unready = "ContainersNotReady", f"containers with unready status: [{names}]", since
+    derived = {"Initialized": build_condition("Initialized", is_initialized, since=since)}
+    derived |= {name: build_condition(name, False, *unready) for name in ("Ready", "ContainersReady")}
+    status["conditions"] = [*derived.values(), *(item for item in status["conditions"] if item["type"] not in derived)]
+    _add_address(pod)
+
+
+def _add_address(pod: Manifest) -> None:
+    address = "10.244.{}.{}".format(*zlib.crc32(pod["metadata"].get("uid", "").encode()).to_bytes(4))
+    pod["status"].setdefault("podIPs", [{"ip": pod["status"].setdefault("podIP", address)}])
+
+
 def _add_kubelet_status(pod: Manifest, ending: Manifest | None, waiting_reason: str = "") -> None:
     status, readiness = pod["status"], find_condition(pod, "Ready")
     has_started = not waiting_reason
@@ -92,8 +112,7 @@ def _add_kubelet_status(pod: Manifest, ending: Manifest | None, waiting_reason: 
     state: Manifest = {"terminated": ending} if ending else {"running": {"startedAt": started} if started else {}}
     initializers = pod["spec"].get("initContainers")
     if has_started:
-        address = "10.244.{}.{}".format(*zlib.crc32(pod["metadata"].get("uid", "").encode()).to_bytes(4))
-        status.setdefault("podIPs", [{"ip": status.setdefault("podIP", address)}])
+        _add_address(pod)
     else:
         status["phase"] = "Pending"
         state = {"waiting": {"reason": waiting_reason}}

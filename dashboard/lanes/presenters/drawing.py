@@ -9,7 +9,17 @@ from numpy.typing import NDArray
 from dashboard.lanes.presenters.axis import Axis, format_duration
 from dashboard.lanes.schemas import Band, Bar, Lane
 from scheduler.analysis.lives.fold import Lives
-from scheduler.analysis.lives.records import PLACE_NAMES, STRANDED, TERMINATING, UNQUEUED, Census, Group, Life, Stretch
+from scheduler.analysis.lives.records import (
+    PLACE_NAMES,
+    STRANDED,
+    TERMINATING,
+    UNQUEUED,
+    UNSTARTED,
+    Census,
+    Group,
+    Life,
+    Stretch,
+)
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.engine.state.moves import BOUND, GONE
@@ -21,6 +31,7 @@ _WORDS = {
     BOUND: "placed",
     _OLD: "old",
     _NEW: "new",
+    UNSTARTED: "in ImagePullBackOff",
     STRANDED: "on an unready node",
     TERMINATING: "Terminating",
     UNQUEUED: "in no queue",
@@ -120,6 +131,7 @@ def _label_stretch(stretch: Stretch, node: str) -> tuple[str, str]:
         return "nominated", "nominated"
     labels = {
         BOUND: node,
+        UNSTARTED: f"{node}: ImagePullBackOff",
         STRANDED: f"{node} is not ready",
         TERMINATING: stretch.ending,
         GATED: "gated",
@@ -132,6 +144,8 @@ def _describe_state(stretch: Stretch) -> str:
         return stretch.ending or "finished"
     if stretch.place == BOUND:
         return f"on {stretch.node}"
+    if stretch.place == UNSTARTED:
+        return f"ImagePullBackOff on {stretch.node}"
     if stretch.place == STRANDED:
         return f"on {stretch.node}, which is not ready"
     if stretch.place == TERMINATING:

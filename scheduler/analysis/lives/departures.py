@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from itertools import pairwise
 from typing import NamedTuple
 
-from scheduler.analysis.lives.records import STRANDED, Family, Life, Stretch
+from scheduler.analysis.lives.records import STRANDED, UNSTARTED, Family, Life, Stretch
 from scheduler.engine.state.moves import BOUND
 
 
@@ -24,6 +24,6 @@ def list_departures(families: Iterable[Family], seq: int) -> list[Departure]:
     departures = []
     for life in list_family_lives(families):
         for before, stretch in pairwise(life.list_stretches(seq)):
-            if before.place in (BOUND, STRANDED) and stretch.ending in ("deleted", "evicted", "preempted"):
+            if before.place in (BOUND, UNSTARTED, STRANDED) and stretch.ending in ("deleted", "evicted", "preempted"):
                 departures.append(Departure(life, stretch))
     return sorted(departures, key=lambda departure: departure.stretch.seq)

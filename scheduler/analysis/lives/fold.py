@@ -11,6 +11,7 @@ from scheduler.analysis.lives.records import (
     STRANDED,
     TERMINATING,
     UNQUEUED,
+    UNSTARTED,
     Census,
     Family,
     Group,
@@ -22,6 +23,7 @@ from scheduler.analysis.lives.records import (
 from scheduler.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine import events
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.node_lifecycle import TAINT_EVICTION
 from scheduler.engine.explain.causes import describe_cause
 from scheduler.engine.formatting import age
@@ -62,6 +64,7 @@ class Lives:
         self.clock, self.cycle = Series(self.now_us), Series(state.last_cycle)
         self.last_moved, self.last_changed = Series[Life | None](None), Series[Family | None](None)
         self._all_families: dict[ObjectKey, Family] = {}
+        self._retired: set[Group] = set()  # their workloads were deleted
         self._ownership, self._pods = Ownership(), dict(state.pods)
         self._nodes = {node.name: cast(Node, node) for node in state.objects("Node")}
         self.node_names = list(self._nodes)  # with those that are gone
@@ -216,6 +219,7 @@ class Lives:
         elif old is not None:
             self._ownership.retire(key)
             self._get_family(key).replicas.set(self.seq, None)
+            self._forget_version(key)
 
     def _put_node(self, node: Node) -> None:
         is_new = node.name not in self._nodes
@@ -259,10 +263,14 @@ class Lives:
         elif place == GONE:
             ending = "failed" if has_failed(pod) else "completed"
             cause = f"it {ending}"
+        elif place == UNSTARTED:
+            cause = "its image does not start"
         elif pod.node_name != old.node_name:
             cause = "it was given a node outside a cycle"
         elif get_controller(old) == get_controller(pod) and read_version(pod) != last.version:
             cause = "updated in place"
+        elif last.place == UNSTARTED:
+            cause = "its image started"
         self._move(pod.key, cause, place=place, node=pod.node_name or pod.nominated_node_name, ending=ending)
 
     def _explain_deletion(self, pod: Pod, cause: str, by: str) -> tuple[str, str]:
@@ -286,7 +294,9 @@ class Lives:
             return queue
         if pod.is_terminating:
             return TERMINATING
-        return STRANDED if pod.node_name in self._down else BOUND
+        if pod.node_name in self._down:
+            return STRANDED
+        return UNSTARTED if awaits_image(pod) else BOUND
 
     # --- records ------------------------------------------------------------------------------------------------------
 
@@ -300,13 +310,23 @@ class Lives:
 
     def _set_version(self, owner: ObjectKey, subset: str, version: str) -> None:
         family, group = self._get_family(owner), self._get_group(owner, subset)
+        is_replaced = bool(group.version.get(self.seq)) and group not in self._retired
+        self._retired.discard(group)
         if version == group.version.get(self.seq):
             return
-        is_replaced = bool(group.version.get(self.seq))
         group.version.set(self.seq, version)
         if self.seq > self.first_seq and (is_replaced or family.count_old_pods(self.seq)):
             family.is_rolling.set(self.seq, True)
             self.last_changed.set(self.seq, family)
+
+    def _forget_version(self, deleted: ObjectKey) -> None:
+        """A later workload of that name, or for that subset, begins no rollout."""
+        owner, subset = self._ownership.locate(deleted)
+        if deleted == owner:
+            self._get_family(owner).is_rolling.set(self.seq, False)
+        for name, group in self._get_family(owner).groups.items():
+            if deleted == owner or (name == subset and deleted[0] != "ReplicaSet"):
+                self._retired.add(group)
 
     def _set_replicas(self, family: Family, replicas: int | None) -> None:
         if self.seq > self.first_seq and replicas != family.replicas.get(self.seq):
@@ -400,10 +420,12 @@ class Lives:
         family, stretch = self.families[life.owner], life.stretches[-1]
         if self.setback_seq is None and (stretch.place == BACKOFF or stretch.ending in ("preempted", "evicted")):
             self.setback_seq = self.seq
-        is_trouble = stretch.place in (UNSCHEDULABLE, STRANDED) or stretch.ending in ("preempted", "evicted")
+        is_trouble = stretch.place in (UNSCHEDULABLE, UNSTARTED, STRANDED) or stretch.ending in ("preempted", "evicted")
         family.weight += _TROUBLE_WEIGHT if is_trouble else 1
         is_displaced = stretch.place == STRANDED or bool(stretch.ending)
         if is_displaced and not family.groups[life.subset].is_old(stretch.version, self.seq):
+            self._close_rollout(family)
+        if life.subset and family.is_rolling.get(self.seq) and family.has_surplus(self.seq):  # reserved pods
             self._close_rollout(family)
         self.last_moved.set(self.seq, life)
         if life.owner[0] != "Pod" and stretch.place not in PLACES:  # a retry changes no workload

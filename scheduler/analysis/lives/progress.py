@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from scheduler.analysis.lives.fold import Lives
-from scheduler.analysis.lives.records import STRANDED, TERMINATING, Family
+from scheduler.analysis.lives.records import STRANDED, TERMINATING, UNSTARTED, Family
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.controllers.creation import spec_of
@@ -23,6 +23,7 @@ class _Standing(NamedTuple):
     updated: int
     old: int
     pending: int
+    unstarted: int
     stranded: int
     terminating: int
     is_rollout: bool
@@ -105,12 +106,14 @@ def _measure(family: Family, seq: int) -> _Standing:
     for (place, _), number in counts.items():
         by_place[place] += number
     active = by_place.total() - by_place[GONE] - by_place[TERMINATING]
+    placed = by_place[BOUND] + by_place[UNSTARTED]
     return _Standing(
         wanted=family.replicas.get(seq),
-        placed=by_place[BOUND],
-        updated=counts[BOUND, False],
+        placed=placed,
+        updated=counts[BOUND, False] + counts[UNSTARTED, False],
         old=family.count_old_pods(seq),
-        pending=active - by_place[BOUND] - by_place[STRANDED],
+        pending=active - placed - by_place[STRANDED],
+        unstarted=by_place[UNSTARTED],
         stranded=by_place[STRANDED],
         terminating=by_place[TERMINATING],
         is_rollout=family.is_rolling.get(seq),
@@ -119,6 +122,7 @@ def _measure(family: Family, seq: int) -> _Standing:
 
 def _list_details(standing: _Standing) -> list[str]:
     details = {
+        "in ImagePullBackOff": standing.unstarted,
         "Pending": standing.pending,
         "old left": standing.old if standing.is_rollout else 0,
         "on an unready node": standing.stranded,

@@ -14,12 +14,13 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, IN_FLIGHT, NAMES, UNSCHEDULABLE
 from scheduler.engine.state.moves import BOUND, GONE
 
-UNQUEUED, STRANDED, TERMINATING = "unqueued", "stranded", "terminating"
+UNQUEUED, UNSTARTED, STRANDED, TERMINATING = "unqueued", "unstarted", "stranded", "terminating"
 PLACE_NAMES = {
     **{place: NAMES[place] for place in (ACTIVE, BACKOFF, UNSCHEDULABLE, GATED)},
     IN_FLIGHT: "In a cycle",
     UNQUEUED: "Pending, in no queue",
     BOUND: "On a node",
+    UNSTARTED: "On a node, in ImagePullBackOff",
     STRANDED: "On a node that is not ready",
     TERMINATING: "Terminating",
     GONE: "Gone",
@@ -151,6 +152,12 @@ class Family:
 
     def count_pods(self, seq: int) -> Counter[tuple[str, bool]]:
         return sum((group.count_pods(seq) for group in self.groups.values()), Counter())
+
+    def has_surplus(self, seq: int) -> bool:
+        wanted, counts = self.replicas.get(seq), self.count_pods(seq).items()
+        return wanted is not None and wanted < sum(
+            number for (place, _), number in counts if place not in (GONE, TERMINATING)
+        )
 
     def count_old_pods(self, seq: int) -> int:
         counts = self.count_pods(seq).items()

@@ -1,14 +1,17 @@
-"""Starts pods. One becomes ready a fixed time after its binding, unless it cannot get one of its volumes."""
+"""Starts pods. One becomes ready a fixed time after its binding, unless it cannot get a volume or an image."""
 
+from collections.abc import Iterable
 from typing import cast
 
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.controllers.image_pulls import awaits_image, hold_for_image, list_failing_images, list_images
 from scheduler.engine.events import EventRecorded
 from scheduler.engine.objects import Node, PersistentVolume, PersistentVolumeClaim, Pod
-from scheduler.engine.objects.base import get_key, namespace_of
+from scheduler.engine.objects.base import Manifest, get_key, namespace_of
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import get_ready_condition, is_stopping
+from scheduler.engine.objects.pods import get_ready_condition, is_active, is_stopping
 from scheduler.engine.state.attachments import ClaimUsers, SharedClaim, describe_conflict
+from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.listing import is_missing
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.state import SimulationState
@@ -18,26 +21,69 @@ from scheduler.engine.volumes.provisioner import volume_name
 _ATTACH_FAILED = "FailedAttachVolume"
 MOUNT_FAILED = "FailedMount"
 VOLUME_FAILURES = (_ATTACH_FAILED, MOUNT_FAILED)
+NO_CONTAINER_STATES = dict.fromkeys(("initContainerStatuses", "containerStatuses"))
 _SCHEDULED = {"type": "PodScheduled", "status": "True"}
 
 
 def mark_ready(state: SimulationState, pod: Pod) -> None:
+    patch(state, "Pod", pod, {"status": _build_readiness(state)})
+
+
+def _build_readiness(state: SimulationState) -> Manifest:
     ready = {"type": "Ready", "status": "True", "lastTransitionTime": to_rfc3339(state.now_us)}
-    patch(state, "Pod", pod, {"status": {"conditions": [dict(_SCHEDULED), ready]}})
+    return {"conditions": [dict(_SCHEDULED), ready]}
 
 
 def start_pod(state: SimulationState, pod: Pod) -> None:
     if awaits_claim(pod) and hold_for_claim(state, pod):
         return
-    if not (awaits_volume(pod) and hold_for_volume(state, pod)):
+    if awaits_volume(pod) and hold_for_volume(state, pod):
+        return
+    if not hold_for_image(state, pod):
         mark_ready(state, pod)
 
 
 def start_assigned_pod(state: SimulationState, pod: Pod) -> None:
     """Start a new pod whose `spec.nodeName` bypasses the scheduler."""
     node = state.cluster.get("Node", "", pod.node_name)
-    if isinstance(node, Node) and not is_down(node) and not hold_for_volume(state, pod):
+    if isinstance(node, Node) and not is_down(node) and not hold_new_pod(state, pod):
         mark_ready(state, pod)
+
+
+def hold_new_pod(state: SimulationState, pod: Pod) -> bool:
+    """Keep a pod that has just got its node unready for a volume, or else an image. Return whether that is so."""
+    return hold_for_volume(state, pod) or awaits_claim(pod) or hold_for_image(state, pod)
+
+
+def pull_new_images(state: SimulationState, old: Pod | None, pod: Pod) -> None:
+    """Act on the images of a pod that a user has created on a node, or has changed there."""
+    if not _has_kubelet(state, pod) or awaits_volume(pod) or awaits_claim(pod):
+        return
+    earlier = list_images(old) if old and old.node_name else []
+    if earlier == list_images(pod):
+        return
+    if awaits_image(pod):
+        if not hold_for_image(state, pod):
+            _start_pulled_pod(state, pod)
+    elif hold_for_image(state, pod, running=earlier):
+        sync_simulated_budgets(state, namespace_of(pod))
+
+
+def retry_pulls(state: SimulationState, pods: Iterable[Pod]) -> None:
+    """Start those of the pods whose images no longer fail."""
+    for pod in list(filter(awaits_image, pods)):
+        if _has_kubelet(state, pod) and not list_failing_images(state, pod):
+            _start_pulled_pod(state, pod)
+
+
+def _has_kubelet(state: SimulationState, pod: Pod) -> bool:
+    node = state.cluster.get("Node", "", pod.node_name)
+    return is_active(pod) and isinstance(node, Node) and not is_down(node)
+
+
+def _start_pulled_pod(state: SimulationState, pod: Pod) -> None:
+    patch(state, "Pod", pod, {"status": {"phase": "Running", **NO_CONTAINER_STATES, **_build_readiness(state)}})
+    sync_simulated_budgets(state, namespace_of(pod))
 
 
 def hold_for_volume(state: SimulationState, pod: Pod) -> bool:

@@ -8,7 +8,8 @@ from typing import NamedTuple, cast
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.controllers.kubelet import hold_for_claim
+from scheduler.engine.controllers.image_pulls import awaits_image
+from scheduler.engine.controllers.kubelet import NO_CONTAINER_STATES, hold_for_claim
 from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY
 from scheduler.engine.events import EventRecorded
 from scheduler.engine.framework.reasons import ReasonCode
@@ -51,7 +52,13 @@ def find_rejection(state: SimulationState, pod: Pod, node_name: str) -> _Rejecti
 
 def reject_pod(state: SimulationState, pod: Pod, rejection: _Rejection) -> None:
     state.emit(EventRecorded(*get_key("Pod", pod), "Warning", *rejection))
-    status = {"phase": "Failed", "reason": rejection.reason, "message": f"Pod was rejected: {rejection.message}"}
+    status: dict[str, object] = {
+        "phase": "Failed",
+        "reason": rejection.reason,
+        "message": f"Pod was rejected: {rejection.message}",
+    }
+    if awaits_image(pod):
+        status |= NO_CONTAINER_STATES | {"conditions": None}
     patch(state, "Pod", pod, {"status": status | {"startTime": to_rfc3339(state.now_us)}})
     count_job_failure(state, pod, "", "", begins=True, ends=True)
 

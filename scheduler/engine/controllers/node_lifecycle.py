@@ -7,6 +7,7 @@ import msgspec
 from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time, to_rfc3339
 from scheduler.engine.commands import OWN_GRACE_PERIOD
 from scheduler.engine.controllers.creation import record_event
+from scheduler.engine.controllers.kubelet import retry_pulls
 from scheduler.engine.events import EvictionPlanned, NodeCheckPlanned, NodesChecked
 from scheduler.engine.objects import Node, Pod, Taint, merge_patch
 from scheduler.engine.objects.base import Manifest, get_controller, get_key
@@ -56,6 +57,7 @@ def react_to_node(state: SimulationState, old: Node, name: str) -> None:
     assert isinstance(new, Node)
     if is_down(old) != is_down(new):
         _mark_pods(state, new)
+        retry_pulls(state, _list_pods(state, new))
     may_resume = not old.name and any(_awaits_taint(node) for node in objects.list_nodes(state) if node.taints)
     if may_resume or get_readiness(old) != get_readiness(new):
         _plan_check(state, state.now_us + max(state.settings.controller_us, 1))

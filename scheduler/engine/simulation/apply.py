@@ -10,6 +10,7 @@ import msgspec
 from scheduler.engine import clock, events
 from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.deletions import track_deletion
+from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.names import record_name
 from scheduler.engine.cycle.scores import TieChoice
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
@@ -126,6 +127,9 @@ def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> 
         _pod_replaced(state, old, new)
         if new.is_finished:
             state.departures.remove(new.key)
+        elif DURATION_ANNOTATION in new.annotations and awaits_image(old) != awaits_image(new):
+            _untrack_bound_pod(state, old)
+            _track_bound_pod(state, new)
         if new.is_terminating or new.is_finished or "conditions" in (happening.patch.get("status") or {}):
             state.work.readying.remove(new.key)  # any other patch leaves the pod starting
             if is_in_place_patch(happening.patch):
@@ -168,7 +172,7 @@ def _track_bound_pod(state: SimulationState, pod: Pod) -> None:
         return
     state.changes.nodes.add(pod.node_name)
     lifetime = pod.annotations.get(DURATION_ANNOTATION)
-    if lifetime and (duration := clock.duration_us(lifetime)) is not None:
+    if lifetime and not awaits_image(pod) and (duration := clock.duration_us(lifetime)) is not None:
         state.departures.add(pod.key, state.now_us + duration)
 
 

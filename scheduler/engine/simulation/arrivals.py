@@ -7,6 +7,7 @@ names depend on the number of events, so a later rollout may replace equal pods 
 from scheduler.engine.cluster.pod_groups import has_group
 from scheduler.engine.cluster.pod_info import intern_template
 from scheduler.engine.config.defaults import DEFAULT_SCHEDULER_NAME
+from scheduler.engine.controllers.image_pulls import list_failing_images
 from scheduler.engine.controllers.node_lifecycle import check_placed_pod
 from scheduler.engine.events import Event, ObjectAdded
 from scheduler.engine.framework.cluster_event import ASSIGNED_POD_ADD
@@ -52,6 +53,8 @@ def _admit_plain_pod(state: Simulation, step: ScenarioStep) -> Pod | None:
     if not isinstance(pod, Pod) or pod.node_name or pod.nominated_node_name or not is_active(pod):
         return None
     if pod.metadata.owner_references or pod.spec.volumes or pod.spec.resource_claims or has_group(pod):
+        return None
+    if list_failing_images(state, pod):
         return None
     pod = intern_template(pod)
     gates = state.control.gates.get(pod.spec.scheduler_name or DEFAULT_SCHEDULER_NAME)

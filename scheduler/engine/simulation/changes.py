@@ -1,7 +1,7 @@
 """Creates and updates objects of a running cluster, with the same effects for a command and a scenario's step."""
 
 from collections.abc import Callable
-from typing import Any
+from typing import Any, cast
 
 from scheduler.engine.commands import (
     ActivatePods,
@@ -17,6 +17,7 @@ from scheduler.engine.commands import (
 )
 from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.controllers.injection import inherit_sidecars
+from scheduler.engine.controllers.kubelet import pull_new_images, retry_pulls
 from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
 from scheduler.engine.controllers.ownership import adopt_orphans, settle_owner
 from scheduler.engine.controllers.pod_autoscalers import plan_autoscaler
@@ -31,7 +32,7 @@ from scheduler.engine.controllers.volumes import (
 from scheduler.engine.objects import Node, PersistentVolumeClaim, Pod, get_kind, key_of
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.kinds import identify
-from scheduler.engine.objects.pods import is_stopping
+from scheduler.engine.objects.pods import get_ready_condition, is_stopping
 from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.foreground import awaits_dependents, delete_object
@@ -51,7 +52,9 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
         return
     objects.add(state, AddObject(kind, manifest))
     if isinstance(pod := state.cluster.get(*key_of(kind, manifest)), Pod):
-        check_placed_pod(state, pod)
+        if pod.node_name and get_ready_condition(pod) is None:
+            pull_new_images(state, None, pod)
+        check_placed_pod(state, state.pods[pod.key])
     elif state.settings.controllers:
         inherit_sidecars(state, key_of(kind, manifest))
         plan_autoscaler(state, key_of(kind, manifest))
@@ -69,6 +72,7 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
         react_to_node(state, old, old.name)
     elif isinstance(old, Pod):
         objects.update(state, UpdateObject(kind, keep_deletion(manifest, old)) if is_stopping(old) else command)
+        pull_new_images(state, old, state.pods[old.key])
         new = state.pods[old.key]
         if (old.node_name, old.spec.tolerations) != (new.node_name, new.spec.tolerations):
             check_placed_pod(state, new)
@@ -81,6 +85,8 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
             record_running_revision(state, identify(kind, old), old)
         if kind == "PodDisruptionBudget" and old is not None:
             sync_simulated_budgets(state, namespace_of(old))
+        if kind == "Namespace" and old is not None:
+            retry_pulls(state, cast(list[Pod], state.list_namespace("Pod", old.name)))
         if isinstance(old, PersistentVolumeClaim):
             provision_on_selected_node(state, old)
         binds_claims = state.settings.controllers or state.has_grace_periods

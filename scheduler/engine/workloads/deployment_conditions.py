@@ -83,7 +83,7 @@ def set_reason(conditions: _Conditions, reason: str, deployment: Workload, repli
 def plan_conditions(
     deployment: Workload, counts: Manifest, replica_set: str, start: str, now_us: int
 ) -> list[Manifest]:
-    """Return the conditions that go with these new counts. `start` is the reason of a rollout that begins now, or ""."""
+    """Return the conditions for these new counts. `start` is the reason of a rollout that begins now, or ""."""
     before = deployment.status or {}
     conditions = read_conditions(before)
     if not before or any(before.get(name, 0) != number for name, number in counts.items()):

@@ -68,6 +68,7 @@ PLAIN = _words("""
     nodeTaintsPolicy readOnly accessModes volumeMode volumeBindingMode count storageCapacity capacity maximumVolumeSize
     preventPodSchedulingIfMissing minCount
     replicas minReplicas maxReplicas readyReplicas availableReplicas updatedReplicas updatedReadyReplicas reservedPods
+    progressDeadlineSeconds
     minReadySeconds revisionHistoryLimit podManagementPolicy podUpdatePolicy paused start reserveOrdinals partition
     maxSurge maxUnavailable minAvailable disruptionsAllowed parallelism completions suspend active succeeded failed
     terminationGracePeriodSeconds rescheduleCriticalSeconds unschedulableDuration reserveUnschedulablePods $patch

@@ -31,7 +31,7 @@ class ObjectState(NamedTuple):
 class Patch(TypedDict, total=False):
     """The values that scheduling writes into a pod's manifest: its node, start time and nominated node.
 
-    `phase` is that in which the pod has ended since.
+    `phase` is the one that a patch has set since.
     """
 
     node: str
@@ -120,7 +120,9 @@ class Changes:
             self.merges[key] = Merges((*before, happening.patch), event.seq)
         if key[0] == "Pod":
             self.pod(key[1:], event)
-            if key[1:] in self.patches and (phase := happenings.read_final_phase(happening.patch)):
+            if "node" in self.patches.get(key[1:], ()) and (
+                phase := (happening.patch.get("status") or {}).get("phase")
+            ):
                 self.patch(key[1:], phase=phase)  # its binding is applied last
 
     @take.register

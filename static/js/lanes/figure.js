@@ -21,6 +21,7 @@ const SHADES = {
   bound: PLACED,
   old: PLACED,
   new: { name: 'new version', fill: '--ok-tint', line: '--ok-mark' },
+  unstarted: { name: 'image does not start', fill: '--surface', line: '--no-mark' },
   stranded: { name: 'node is not ready', fill: '--lost' },
   terminating: { name: 'Terminating', fill: '--no-tint', line: '--no-mark' },
   unqueued: { name: 'in no queue', fill: '--surface', line: '--control' },

@@ -10,11 +10,9 @@ from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, bui
 @pytest.mark.parametrize(
     ("container", "warning"),
     [
-        ({"image": "nginx:broken"}, "nginx:broken starts whether or not it exists"),
-        ({"image": "example/DoesNotExist:1"}, "starts whether or not it exists"),
         ({"command": ["sh", "-c", "migrate; exit 1"]}, "it would end and be restarted"),
         ({"command": ["echo", "hello"]}, "it would end and be restarted"),
-        ({"image": "dgraph/badger:4", "command": ["sleep", "3600"]}, ""),
+        ({"command": ["sleep", "3600"]}, ""),
         ({"command": ["serve"]}, ""),
     ],
 )

@@ -26,6 +26,7 @@ PARTITIONS = ("spec", "updateStrategy", "manualUpdate", "partitions")
 FORMS = [
     *((model, "") for model in (Node, Pod, UnitedDeployment, KubeObject, Profile)),
     (KubeObject, "group=priority-classes"),
+    (KubeObject, "group=namespaces"),
     *((KubeObject, f"workload={kind}") for kind in sample_cases(sorted(ADDABLE_KINDS), 100)),
 ]
 
@@ -181,6 +182,16 @@ def test_the_admin_keeps_the_cluster_and_lists_workloads_by_name(admin_client):
     assert admin_client.post(entries["Priority classes"]["add_url"], fields).status_code == 302
     for title, name in {"Workloads": "web", "Priority classes": "class-1"}.items():
         assert [row.name for row in admin_client.get(entries[title]["admin_url"]).context["cl"].result_list] == [name]
+
+
+def test_a_namespace_names_the_images_that_do_not_start(admin_client):
+    cluster = services.cluster_create("shop", [a_node("a")])
+    url = f"{page(KubeObject, 'add')}?group=namespaces"
+    for text, annotations in (("app:2", {"podium.dev/failing-images": "app:2"}), ("", {})):
+        assert admin_client.post(url, opened(admin_client, url) | {"failing_images": [text]}).status_code == 302
+        row = KubeObject.objects.get(cluster=cluster, kind="Namespace", name="default")
+        assert row.manifest["metadata"].get("annotations", {}) == annotations
+        url = page(KubeObject, "change", row.pk)
 
 
 class Editor:

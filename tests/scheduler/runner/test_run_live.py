@@ -8,11 +8,14 @@ import pytest
 from dashboard.board.presenters.state import board_state
 from scheduler import services, store
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.workloads.deployment_conditions import is_past_deadline
 from scheduler.execution import live_clock
 from scheduler.models import Cluster
-from scheduler.runner import pace, run
+from scheduler.runner import deadlines, pace, run
+from scheduler.runner.loop import Runner
 from scheduler.services.imports import DEMOS
 from scheduler.services.runs import run_live, set_run_pace
+from tests.engine.workload_world import a_template, a_workload
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = pytest.mark.django_db
@@ -23,7 +26,7 @@ def clock(monkeypatch, redis_url):
     """Real time, which only the test moves."""
     clock = SimpleNamespace(seconds=1_000.0)
     fake = SimpleNamespace(monotonic=lambda: clock.seconds, time=lambda: clock.seconds)
-    for module in (run, pace, live_clock):
+    for module in (run, pace, live_clock, deadlines):
         monkeypatch.setattr(module, "time", fake)
     monkeypatch.setattr(run, "SLICE_SECONDS", math.inf)
     initialize = pace.Pace.__init__
@@ -143,3 +146,25 @@ def test_a_users_run_is_left_as_it_is():
     before = Cluster.objects.values().get(pk=cluster.pk)
     run_live(cluster.pk)
     assert Cluster.objects.values().get(pk=cluster.pk) == before
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_paused", [False, True])
+def test_the_board_rests_while_a_deadline_passes_in_real_time(clock, is_paused):
+    cluster, runner = a_cluster(nodes=1, pods=0, bound=0), Runner()
+    stuck = a_workload("Deployment", 1, template=a_template(cpu="99")) | {"apiVersion": "apps/v1"}
+    services.objects_apply(cluster.pk, [stuck])
+    run_live(cluster.pk)
+
+    def has_failed_after(seconds):
+        for _ in range(10):
+            clock.seconds += seconds / 10
+            runner.turn()
+        assert Cluster.objects.get(pk=cluster.pk).wanted == "paused"
+        return is_past_deadline(store.state_at(cluster.pk).cluster.get("Deployment", "default", "web").status)
+
+    assert not has_failed_after(10)
+    if is_paused:
+        services.run_pause(cluster.pk)
+    assert not has_failed_after(580)
+    assert has_failed_after(40) != is_paused
