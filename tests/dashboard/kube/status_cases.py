@@ -107,9 +107,10 @@ def play_case(name, request, settle):
     request("POST", "api/v1/namespaces", {"metadata": {"name": name, "annotations": annotations}})
     if case.quota:
         request("POST", f"api/v1/namespaces/{name}/resourcequotas", identity | {"spec": {"hard": case.quota}})
-    if case.budget:
-        request("POST", paths["PodDisruptionBudget"], identity | {"spec": selector | case.budget})
     request("POST", paths[case.kind], identity | {"spec": case.spec | ({} if case.kind == "Job" else selector)})
+    if case.budget:  # one that cannot count its pods would keep what it happened to see before them
+        settle("create", read_statuses)
+        request("POST", paths["PodDisruptionBudget"], identity | {"spec": selector | case.budget})
     for step, change in {"create": None, **case.changes}.items():
         if change:
             request("PATCH", f"{paths[case.kind]}/web", {"spec": change})
