@@ -34,12 +34,12 @@ from scheduler.engine.queue.entry import GATED, IN_FLIGHT
 from scheduler.engine.simulation.dispatch import iterate_due
 from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.deadlines import passes_deadline
 from scheduler.engine.state.families import get_families
 from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
-from scheduler.engine.workloads.deployment_conditions import passes_deadline
 from scheduler.engine.workloads.in_place import is_in_place_patch
 
 _MAX_QUIET_EVENTS = 20_000

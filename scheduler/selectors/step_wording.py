@@ -47,8 +47,8 @@ from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status, find_condition
 from scheduler.engine.queue.entry import ERROR_BACKOFF, IN_FLIGHT
 from scheduler.engine.simulation.until import QUEUE_LABELS
+from scheduler.engine.state.deadlines import passes_deadline
 from scheduler.engine.state.work import AUTOSCALER, CLUSTER_AUTOSCALER, KARPENTER
-from scheduler.engine.workloads.deployment_conditions import passes_deadline
 from scheduler.engine.workloads.in_place import is_in_place_patch
 from scheduler.services.edit_wording import describe_carried_edit, pluralize_kind
 

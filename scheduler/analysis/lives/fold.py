@@ -35,9 +35,9 @@ from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE, has_failed
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, PLACES, UNSCHEDULABLE
 from scheduler.engine.simulation.apply import assign_node
+from scheduler.engine.state.deadlines import passes_deadline
 from scheduler.engine.state.moves import BIND, BOUND, GONE, POP, POP_FROM_BACKOFF, REMOVE
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.workloads.deployment_conditions import passes_deadline
 
 _Write = events.ObjectAdded | events.ObjectUpdated | events.ObjectPatched
 _ENDINGS = ("preempted", "evicted", "completed")

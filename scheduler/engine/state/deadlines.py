@@ -1,9 +1,10 @@
 """The timers of Deployments' progress deadlines. They follow from the statuses, so no event or checkpoint has them."""
 
+from scheduler.engine.events import EventPayload, ObjectPatched
 from scheduler.engine.objects import Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.workloads.deployment_conditions import find_deadline_us
+from scheduler.engine.workloads.deployment_conditions import find_deadline_us, is_past_deadline
 
 
 def track_deadline(state: SimulationState, deployment: Workload) -> None:
@@ -30,3 +31,11 @@ def get_next_deadline_us(state: SimulationState) -> int | None:
     if state.stops_at_once or not state.departures.is_running:
         return None
     return state.work.deadlines.next_us()
+
+
+def passes_deadline(change: EventPayload) -> bool:
+    """Return whether a rollout fails at this event. A later patch that repeats the condition also has a count."""
+    if not isinstance(change, ObjectPatched) or change.object_kind != "Deployment":
+        return False
+    status = change.patch.get("status")
+    return isinstance(status, dict) and len(status) == 1 and is_past_deadline(status)

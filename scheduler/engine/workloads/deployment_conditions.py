@@ -1,7 +1,6 @@
 """Decides a Deployment's conditions, and when its rollout is overdue. Source: v1.34.1 pkg/controller/deployment."""
 
 from scheduler.engine.clock import LATEST_US, SECOND_US, format_second, parse_time
-from scheduler.engine.events import EventPayload, ObjectPatched
 from scheduler.engine.objects import Workload
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.defaults import DEFAULT_DEADLINE_SECONDS
@@ -37,14 +36,6 @@ def read_conditions(status: object) -> _Conditions:
 def is_past_deadline(status: object) -> bool:
     """Return whether a workload's status says that its rollout has passed its deadline."""
     return read_conditions(status).get("Progressing", {}).get("reason") == DEADLINE_EXCEEDED
-
-
-def passes_deadline(change: EventPayload) -> bool:
-    """Return whether a rollout fails at this event. A later patch that repeats the condition also has a count."""
-    if not isinstance(change, ObjectPatched) or change.object_kind != "Deployment":
-        return False
-    status = change.patch.get("status")
-    return isinstance(status, dict) and len(status) == 1 and is_past_deadline(status)
 
 
 def find_deadline_us(deployment: Workload) -> int | None:
