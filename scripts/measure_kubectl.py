@@ -3,6 +3,7 @@
 A figure is the median CPU seconds of all server processes, as in `measure_loop`. Exits with status 1 if one costs more
 than three times as much on the larger cluster. With `--baseline CHECKOUT`, it compares with that checkout instead,
 which needs kubectl on PATH. `--writes` then compares only the writes of objects with many fields, taking turns.
+`--discovery` compares only a first command in that way, and then times one with many CustomResourceDefinitions.
 """
 
 import argparse
@@ -22,6 +23,7 @@ from statistics import median
 
 import requests
 
+from scheduler.engine.state.definitions import MAX_DEFINITIONS
 from scripts.measure_loop.client import Board, Server, run_server
 from scripts.measure_loop.clusters import make_cluster
 from scripts.temporary import ROOT
@@ -31,6 +33,7 @@ _NODES, _ROUNDS, _WATCHES, _MAX_GROWTH = (100, 1_000), 9, 10, 3
 _SETTLE_SECONDS = 0.5  # the watches answer after the step has
 _MAX_RATIOS = {"First kubectl command": 0.2, "Patch after 500 patches": 0.85, "Read after 500 patches": 0.85}
 _MAX_WRITE_RATIO = 1.1
+_MANY_DEFINITIONS, _MAX_DISCOVERY_RATIO, _MAX_DISCOVERY_SECONDS = 200, 1.05, 1
 _PODS = "api/v1/namespaces/bench/pods"
 _DEPLOYMENTS = "apis/apps/v1/namespaces/default/deployments"
 
@@ -79,7 +82,7 @@ def _measure_cluster(server: Server, nodes: int) -> Iterator[tuple[str, float]]:
         yield "Step with ten watches of all pods", _measure(server, step)
 
 
-def _measure_first_command(server: Server) -> float:
+def _prepare_first_command(server: Server) -> Callable[[], None]:
     """kubectl keeps its discovery in the home directory, so each round has a new one."""
     server.run_command("demo", "first", "--lab")
     (kubeconfig := server.home / "kubeconfig").write_text(server.run_command("kubeconfig", "first"))
@@ -91,7 +94,34 @@ def _measure_first_command(server: Server) -> float:
 
     run_kubectl()
     server.calibrate()
-    return _measure(server, run_kubectl)
+    return run_kubectl
+
+
+def _add_definition(http: requests.Session, root: str, number: int) -> None:
+    """Add one with an object. Its schema has 150 kB, as that of cert-manager's Issuer does."""
+    group, plural = f"group{number // 5}.example.com", f"kind{number}s"
+    fields = {f"field{index}": {"type": "string", "description": "word " * 50} for index in range(500)}
+    schema = {"openAPIV3Schema": {"type": "object", "properties": fields}}
+    version = {"name": "v1", "served": True, "storage": True, "schema": schema}
+    spec = {"group": group, "scope": "Cluster", "names": {"kind": f"Kind{number}", "plural": plural}}
+    definition = {"metadata": {"name": f"{plural}.{group}"}, "spec": spec | {"versions": [version]}}
+    http.post(f"{root}/apis/apiextensions.k8s.io/v1/customresourcedefinitions", json=definition).raise_for_status()
+    http.post(f"{root}/apis/{group}/v1/{plural}", json={"metadata": {"name": "one"}}).raise_for_status()
+
+
+def _compare_discovery(baseline: Path) -> int:
+    with run_server(ROOT) as server:
+        with run_server(baseline) as old_server:
+            run_old, run_new = _prepare_first_command(old_server), _prepare_first_command(server)
+            ratio = median(_measure(server, run_new) / _measure(old_server, run_old) for _ in range(_ROUNDS))
+        print(f"First kubectl command {ratio:.2f}×")
+        (http, root), costs = connect_client(server, "first"), []
+        for number in range(1, MAX_DEFINITIONS + 1):
+            _add_definition(http, root, number)
+            if number in (_MANY_DEFINITIONS, MAX_DEFINITIONS):
+                costs.append(_measure(server, run_new))
+                print(f"With {number} definitions {costs[-1]:.3f}")
+    return int(ratio > _MAX_DISCOVERY_RATIO or max(costs) > _MAX_DISCOVERY_SECONDS)
 
 
 def _measure_long_history(server: Server) -> Iterator[tuple[str, float]]:
@@ -115,7 +145,8 @@ def _measure_long_history(server: Server) -> Iterator[tuple[str, float]]:
 
 def _measure_checkout(checkout: Path) -> dict[str, float]:
     with run_server(checkout) as server:
-        return {"First kubectl command": _measure_first_command(server), **dict(_measure_long_history(server))}
+        first_cost = _measure(server, _prepare_first_command(server))
+        return {"First kubectl command": first_cost, **dict(_measure_long_history(server))}
 
 
 def _compare_checkouts(baseline: Path) -> int:
@@ -158,7 +189,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--baseline", type=Path, help="a checkout of 0.4.0 to compare with")
     parser.add_argument("--writes", action="store_true", help="compare only writes, with a baseline of any release")
+    parser.add_argument("--discovery", action="store_true", help="compare only discovery, with such a baseline")
     options = parser.parse_args()
+    if options.baseline and options.discovery:
+        return _compare_discovery(options.baseline.resolve())
     if options.baseline:
         compare = _compare_writes if options.writes else _compare_checkouts
         return compare(options.baseline.resolve())
