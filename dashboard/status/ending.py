@@ -11,6 +11,7 @@ from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.rows.nodes import MAX_UNGROUPED
 from dashboard.status.resting import load_fullness
 from dashboard.status.schemas import Moment, StatusLine, StatusPage, Words
+from scheduler.analysis.caveats import SUPPLY_TYPES
 from scheduler.analysis.health import describe_short
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences
 from scheduler.engine.objects import ObjectKey
@@ -124,6 +125,8 @@ def _collect_findings(moment: Moment, end: RunEnd) -> _Findings:
 def _choose_note(moment: Moment, end: RunEnd, findings: _Findings) -> str:
     if not findings.troubles:
         return _describe_standing(moment, end)
+    if end.typeless_pool:
+        return f"NodePool `{end.typeless_pool}` allows no known instance type. {SUPPLY_TYPES} on Profiles."
     if end.cause and end.pending and findings.problem.why_url == get_object_url(moment.cluster, end.pending[0]):
         follows_other_pods = bool(end.losses.unreplaced or end.drains)
         return f"`{format_name(end.pending[0])}`: {end.cause}" if follows_other_pods else end.cause

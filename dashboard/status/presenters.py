@@ -8,6 +8,7 @@ from dashboard.edits.menu import read_latest_result
 from dashboard.status.markers import CUT_SHORT, PAST, list_markers
 from dashboard.status.schemas import Moment, State, StatusLine, StatusPage
 from dashboard.status.wording import choose_saved_words, choose_words, describe_forecast, name_edits
+from scheduler.analysis.caveats import SUPPLY_TYPES
 from scheduler.engine.formatting import join_sentences
 from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_in_run
@@ -47,6 +48,8 @@ def present_status(
     if log.reversal and line.state in ("reversal", "past") and page.kind == "lanes":
         line.details["Undo"] = log.reversal.text
     line.set_words(choose_words(Moment(cluster, line, bar, position, steps)))
+    if SUPPLY_TYPES in line.sentence or SUPPLY_TYPES in line.note:
+        line.links[SUPPLY_TYPES] = reverse("profiles", args=(cluster.name,), fragment="h-autoscalers")
     if line.shows_edit:
         line.compare_url = _link_comparison(cluster, log.edits[-1].first_seq)
     return line

@@ -44,7 +44,7 @@ class Words(NamedTuple):
 
 @dataclass
 class StatusLine:
-    """Its sentences have markup. `links` has the addresses of names in `sentence`, and `details` is the disclosure.
+    """Its sentences have markup. `links` has the addresses of words in them, and `details` is the disclosure.
 
     `requeued` is HTML. It is not `is_complete` until the steps have been read, and `awaits_forecast` until that has
     been computed. The board may draw the forecast at event `drawn_seq`. `skip` is the time to the next timer.

@@ -12,6 +12,7 @@ from scheduler.engine.objects import ObjectKey
 
 MAX_DOUBT_CHECKS = 20
 """For how many kinds of pods an answer looks for doubts about a new node."""
+SUPPLY_TYPES = "Supply instance types"
 _IRREGULAR_FLAGS = {"node_groups": "--node-group"}
 
 
@@ -42,6 +43,11 @@ def instruct(option: str, value: str = "") -> Mention:
 def format_flag(mention: Mention) -> str:
     flag = _IRREGULAR_FLAGS.get(mention.option) or f"--{mention.option.replace('_', '-')}"
     return " ".join(filter(None, ["pass" if mention.is_instruction else "", flag, mention.value]))
+
+
+def _format_shared(mention: Mention) -> str:
+    is_upload = mention.option == "instance_types" and mention.is_instruction
+    return SUPPLY_TYPES.lower() if is_upload else format_flag(mention)
 
 
 def format_parts(parts: Iterable[TextPart], format_mention: Callable[[Mention], str] = format_flag) -> str:
@@ -111,6 +117,11 @@ class Caveat(Struct, frozen=True, omit_defaults=True):
 
     def list_parts(self) -> Parts:
         return self.parts or (self.text,)
+
+    @property
+    def shared_text(self) -> str:
+        """Its text in a diagnosis or a forecast, which pages and commands show alike."""
+        return format_parts(self.list_parts(), _format_shared)
 
     def attribute(self, subject: ObjectKey, lead: str = "") -> Self:
         """Return the caveat as one about `subject`. Its text then starts with `lead`, by default the subject's name."""

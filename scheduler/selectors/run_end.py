@@ -7,6 +7,7 @@ from django.db.models import Q, TextField
 from django.db.models.functions import Cast
 
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
+from scheduler.analysis.autoscaling.typeless_pools import find_typeless_pool
 from scheduler.analysis.blockers import describe_absent_nodes, find_omitted_claim
 from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_outcome, list_unfinished_rollouts
@@ -72,6 +73,7 @@ class RunEnd(NamedTuple):
     remarks: str = ""  # `standing` without its count of pods
     losses: Losses = Losses()
     obstacles: Mapping[ObjectKey, str] = {}  # what stops the only workload that is short, unready or outdated
+    typeless_pool: str = ""  # the NodePool that lacks instance types for the first Pending pod
 
     @property
     def only_awaits(self) -> bool:
@@ -120,6 +122,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         refused=_list_refused_objects(cluster, state),
         drains=describe_blocked_drains(state),
         cause=_describe_cause(state, pending[0]) if len(pending) == 1 else "",
+        typeless_pool=find_typeless_pool(state, pending[0]) if pending else "",
         is_out_of_time=ending.is_out_of_time,
         changed=changed.owner if changed else None,
         lost_zone=name_lost_zone(state),

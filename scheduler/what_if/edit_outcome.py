@@ -70,7 +70,7 @@ def list_failing_rows(assessment: EditAssessment, result: Result) -> list[Worklo
 
 def list_caveat_texts(result: Result) -> list[str]:
     """Return the first doubt, the subjects of the others, and the assumptions that an outcome's details state."""
-    texts = result.unknowns[:1]
+    texts = [caveat.shared_text for caveat in select_level(result.caveats, Level.UNKNOWN)[:1]]
     later = (caveat.subject for caveat in select_level(result.caveats, Level.UNKNOWN)[1:] if caveat.subject)
     if names := list_some(name_objects(subject.key for subject in later)):
         texts.append(f"Also in doubt: {names}.")

@@ -86,7 +86,7 @@ class Outlook:
 
     def qualify(self, caveats: Iterable[Caveat]) -> Self:
         own = tuple(caveats)
-        return replace(self, caveats=own, doubts=tuple(caveat.text for caveat in own))
+        return replace(self, caveats=own, doubts=tuple(caveat.shared_text for caveat in own))
 
     def has_caveat(self, code: str) -> bool:
         return any(caveat.code == code for caveat in self.caveats)

@@ -108,7 +108,7 @@ class _Wording:
 
     def write_heading(self) -> str:
         if self._is_only_doubt:
-            return self._result.unknowns[0]
+            return list_caveat_texts(self._result)[0]
         clauses = list_failure_clauses(self._pair, self._tense)
         if not self._fails and (self._lead or not clauses):
             clauses.append(self._complete_lead())
