@@ -28,6 +28,7 @@ APPLY_TYPE = "application/apply-patch+yaml"
 _MAX_BODY_BYTES = 3 << 20
 _MAX_OBJECT_BYTES = 3 << 19
 _MAX_DEPTH = 50
+_MAX_DEFINITION_DEPTH = 90  # a schema has two levels for each that it describes, and an export may have 100
 _JSON, _PROTOBUF = "application/json", "application/vnd.kubernetes.protobuf"
 _JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "bool", int: "number", float: "number"}
 
@@ -75,16 +76,17 @@ def refuse_media_type(accepted: list[str]) -> StatusError:
 
 
 def check_depth(data: Any) -> None:
-    level = [data]
-    for _ in range(_MAX_DEPTH):
+    has_schema = any(dig(version, "schema.openAPIV3Schema") for version in dig(data, "spec.versions", []))
+    level, limit = [data], _MAX_DEFINITION_DEPTH if has_schema else _MAX_DEPTH
+    for _ in range(limit):
         holders = (item for item in level if isinstance(item, dict | list))
         level = [inner for item in holders for inner in (item.values() if isinstance(item, dict) else item)]
     if level:
-        raise refuse_depth()
+        raise refuse_depth(limit)
 
 
-def refuse_depth() -> StatusError:
-    return StatusError(400, f"the request is nested more than {_MAX_DEPTH} levels deep")
+def refuse_depth(limit: int = _MAX_DEPTH) -> StatusError:
+    return StatusError(400, f"the request is nested more than {limit} levels deep")
 
 
 def check_size(data: Any) -> None:

@@ -1,6 +1,9 @@
 """CustomResourceDefinitions add kinds that do nothing. `tests/cluster/labs/custom-kinds.txt` has real answers."""
 
+from io import StringIO
+
 import pytest
+from django.core.management import call_command
 
 from scheduler import store
 from scheduler.engine.objects import merge_patch
@@ -228,3 +231,21 @@ def test_custom_objects_follow_roles_and_masking(kube, cluster):
     viewer = KubeClient(create_user("eve", "viewer"), cluster)
     assert viewer.get(f"{BACKUPS}/nightly")["spec"]["env"] == [{"name": "KEY", "value": "<masked>"}]
     assert viewer.send("POST", DEFINITIONS, build_definition("Restore")).status_code == 403
+
+
+@pytest.mark.slow
+def test_an_export_with_the_deepest_schema_can_be_imported(kube, tmp_path):
+    definition, schema = build_definition(), {"type": "object"}
+    for _ in range(41):
+        schema = {"properties": {"args": schema}}
+    definition["spec"]["versions"][0]["schema"] = {"openAPIV3Schema": {"properties": {"args": schema}}}
+    assert "more than 90 levels" in kube.send("POST", DEFINITIONS, definition).text
+    definition["spec"]["versions"][0]["schema"] = {"openAPIV3Schema": {"items": schema}}
+    for code in (201, 200):
+        response = kube.send("PATCH", f"{DEFINED}?fieldManager=me", definition, "application/apply-patch+yaml")
+        assert response.status_code == code
+    kube.create(BACKUPS, build("nightly"))
+    call_command("export_cluster", "lab", stdout=(exported := StringIO()))
+    (path := tmp_path / "lab.yaml").write_text(exported.getvalue())
+    call_command("import_cluster", "copy", "-f", str(path))
+    assert KubeObject.objects.get(cluster__name="copy", kind="Backup").name == "nightly"
