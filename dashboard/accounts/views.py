@@ -137,9 +137,7 @@ def _leave_provider(request: HttpRequest, id_token: str) -> HttpResponse:
         return redirect("login")
     if not address:
         return redirect("home")
-    response = show(request, "accounts/logged_out.html", "", address=address)
-    response["Refresh"] = f"0; url={address}"
-    return response
+    return show(request, "accounts/logged_out.html", "", address=address)
 
 
 @never_cache

@@ -1,5 +1,6 @@
 """Single sign-on against an OpenID Connect provider on loopback."""
 
+import html
 import re
 import runpy
 import threading
@@ -203,7 +204,9 @@ def test_logging_out_forwards_to_the_provider_without_a_way_back(browser, author
     monkeypatch.setattr(provider, "metadata", {"end_session_endpoint": f"{provider.issuer}/end?tenant=1"})
     assert 'action="/logout/"' in browser.get("/admin/").text
     assert browser.get("/logout/").status_code == 405
-    address = urlsplit(browser.post("/logout/")["Refresh"].removeprefix("0; url="))
+    response = browser.post("/logout/")
+    assert b"id_token_hint" not in response.serialize_headers()
+    address = urlsplit(html.unescape(re.search(r'http-equiv="refresh" content="0; url=([^"]*)', response.text)[1]))
     assert (address.path, set(parse_qs(address.query))) == ("/end", {"tenant", "client_id", "id_token_hint"})
     assert browser.get("/tokens/").status_code == 302
 
