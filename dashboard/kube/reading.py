@@ -3,12 +3,14 @@
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from copy import deepcopy
+from functools import reduce
+from operator import or_
 from typing import Any, NamedTuple
 
-from django.db.models import QuerySet
+from django.db.models import Q, QuerySet
 
 from dashboard.kube.completion import complete_objects
-from dashboard.kube.completion.pods import list_pod_labels
+from dashboard.kube.completion.pods import JOB_UID_LABELS, list_pod_labels
 from dashboard.kube.errors import StatusError
 from dashboard.kube.events import shift_times
 from dashboard.kube.moment import Moment
@@ -26,6 +28,7 @@ from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
 from scheduler.engine.state.service_addresses import API_SERVICE_IP
 from scheduler.models import Cluster
 
+_MAX_SEARCHED = 8  # requirements of a selector, and values of each: enough for any usual one, in a short statement
 _API_SERVICE = {"clusterIP": API_SERVICE_IP, "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
 _IMPLIED: dict[str, list[Manifest]] = {
     "Namespace": [{"metadata": {"name": name, "labels": {NAMESPACE_NAME_LABEL: name}}} for name in SYSTEM_NAMESPACES],
@@ -150,7 +153,19 @@ def _select_rows(cluster_id: int, selection: Selection, limit: int, after: Place
     rows = narrow_rows(select_kind(cluster_id, selection.kind), selection, after).order_by("namespace", "name")
     if selection.kind == "Pod" and (node := selection.require("spec.nodeName")) is not None:
         rows = rows.filter(node_name=node)
+    if selection.kind == "Pod":
+        rows = _narrow_by_labels(rows, selection)
     return rows[: limit or None]
+
+
+def _narrow_by_labels(rows: QuerySet[Any], selection: Selection) -> QuerySet[Any]:
+    """Leave out the pods that lack a required label. The whole selector still judges the others."""
+    for wanted in selection.selector.requirements[:_MAX_SEARCHED]:
+        if wanted.is_positive and len(wanted.values) <= _MAX_SEARCHED and wanted.key not in JOB_UID_LABELS:
+            rows = rows.filter(
+                reduce(or_, (Q(labels__contains=f",{wanted.key}={value},") for value in wanted.values), Q())
+            )
+    return rows
 
 
 def _merge_entries(stored: list[Entry], unstored: list[Entry], after: Place | None) -> list[Entry]:

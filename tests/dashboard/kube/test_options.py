@@ -132,3 +132,14 @@ def test_a_foreground_deletion_that_pods_would_outlast_is_refused(kube):
     kube.create(PODS, pod)
     assert "cannot wait for the pods" in kube.send("DELETE", f"{CONFIG_MAPS}/a", FOREGROUND).json()["message"]
     assert list_names(kube.get(PODS)) == list_names(kube.get(CONFIG_MAPS)) == ["a"]
+
+
+@pytest.mark.parametrize(
+    ("selector", "names"),
+    [("app=web", "c"), ("app in (web,Web)", "bc"), ("app=", "d"), ("app!=web", "abd"), ("app=w_b", ""), ("pp=web", "")],
+)
+def test_a_label_selector_finds_exactly_its_pods(kube, selector, names):
+    for name, app in zip("abcd", ("web2", "Web", "web", ""), strict=True):
+        kube.create(PODS, build_pod(name, labels={"app": app}))
+    assert list_names(kube.get(f"{PODS}?labelSelector={selector}")) == list(names)
+    assert list_names(kube.get(f"{PODS}?labelSelector=app=&limit=1")) == ["d"]  # no page is spent on the others
