@@ -22,6 +22,7 @@ from django.views.decorators.http import require_safe
 from dashboard.common.branches import find_origin
 from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.formatting import format_clock
+from dashboard.common.loading import show_loading
 from dashboard.common.navigation import STEPPING_PAGES
 from scheduler import store
 from scheduler.admin.navigation import remember_cluster
@@ -47,7 +48,8 @@ def cluster_view(view: View) -> View:
     @require_safe
     @wraps(view)
     def with_cluster(request: HttpRequest, cluster: str, **kwargs: Any) -> HttpResponseBase:
-        return view(request, sync_clock(get_viewed_cluster(request, cluster)), **kwargs)
+        viewed = sync_clock(get_viewed_cluster(request, cluster))
+        return show_loading(request, viewed) or view(request, viewed, **kwargs)
 
     return with_cluster
 

@@ -82,6 +82,7 @@ __all__ = [
     "forget",
     "get_identity",
     "identity_of",
+    "is_loaded",
     "is_mirror",
     "keep_summaries",
     "kinds_between",
@@ -123,6 +124,11 @@ def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulatio
         elif replay.advance_state(idle, cluster_id, seq):
             return identity, idle
     return identity, _bases.load(identity, seq)
+
+
+def is_loaded(cluster_id: int) -> bool:
+    """Return whether this process has decoded one of the cluster's checkpoints, and still keeps it."""
+    return _bases.has_cluster(get_identity(cluster_id))
 
 
 def restore(identity: Identity, simulation: Simulation) -> None:

@@ -80,6 +80,10 @@ class Bases:
             numbers = [base.state.seq for base in self._bases if base.origin.identity == identity]
         return any(after + _GAPS[1] < number <= seq for number in numbers)
 
+    def has_cluster(self, identity: Identity) -> bool:
+        with self._mutex:
+            return any(base.origin.identity == identity for base in self._bases)
+
     def forget(self, cluster_id: int | None = None) -> None:
         with self._mutex:
             self._bases = [base for base in self._bases if cluster_id not in (None, base.origin.identity[0])]

@@ -9,6 +9,7 @@ import { locateMoment, startPast } from './past.js';
 import { startAnchor } from './anchor.js';
 import { startFaults } from './faults.js';
 import { startFocus } from './refocus.js';
+import { watchCommands, watchNavigation } from './long-waits.js';
 import { startMenus } from './menus.js';
 import { startMessages } from './messages.js';
 import { startPagePictures } from './page-picture.js';
@@ -26,6 +27,8 @@ startFocus();
 startOrigin();
 startKeyboard();
 startMenus();
+watchNavigation();
+running.then(({ store }) => watchCommands(store));
 
 async function copyLink() {
   const state = base && (await running).store.state;

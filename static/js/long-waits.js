@@ -1,0 +1,49 @@
+// @ts-check
+// Says what the page is waiting for, once that has taken two seconds.
+import { announce, h } from './dom.js';
+
+const LONG_MS = 2000;
+/** @type {Record<string, string>} */
+const COMMANDS = { next: 'Taking a step…', branch: 'Creating the branch…', pause: 'Pausing the run…' };
+
+const notice = h('p', { class: 'long-wait' });
+let timer = 0;
+
+/** @param {string} text or '' once the wait is over */
+function scheduleNotice(text) {
+  clearTimeout(timer);
+  notice.remove();
+  if (!text) return;
+  timer = setTimeout(() => {
+    notice.textContent = text;
+    document.body.append(notice);
+    announce(text);
+  }, LONG_MS);
+}
+
+/** The links of the menu lead to pages. Any other could be a download, whose end the page does not learn of. */
+export function watchNavigation() {
+  document.addEventListener('click', ({ target, ctrlKey, metaKey, shiftKey, altKey }) => {
+    const link = target instanceof Element && target.closest('.rail a');
+    if (!(link instanceof HTMLAnchorElement) || ctrlKey || metaKey || shiftKey || altKey) return;
+    scheduleNotice(`Loading ${link.textContent?.replace(/\d.*/s, '').trim()}…`); // without its count of problems
+  });
+  document.addEventListener('keydown', ({ key }) => key === 'Escape' && scheduleNotice(''));
+  addEventListener('pagehide', () => scheduleNotice(''));
+}
+
+/** @param {import('./store.js').Store} store */
+export function watchCommands(store) {
+  let [shown, runSeq] = ['', 0];
+  store.addEventListener('change', () => {
+    const { command: { pending }, cluster } = store.state;
+    if (pending === 'run') runSeq = cluster.seq;
+    let text = '';
+    if (pending) text = COMMANDS[pending] ?? 'Saving the change…';
+    if (pending === 'run' || (cluster.wanted === 'running' && cluster.seq === runSeq)) {
+      text = 'Waiting for the first step of the run…';
+    }
+    if (text !== shown) scheduleNotice(text);
+    shown = text;
+  });
+}
