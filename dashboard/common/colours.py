@@ -4,7 +4,7 @@ A style is a number for a colour and a fill: 1 to 8 are solid, 9 to 16 hollow, 1
 """
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from functools import lru_cache
 from heapq import nsmallest
 from zlib import crc32
@@ -59,9 +59,13 @@ class OwnerStyles:
 
     def _apart(self, pods: Counter[str]) -> dict[str, int]:
         found: dict[str, int] = {}
+        taken: set[int] = set()
         for name in sorted(pods, key=lambda name: (-pods[name], name)):
-            style, taken = self._get_style(name), found.values()
-            found[name] = _vary_fill(style, taken) if style in taken else style
+            style = self._get_style(name)
+            if style in taken and len(taken) < STYLE_COUNT:
+                style = _vary_fill(style, taken)
+            found[name] = style
+            taken.add(style)
         return found
 
     def _get_style(self, name: str) -> int:
@@ -108,16 +112,20 @@ def get_style_colour(style: int) -> int:
 
 def _vary_fill(style: int, taken: Container[int]) -> int:
     """Return a style that is not in `taken`, of the same colour if there is one."""
-    fills = range(get_style_colour(style), STYLE_COUNT + 1, COLOURS)
-    return next((other for other in fills if other not in taken), None) or _find_free_style(style, taken)
+    for other in range(get_style_colour(style), STYLE_COUNT + 1, COLOURS):
+        if other not in taken:
+            return other
+    return _find_free_style(style, taken)
 
 
 def _find_free_style(style: int, taken: Container[int]) -> int:
     """Return the nearest style that is not in `taken`, preferring solid fills, or the given style if all are taken."""
-    return next((one for one in _iterate_styles(style) if one not in taken), style)
+    for other in _list_styles(style):
+        if other not in taken:
+            return other
+    return style
 
 
-def _iterate_styles(style: int) -> Iterator[int]:
-    for fill in range(FILLS):
-        for step in range(COLOURS):
-            yield fill * COLOURS + (style - 1 + step) % COLOURS + 1
+@lru_cache
+def _list_styles(style: int) -> tuple[int, ...]:
+    return tuple(fill * COLOURS + (style - 1 + step) % COLOURS + 1 for fill in range(FILLS) for step in range(COLOURS))

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from threading import RLock
 
+from config.collector import defer_collection
 from scheduler import store
 from scheduler.analysis.lives.fold import Lives
 from scheduler.models import Cluster
@@ -48,7 +49,8 @@ def reading_lives(
         lives, entry.lives = entry.lives, None  # an error must not leave half an event behind
         if lives is None or not is_in_effect(entry.write) or (hides_later and lives.seq > run.seq):
             identity, state = store.borrow(cluster.pk, first_seq)
-            lives = Lives(state)
+            with defer_collection():
+                lives = Lives(state)
             store.restore(identity, state)
         for event in store.events_in(cluster.pk, store.clip_ranges(ranges, lives.seq)):
             lives.observe(event)

@@ -3,6 +3,7 @@
 import logging
 from collections.abc import Iterator
 
+from config.collector import defer_collection
 from scheduler.engine.events import Event, HistoryPruned
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.contradictions import find_contradiction
@@ -72,7 +73,8 @@ def _read_checkpoint(cluster_id: int, seq: int) -> Simulation | None:
     """Load the state stored in a checkpoint, or return None if it is damaged. zlib's checksum detects changed bytes."""
     blob = Checkpoint.objects.filter(cluster_id=cluster_id, seq=seq).values_list("blob", flat=True).first()
     try:
-        simulation = codec.decode_checkpoint(bytes(blob or b""))
+        with defer_collection():
+            simulation = codec.decode_checkpoint(bytes(blob or b""))
         if simulation.seq != seq:
             raise ValueError(f"it holds event {simulation.seq}")
     except (ValueError, TypeError) as error:

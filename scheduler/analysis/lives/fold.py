@@ -138,10 +138,15 @@ class Lives:
         for key in self._ownership.workloads:
             self._note_goal(key)
         queues = {queued.key: queued.place for queued in (*state.queue.in_flight.pods.values(), *state.queue)}
-        for pod in self._pods.values():
-            place = self._find_place(pod, _merge_backoff(queues.get(pod.key, UNQUEUED)))
+        siblings: dict[tuple[int, int, str | None], Life] = {}
+        for key, pod in self._pods.items():
+            place = self._find_place(pod, _merge_backoff(queues.get(key, UNQUEUED)))
             ending = _name_ending(pod.annotations.get(DELETION_CAUSE, "")) if place == TERMINATING else ""
-            life = self._begin_life(pod, place, "", ending)
+            metadata = pod.metadata
+            shared = id(metadata.owner_references), id(metadata.labels), metadata.namespace  # see `intern_template`
+            life = self._begin_life(key, pod, place, "", ending, siblings.get(shared))
+            if life.owner[0] != "Pod":
+                siblings[shared] = life
             life.is_resting = True
             self._get_group(life.owner, life.subset).resting[place, life.stretches[0].version] += 1
             if place in PLACES:
@@ -241,7 +246,7 @@ class Lives:
         self._pods[pod.key] = pod
         owner = get_controller(pod)
         cause = f"created for {owner.kind} `{owner.name}`" if owner else self._attribute("created", pod)
-        life = self._begin_life(pod, self._find_place(pod), cause)
+        life = self._begin_life(pod.key, pod, self._find_place(pod), cause)
         self.life_count += 1
         self._join_group(life)
         if is_daemon(pod):  # its status names no revision, and it creates only pods of the latest
@@ -350,10 +355,16 @@ class Lives:
             groups[subset] = Group()
         return groups[subset]
 
-    def _begin_life(self, pod: Pod, place: str, cause: str, ending: str = "") -> Life:
+    def _begin_life(
+        self, key: str, pod: Pod, place: str, cause: str, ending: str = "", sibling: Life | None = None
+    ) -> Life:
+        """A `sibling` has the pod's owner and version, which spares finding them."""
         node = pod.node_name or pod.nominated_node_name
-        stretch = Stretch(self.seq, self.now_us, place, node, read_version(pod), cause, 0, ending)
-        life = Life(pod.key, *self._ownership.locate_pod(pod), [stretch])
+        if sibling:
+            owner, subset, version = sibling.owner, sibling.subset, sibling.stretches[0].version
+        else:
+            (owner, subset), version = self._ownership.locate_pod(pod), read_version(pod)
+        life = Life(key, owner, subset, [Stretch(self.seq, self.now_us, place, node, version, cause, 0, ending)])
         self.by_pod.setdefault(life.key, []).append(life)
         self._residents[node].add(life.key)
         return life

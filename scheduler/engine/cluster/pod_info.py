@@ -24,7 +24,7 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.values.requests import PODS, compute_legacy_nonzero, host_ports, pod_requests
 
-MAX_SHAPES = 10_000
+MAX_SHAPES = 30_000  # a template for every five of the 150,000 pods that Kubernetes allows
 """The maximum number of entries in each cache that is keyed by pod template."""
 SIDECAR_SHARE = "sidecar:"
 """The prefix of the `nonzero` columns that hold the sidecar requests that Kubernetes 1.31 omits from scoring."""
