@@ -47,6 +47,9 @@ class _Location(NamedTuple):
 
 def has_sensitive_values(data: Any) -> bool:
     """Return whether the data contains sensitive values. A search of its JSON text avoids walking most objects."""
+    match data:  # the usual place comes first
+        case {"spec": {"containers": [{"env": list() as variables}, *_]}} if any(_find_named_values(variables, None)):
+            return True
     return bool(_KEY_IN_JSON.search(msgspec.json.encode(data).decode())) and any(find_values(data))
 
 
