@@ -148,8 +148,8 @@ def group_unexamined(attempt: Attempt) -> Group:
     is_examined[cycle.feasible] = True
     for _, rows in attempt.trace.diagnosis.all_groups():
         is_examined[rows] = True
-    rows = np.flatnonzero(~is_examined).tolist()
-    return Group("unexamined", "unexamined", rows, "not examined", _explain_unexamined(attempt))
+    skipped = np.flatnonzero(~is_examined).tolist()
+    return Group("unexamined", "unexamined", skipped, "not examined", _explain_unexamined(attempt))
 
 
 def _explain_unexamined(attempt: Attempt) -> str:
