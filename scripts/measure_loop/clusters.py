@@ -7,6 +7,7 @@ from typing import Any
 
 _Manifest = dict[str, Any]
 _ZONE, _HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
+_USUAL_PODS = 20  # on a node; more pods are smaller
 _READY = [{"type": "Ready", "status": "True"}]
 
 
@@ -77,8 +78,8 @@ def _make_deployment(app: str, namespace: str, cpu: int, rule: str, hosts: Seque
         yield _make_object("policy/v1", "PodDisruptionBudget", app, namespace, spec=spec, status=status)
 
 
-def make_cluster(nodes: int) -> Iterator[_Manifest]:
-    """Yield 20 pods for each node. At every size, 40 waiting pods fit, 5 do not, and a UnitedDeployment lacks 12."""
+def make_cluster(nodes: int, pods_per_node: int = _USUAL_PODS) -> Iterator[_Manifest]:
+    """Yield its objects. At every size, 40 waiting pods fit, 5 do not, and a UnitedDeployment lacks 12."""
     draw, hosts = random.Random(1), [f"node-{number:04}" for number in range(nodes)]
     for number, name in enumerate(hosts):
         size = {"cpu": "16", "memory": "64Gi", "pods": "110"}
@@ -104,9 +105,9 @@ def make_cluster(nodes: int) -> Iterator[_Manifest]:
     template = {"deploymentTemplate": {"metadata": inner["template"]["metadata"], "spec": inner}}
     spec = {"replicas": 12, "selector": inner["selector"], "template": template, "topology": {"subsets": subsets}}
     yield _make_object("apps.kruise.io/v1alpha1", "UnitedDeployment", "cart", "shop", spec=spec)
-    free, left, number = dict.fromkeys(hosts, 14_000), 17 * nodes - 205, 0
+    free, left, number = dict.fromkeys(hosts, 14_000), (pods_per_node - 3) * nodes - 205, 0
     while left > 0:
-        cpu = draw.choice((100, 250, 250, 500, 500, 1000, 2000))
+        cpu = draw.choice((100, 250, 250, 500, 500, 1000, 2000)) * _USUAL_PODS // pods_per_node
         roomy = [name for name in hosts if free[name] >= cpu]
         chosen = draw.sample(roomy, min(draw.choice((2, 3, 3, 6, 6, 12, 30)), len(roomy), left))
         rule = draw.choice(("spread", "spread", "apart", ""))
