@@ -7,7 +7,7 @@ from django.conf import settings
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 from django.db.backends.signals import connection_created
-from django.db.models.signals import post_migrate, pre_save
+from django.db.models.signals import post_migrate, pre_migrate, pre_save
 
 from config.backends.watching import check_backend, rolled_back
 from config.poolers import adapt_to_pooler
@@ -29,8 +29,11 @@ class SchedulerConfig(AppConfig):
 
         register_writer(_load_writer)
         pre_save.connect(refuse_raw_save)
-        post_migrate.connect(_fill_new_columns, sender=self)
+        pre_migrate.connect(_request_rebuilds, sender=self)
         post_migrate.connect(_create_roles, sender=self)
+        post_migrate.connect(
+            _fill_new_columns, sender=self
+        )  # last, because its marks show that `migrate` is unfinished
         connection_created.connect(adapt_to_pooler)
         connection_created.connect(watch_connection)
         rolled_back.connect(mark_rolled_back)
@@ -67,6 +70,12 @@ def _load_writer() -> "Writer":
     from scheduler.services import model_writes
 
     return model_writes
+
+
+def _request_rebuilds(**kwargs: Any) -> None:
+    from scheduler.services.projection.new_columns import request_rebuilds
+
+    request_rebuilds(kwargs.get("plan") or ())
 
 
 def _fill_new_columns(**kwargs: Any) -> None:

@@ -15,18 +15,19 @@ from django.contrib.auth import get_user_model
 from django.contrib.staticfiles.finders import get_finders
 from django.core.management import call_command
 from django.db import connection
-from django.db.migrations.executor import MigrationExecutor
 from django.db.migrations.recorder import MigrationRecorder
 
 from config.private_files import lock_file
 from scheduler.engine.errors import PodiumError
 from scheduler.management.database import refuse_foreign_database
+from scheduler.management.migration_state import not_migrated
 from scheduler.manifests.demo import DEMO_NAME
 from scheduler.manifests.demo.production import OUTAGE_NAME
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS, demo_create
 from scheduler.services.login_links import create_token
 from scheduler.services.production_demo import create_production
+from scheduler.services.projection.new_columns import has_pending_rebuilds
 
 ADMIN = "admin"
 PASSWORD_BYTES = 9  # 12 characters
@@ -34,12 +35,9 @@ FINGERPRINT = "podium-fingerprint"
 
 
 def migrate() -> bool:
-    """Apply missing migrations and return whether there were any. Raises `StartError` for a foreign database."""
+    """Apply or finish migrations, and return whether there were any. Raises `StartError` for a foreign database."""
     refuse_foreign_database()
-    if not has_unapplied_migrations():
-        return False
-    executor = MigrationExecutor(connection)
-    if not executor.migration_plan(executor.loader.graph.leaf_nodes()):
+    if not has_pending_rebuilds() and not (has_unapplied_migrations() and not_migrated()):
         return False
     call_command("migrate", interactive=False, verbosity=0)
     return True

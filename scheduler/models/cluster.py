@@ -122,6 +122,10 @@ class Cluster(TrackedModel):
 
     tally = OrderedJSONField(default=dict, editable=False, help_text="Cumulative counters at the latest event.")
 
+    awaits_rebuild = models.BooleanField(
+        default=False, db_default=False, editable=False, help_text="A migration has outdated its derived rows."
+    )
+
     wanted = models.CharField(max_length=8, choices=Wanted.choices, default=Wanted.PAUSED, editable=False)
     speed = models.FloatField(default=1.0, editable=False, help_text="Virtual seconds per second; 0 is maximum speed.")
     steps_per_second = models.PositiveIntegerField(

@@ -1,11 +1,13 @@
 """Rebuilds the derived tables after a migration that adds a column to them, or that sets `rebuilds_rows`."""
 
 import logging
+import sys
 from collections.abc import Iterable
 
 from django.db import connection
 from django.db.migrations import AddField, Migration
 from django.db.migrations.executor import MigrationExecutor
+from django.db.migrations.recorder import MigrationRecorder
 
 from scheduler.models import Cluster
 from scheduler.services.projection.rebuild import rebuild
@@ -14,20 +16,36 @@ from scheduler.services.projection.tables import PROJECTED
 _log = logging.getLogger(__name__)
 
 
+def request_rebuilds(plan: Iterable[tuple[Migration, bool]]) -> None:
+    """Mark every cluster if a migration outdates its rows. Done first, this outlasts an interrupted `migrate`."""
+    if any(_outdates_rows(migration) for migration, is_reversed in plan if not is_reversed) and _has_marks():
+        Cluster.objects.update(awaits_rebuild=True)
+
+
+def has_pending_rebuilds() -> bool:
+    return _has_marks() and Cluster.objects.filter(awaits_rebuild=True).exists()
+
+
 def fill_new_columns(plan: Iterable[tuple[Migration, bool]]) -> None:
-    """Rebuild every cluster if one of the migrations that were just applied has outdated its rows."""
-    if not any(_outdates_rows(migration) for migration, is_reversed in plan if not is_reversed):
+    """Rebuild the clusters whose rows were outdated by these migrations, or by those of an interrupted `migrate`."""
+    request_rebuilds(plan)
+    if not has_pending_rebuilds():
         return
     executor = MigrationExecutor(connection)
     if executor.migration_plan(executor.loader.graph.leaf_nodes("scheduler")):
-        _log.warning("Some columns are out of date. Apply the remaining migrations, then rebuild each cluster.")
+        _log.warning("Some columns are out of date. Apply the remaining migrations.")
         return
-    for cluster in Cluster.objects.all():
-        _log.info("Rebuilding the rows of %s.", cluster)
+    for cluster in Cluster.objects.filter(awaits_rebuild=True):
+        print(f"Rebuilding the rows of {cluster}.", file=sys.stderr)
         try:
             rebuild(cluster.pk)
-        except Exception:  # a second `migrate` would not return to the other clusters
+        except Exception:  # one damaged log must not keep the other clusters outdated
             _log.exception("The rows of %s are out of date. Repair its log, then rebuild it.", cluster)
+
+
+def _has_marks() -> bool:
+    """The migration that adds the column marks every cluster."""
+    return ("scheduler", "0041_pending_rebuilds") in MigrationRecorder(connection).applied_migrations()
 
 
 def _outdates_rows(migration: Migration) -> bool:

@@ -71,7 +71,7 @@ def rebuild(cluster_id: int) -> int:
         cluster = Cluster.objects.lock().get(pk=cluster_id)
         seq = store.find_last_seq(cluster_id) or _start_log(cluster)
         row = Cluster._base_manager.filter(pk=cluster_id)
-        row.update(seq=seq)
+        row.update(seq=seq, awaits_rebuild=False)
         with store.reading(cluster_id, seq) as simulation:
             build_all_rows(cluster_id, simulation, seq).write()
             row.update(start_us=simulation.start_us, **build_head_columns(simulation))

@@ -4,14 +4,15 @@ from typing import get_args
 
 import pytest
 from django.core.management import CommandError, call_command
-from django.core.management.sql import emit_post_migrate_signal
+from django.core.management.sql import emit_post_migrate_signal, emit_pre_migrate_signal
 from django.db import migrations, models
 
 from scheduler import store
 from scheduler.engine.events import EventPayload
+from scheduler.management import bootstrap
 from scheduler.models import Cluster, Event, Node, Pod, QueueEntry
 from scheduler.services import cluster_reset, cycle_step, object_delete, take_step
-from scheduler.services.projection import differences
+from scheduler.services.projection import differences, rebuild
 from scheduler.services.projection.rebuild import snapshot
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.random_life import Life
@@ -150,6 +151,20 @@ def test_migrate_fills_a_new_column_of_a_derived_table(model, zone):
     migration.operations = [migrations.AddField(model, "zone", models.TextField())]
     emit_post_migrate_signal(0, False, "default", plan=[(migration, False)])
     assert Node.objects.get().zone == zone
+
+
+@pytest.mark.slow
+def test_the_next_start_finishes_the_rebuilds_of_an_interrupted_migrate(capsys):
+    done = a_cluster(nodes=1, name="a")
+    a_cluster(nodes=1, name="b")
+    Node._base_manager.update(zone="")
+    migration = migrations.Migration("next", "scheduler")
+    migration.rebuilds_rows = True
+    emit_pre_migrate_signal(0, False, "default", plan=[(migration, False)])
+    rebuild(done.pk)
+    assert (bootstrap.migrate(), bootstrap.migrate()) == (True, False)
+    assert capsys.readouterr().err == "Rebuilding the rows of b.\n"
+    assert set(Node.objects.values_list("zone", flat=True)) == {"zone-0"}
 
 
 def test_a_migration_can_ask_for_a_rebuild_which_one_damaged_log_does_not_stop(caplog):
