@@ -19,7 +19,7 @@ from typing import Any
 import msgspec
 from celery import current_app
 from django.conf import settings
-from django.db import DatabaseError, connection, connections, transaction
+from django.db import DatabaseError, OperationalError, connection, connections, transaction
 from django.db.models import F
 from django.utils import timezone
 
@@ -203,7 +203,7 @@ def sweep_until(stop: threading.Event) -> None:
 def job_run(job_id: int) -> None:
     """Claim and run an import job, unless another process is running it or it has finished."""
     with job_files.try_lock(job_files.lock_of(job_id)) as free:
-        job = _claim_job(job_id) if free else None
+        job = _claim_when_unlocked(job_id) if free else None
         if job is not None:
             with _send_heartbeats(job):
                 _run(job)
@@ -230,6 +230,16 @@ def _send_heartbeats(job: Job) -> Iterator[None]:
         yield
     finally:
         stop.set()
+
+
+def _claim_when_unlocked(job_id: int) -> Job | None:
+    """Another import can hold SQLite's write lock for longer than its timeout."""
+    while True:
+        try:
+            return _claim_job(job_id)
+        except OperationalError as error:
+            if "database is locked" not in str(error):
+                raise
 
 
 def _claim_job(job_id: int) -> Job | None:
@@ -364,7 +374,8 @@ class _ProgressReporter:
         job_files.write_progress(self.job_id, stage, done, total)
         if job_files.is_asked_to_stop(self.job_id):
             raise StoppedError
-        if not connection.in_atomic_block:
+        may_be_locked = stage == TURN_STAGE and connection.vendor == "sqlite"  # by the import that it waits for
+        if not connection.in_atomic_block and not may_be_locked:
             self._update_row(stage, done, total)
 
     def _update_row(self, stage: str, done: int, total: int) -> None:
