@@ -63,6 +63,13 @@ class SnapshotFacts(NamedTuple):
     doubts: Mapping[ObjectKey, Caveat] = {}
 
 
+class PreparedSnapshot(NamedTuple):
+    """The costly part of `SnapshotFacts`."""
+
+    changes: list[tuple[PreparingAction, ObjectKey, Manifest]]
+    doubts: dict[ObjectKey, Caveat]
+
+
 LoadFacts = Callable[[Simulation], SnapshotFacts]
 """Returns the facts of the snapshot that the given state started from."""
 
@@ -237,9 +244,16 @@ def _has_undeclared_autoscaler(state: Simulation) -> bool:
     return autoscaling.mode == "declared" and not all(declared[key] for key in detect_autoscalers(state))
 
 
-def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:
+def examine_snapshot(snapshot: Simulation, prepared: PreparedSnapshot | None = None) -> SnapshotFacts:
+    """Pass `prepared` if it is at hand."""
     summaries = summarize_workloads(snapshot).items()
     stuck = {key: _read_inputs(snapshot, summary) for key, summary in summaries if _is_stuck(snapshot, summary)}
+    changes, doubts = prepared or prepare_snapshot(snapshot)
+    pending = {queued.key for queued in snapshot.queue}
+    return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, pending, doubts)
+
+
+def prepare_snapshot(snapshot: Simulation) -> PreparedSnapshot:
     trial = fork(snapshot)
     changes = []
 
@@ -248,8 +262,7 @@ def examine_snapshot(snapshot: Simulation) -> SnapshotFacts:
         prepare_object(trial, action, key, body)
 
     doubts = Preparation(trial, record_change).workload_caveats
-    pending = {queued.key for queued in snapshot.queue}
-    return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, pending, doubts)
+    return PreparedSnapshot(changes, doubts)
 
 
 def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:

@@ -1,6 +1,6 @@
 """Django models: the event log, and the tables of current state that can be rebuilt from it."""
 
-from scheduler.models import access, edit, mirror, replay, retired_id, unlogged, what_if  # noqa: F401
+from scheduler.models import access, edit, mirror, replay, retired_id, snapshot_analysis, unlogged, what_if  # noqa: F401
 from scheduler.models.case import Case
 from scheduler.models.cluster import Cluster
 from scheduler.models.counters import CounterOffset

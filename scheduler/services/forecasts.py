@@ -10,7 +10,6 @@ import msgspec
 from django.db import DatabaseError
 
 from scheduler import store
-from scheduler.diagnosis.unsimulated import find_unsimulated
 from scheduler.engine.events import Event, TieWinnerChosen
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork_for_run
@@ -19,15 +18,16 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import WorkloadGroup, group_workloads
-from scheduler.services.edit_marks import is_applied_fix, load_snapshot_seq
+from scheduler.services.edit_marks import is_applied_fix
 from scheduler.services.history import is_in_lineage
 from scheduler.services.purposes import read_purpose
 from scheduler.services.reruns import list_skipped_edits, plan_later_edits
 from scheduler.services.settling import MAX_STEPS
+from scheduler.services.snapshot_analyses import recall_unsimulated
 from scheduler.services.steps import load_snapshot_facts
 from scheduler.store.cache import LRUCache
 from scheduler.store.replay import count_objects
-from scheduler.store.visibility import are_values_hidden, select_visible
+from scheduler.store.visibility import are_values_hidden
 from scheduler.what_if.edit_assessment import Unsimulated
 from scheduler.what_if.edit_outcome import EditOutcome
 from scheduler.what_if.forecast.pairs import PlannedEdit, RunPair, forecast_edit
@@ -185,9 +185,4 @@ def _build_key(cluster: Cluster, edits: Sequence[Edit]) -> _Key:
 
 def load_unsimulated(cluster_id: int, progress: Progress | None = None) -> Unsimulated:
     """Return what every run must leave as it is in the cluster's snapshot."""
-    return _unsimulated.get_or_create(
-        store.get_identity(cluster_id),
-        lambda: find_unsimulated(
-            select_visible(store.borrow(cluster_id, load_snapshot_seq(cluster_id))[1]), MAX_STEPS, progress
-        ),
-    )
+    return _unsimulated.get_or_create(store.get_identity(cluster_id), partial(recall_unsimulated, cluster_id, progress))

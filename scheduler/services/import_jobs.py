@@ -37,6 +37,7 @@ from scheduler.models import Job
 from scheduler.services import job_files
 from scheduler.services.imports import DEMOS, Imported, cluster_import
 from scheduler.services.restrictions import check_cluster_name
+from scheduler.services.snapshot_analyses import analyze_snapshot
 from scheduler.services.uploads import (
     delete_upload,
     measure_upload,
@@ -322,6 +323,8 @@ def _run_import(job: Job, report_progress: "_ProgressReporter", upload: Path) ->
         progress=report_progress,
         before_commit=lambda stored: _mark_done(job, _build_result(job, stored, sources)),
     )
+    if imported.cluster:
+        analyze_snapshot(imported.cluster.pk)  # the job is done by now, and the user can open the cluster
     return _build_result(job, imported, sources)
 
 

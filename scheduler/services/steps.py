@@ -6,7 +6,7 @@ from functools import partial
 
 from scheduler import store
 from scheduler.analysis.settling import Failures
-from scheduler.analysis.stepping import SnapshotFacts, examine_snapshot, wait_for_change
+from scheduler.analysis.stepping import SnapshotFacts, wait_for_change
 from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.engine.events import Event
 from scheduler.engine.simulation.simulation import Simulation
@@ -14,8 +14,8 @@ from scheduler.models import Cluster
 from scheduler.services.commit import write
 from scheduler.services.cycles import cycle_step, cycle_step_phase
 from scheduler.services.edit_marks import load_edit_marks, load_snapshot_seq
+from scheduler.services.snapshot_analyses import recall_facts
 from scheduler.store.cache import LRUCache
-from scheduler.store.visibility import select_visible
 
 _MAX_OBSERVED = 5_000  # events
 _ends: LRUCache[store.Identity, int] = LRUCache(64)
@@ -46,13 +46,8 @@ def has_ended(cluster: Cluster, seq: int) -> bool:
 
 def load_snapshot_facts(cluster_id: int, state: Simulation) -> SnapshotFacts:
     """Return the facts of the cluster's snapshot, masked if `state` is, so that the two can be compared."""
-    seq = load_snapshot_seq(cluster_id)
-
-    def find() -> SnapshotFacts:
-        _, snapshot = store.borrow(cluster_id, seq)
-        return examine_snapshot(select_visible(snapshot) if state.is_masked else snapshot)
-
-    return _facts.get_or_create((*store.get_identity(cluster_id), seq, state.is_masked), find)
+    key = *store.get_identity(cluster_id), load_snapshot_seq(cluster_id), state.is_masked
+    return _facts.get_or_create(key, partial(recall_facts, cluster_id, is_masked=state.is_masked))
 
 
 def recall_failures(cluster_id: int, seq: int) -> Failures:

@@ -223,9 +223,13 @@ def _check_pods(pods: Pods, path: str) -> None:
             raise Invalid("must start with $, as in $spec.replicas", f"{path}.{name}")
 
 
+def list_added_operators() -> list[Operator]:
+    return list(_added.values())
+
+
 def set_added_operators(operators: list[Operator]) -> list[Operator]:
     """Set the user's entries, which take precedence over the shipped ones in this process. Return the previous ones."""
-    previous = list(_added.values())
+    previous = list_added_operators()
     _added.clear()
     _added.update(_index(operators))
     return previous

@@ -3,6 +3,7 @@
 import json
 import sys
 from argparse import ArgumentParser
+from contextlib import suppress
 from typing import Any, NoReturn
 
 from django.conf import settings
@@ -34,6 +35,7 @@ from scheduler.manifests.live.kubeconfig import Context, find_context
 from scheduler.manifests.report import Report
 from scheduler.manifests.sources import Source, sources_of
 from scheduler.services.imports import Imported, cluster_import
+from scheduler.services.snapshot_analyses import analyze_snapshot
 
 INTERRUPTED = 130
 EXAMPLE = f"To dump a cluster: {DUMP}"
@@ -115,6 +117,8 @@ class Command(PodiumCommand):
         self._print_report(imported, options["output"])
         if imported.cluster is None:
             sys.exit(1)
+        with suppress(KeyboardInterrupt), show_progress(self.stderr) as progress:  # a forecast can make up for it
+            analyze_snapshot(imported.cluster.pk, progress)
 
     def _stop(self, line: str, code: int = 1) -> NoReturn:
         self.stderr.write(line)

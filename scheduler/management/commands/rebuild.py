@@ -9,10 +9,12 @@ from config.installation import PROGRAM
 from scheduler import store
 from scheduler.engine.formatting import count
 from scheduler.management.output import PodiumCommand
+from scheduler.management.progress import show_progress
 from scheduler.management.running import cluster_named
 from scheduler.models import Cluster
 from scheduler.services.log_faults import check_readable, find_first_contradiction
 from scheduler.services.projection import differences, rebuild
+from scheduler.services.snapshot_analyses import analyze_snapshot
 
 SHOWN = 20
 
@@ -43,6 +45,9 @@ class Command(PodiumCommand):
             store.repair_checkpoint(cluster.pk, seq)
             self.stdout.write(f"Repaired the checkpoint at event {seq}.")
         self.stdout.write(f"Rebuilt the tables of {cluster} at event {rebuild(cluster.pk)}.")
+        if not hasattr(cluster, "mirror"):
+            with show_progress(self.stderr) as progress:
+                analyze_snapshot(cluster.pk, progress)
 
     def _check(self, cluster: Cluster) -> None:
         found = [f"Checkpoint {seq}: is damaged" for seq in store.find_damaged_checkpoints(cluster.pk)]

@@ -15,6 +15,7 @@ from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
+from scheduler.models.snapshot_analysis import SnapshotAnalysis
 from scheduler.models.transactions import record_pending_write
 from scheduler.services import log
 from scheduler.services.merge import MISSING, compare_fields
@@ -72,6 +73,7 @@ def rebuild(cluster_id: int) -> int:
         seq = store.find_last_seq(cluster_id) or _start_log(cluster)
         row = Cluster._base_manager.filter(pk=cluster_id)
         row.update(seq=seq, awaits_rebuild=False)
+        SnapshotAnalysis.objects.filter(cluster=cluster).delete()
         with store.reading(cluster_id, seq) as simulation:
             build_all_rows(cluster_id, simulation, seq).write()
             row.update(start_us=simulation.start_us, **build_head_columns(simulation))
