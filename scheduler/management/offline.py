@@ -279,10 +279,10 @@ def read(
     if not manifests and reader.has_cluster_recipe:
         raise Unreadable([f"error: {', '.join(reader.report.files)}: {CLUSTER_RECIPE}", NODES_HINT])
     if not manifests:
-        unused = [f"warning: {notice}" for notice in reader.list_notices() if notice.code == "configuration-unused"]
+        omitted = [f"warning: {notice}" for notice in reader.list_notices() if notice.is_omission]
         has_openyurt = any(why == OPENYURT_NOTE for _, why in reader.report.ignored)
         reason = OPENYURT_NOTE if has_openyurt else "no objects relevant to scheduling found"
-        raise Unreadable([f"error: {', '.join(reader.report.files)}: {reason}", *unused])
+        raise Unreadable([f"error: {', '.join(reader.report.files)}: {reason}", *omitted])
     ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
     if isinstance(filenames, Context):
         ignored = [f"Read context {filenames.name}."]  # the user did not choose the objects that were skipped

@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.parsing.yaml_parser import NO_BREAK_SPACE, TOO_DEEP, depth
+from scheduler.manifests.cluster_info import DUMP_TEXT
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import DuplicateKey, Item, TakeRecord
 from scheduler.manifests.json_scan import BYTE, TRUNCATED, Found, LimitError, UnexpectedError, Value, value_at
@@ -21,10 +22,8 @@ from scheduler.manifests.record import RECORD_FIELD
 from scheduler.manifests.sources import Data, release
 from scheduler.manifests.text import FILLER, line_at, notation
 
-# `kubectl cluster-info dump` puts containers' logs between its lists.
-_LOGS = rb"==== START logs[^\n]*\n(?s:.)*?(?:==== END logs[^\n]*(?:\n|\Z)|\Z)"
 # Possessive, because the text between values is unbounded and every backtracking point would cost memory.
-_BETWEEN = re.compile(rb"(?:\xef\xbb\xbf|%b|%b)*+" % (FILLER, _LOGS))
+_BETWEEN = re.compile(rb"(?:\xef\xbb\xbf|%b|%b)*+" % (FILLER, DUMP_TEXT.encode()))
 _SEPARATOR = re.compile(rb"\n---")
 _FIRST_FIELD = re.compile(rb"(?:apiVersion|kind|metadata):")
 _RELEASED_EVERY = 8 << 20

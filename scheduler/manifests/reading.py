@@ -39,6 +39,7 @@ from scheduler.manifests.check import (
     validate_manifest,
     was_stored,
 )
+from scheduler.manifests.cluster_info import blank_dump_text
 from scheduler.manifests.configuration import find_configurations, list_unread_settings
 from scheduler.manifests.csv_tables import find_table
 from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, is_storable, reduce_custom_resource
@@ -431,7 +432,7 @@ class Reader:
             )
         self._bound_yaml(name, len(data))
         self.yaml_bytes += len(data)
-        text = decode_text(name, data)
+        text = blank_dump_text(decode_text(name, data))
         if is_describe(data[:]):
             return read_describe(name, text)
         if table := find_table(text, TRACE_COLUMNS):
