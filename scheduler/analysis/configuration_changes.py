@@ -7,6 +7,7 @@ from typing import Any
 
 from scheduler.engine import plugins
 from scheduler.engine.config import DEFAULT_SCHEDULER_NAME
+from scheduler.engine.config.adapt import find_added_plugins
 from scheduler.engine.config.catalogue import known_plugins
 from scheduler.engine.formatting import join_words
 from scheduler.engine.framework import IN_TREE
@@ -51,8 +52,12 @@ def list_configuration_warnings(profiles: Profiles) -> list[str]:
     return warnings
 
 
-def describe_configuration(profiles: Profiles) -> dict[str, list[str]]:
-    """Return the differences from the defaults as sentences, under a heading for each profile."""
+def describe_configuration(profiles: Profiles, written: Any = None) -> dict[str, list[str]]:
+    """Return the differences from the defaults as sentences, under a heading for each profile.
+
+    `written` is the document that still has the plugins which Podium does not know.
+    """
+    added = find_added_plugins(written) if written else {}
     defaults = Profiles.default(profiles.first.behavior)
     sections = {}
     for profile in profiles:
@@ -60,10 +65,19 @@ def describe_configuration(profiles: Profiles) -> dict[str, list[str]]:
         pods = "for pods that name no other scheduler"
         if name != DEFAULT_SCHEDULER_NAME:
             pods = f"only for pods with schedulerName: {name}"
-        sections[f"Profile {name}, {pods}"] = list(_compare_profiles(profile, defaults.first)) or ["Has the defaults."]
+        changes = [_describe_added_plugin(plugin, points) for plugin, points in added.get(name, {}).items()]
+        changes += _compare_profiles(profile, defaults.first)
+        sections[f"Profile {name}, {pods}"] = changes or ["Has the defaults."]
     if shared := list(_compare_shared_settings(profiles, defaults)):
         sections["The whole scheduler"] = shared
     return sections
+
+
+def _describe_added_plugin(name: str, points: list[str]) -> str:
+    if "multiPoint" in points:
+        return f"Adds the plugin {name}, at all its extension points."
+    roles = [_ROLES.get(point, f"runs at {point}") for point in points]
+    return f"Adds the plugin {name}, which {join_words(roles)}."
 
 
 def _compare_shared_settings(profiles: Profiles, defaults: Profiles) -> Iterator[str]:

@@ -511,7 +511,9 @@ class Diagnoser:
     def _simulate(self, pod: Pod, cycle: Cycle | None) -> Diagnosis:
         if not has_matching_profile(self.state, pod):
             name = pod.spec.scheduler_name
-            text = f"{capitalize(describe_other_scheduler(self.state, pod))}. Check that this scheduler is running."
+            unused = self.state.settings.get_coverage().describe_unused_configuration()
+            lead = unused or "Check that this scheduler is running."
+            text = f"{capitalize(describe_other_scheduler(self.state, pod))}. {lead}"
             attempt = self.state.new_cycle(pod, all_nodes=True).run_filters()  # most schedulers apply these filters
             return Diagnosis(Outcome.UNKNOWN, f"Waiting for scheduler {name}", text, conflict=find_conflict(attempt))
         if held := run_pre_enqueue(self.state.get_profile(pod), PodInfo(pod), self.state):

@@ -176,6 +176,11 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     def has_unused_configuration(self) -> bool:
         return any(notice.code == _UNUSED_CONFIGURATION for notice in self.notices)
 
+    def describe_unused_configuration(self) -> str:
+        """Return why the input's scheduler configuration is not used, or ""."""
+        unused = (str(notice) for notice in self.notices if notice.code == _UNUSED_CONFIGURATION)
+        return next(unused, "").partition(_FALLBACK)[0]
+
     def find_profile_error(self, scheduler_name: str) -> str:
         """Return the error of the input's scheduler configuration that has this profile, or ""."""
         unused = (notice for notice in self.notices if notice.code == _UNUSED_CONFIGURATION)

@@ -85,9 +85,9 @@ class OnlyMessagesError(Unreadable):
 class OnlyConfigurationError(Unreadable):
     """Raised if the input has a valid scheduler configuration and no objects."""
 
-    def __init__(self, profiles: Profiles, warnings: list[Notice]) -> None:
+    def __init__(self, profiles: Profiles, warnings: list[Notice], written: Any = None) -> None:
         super().__init__(["error: the input has a scheduler configuration, but no cluster"])
-        self.profiles, self.warnings = profiles, warnings
+        self.profiles, self.warnings, self.written = profiles, warnings, written
 
 
 @dataclass
@@ -338,7 +338,9 @@ def _build_configuration_error(reader: Reader, kube_version: str) -> Unreadable:
         return Unreadable([f"error: {place}: {error}"])
     _check_version(Path(place), document, behavior)
     return OnlyConfigurationError(
-        profiles, [*reader.list_notices(), *warnings, *IgnoredFields(behavior, document).list_notices()]
+        profiles,
+        [*reader.list_notices(), *warnings, *IgnoredFields(behavior, document).list_notices()],
+        reader.configurations[place],
     )
 
 

@@ -8,11 +8,12 @@ from typing import Any
 
 from scheduler.engine.config import DEFAULT_DOCUMENT, DEFAULT_SCHEDULER_NAME, InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document
-from scheduler.engine.config.decode import KIND
+from scheduler.engine.config.decode import API_VERSION, KIND
 from scheduler.engine.config.policy import POLICY, is_policy
 from scheduler.engine.config.scheduler_names import add_default_profile
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
+from scheduler.engine.framework import IN_TREE
 from scheduler.engine.notices import Notice, build_fallback
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.plugins import get_enabled_plugins
@@ -26,6 +27,7 @@ _KIND_FIELD = re.compile(rf"""kind"?: *["']?({KIND}|{POLICY}\b)""")
 _AKS = ("aks.azure.com", "SchedulerConfiguration")
 _OPENSHIFT = ("config.openshift.io", "Scheduler")
 _MAX_PROFILES, _MAX_NAME = 10, 253
+_VERSIONS_LIKE_V1 = (API_VERSION, f"{API_VERSION}beta2", f"{API_VERSION}beta3")  # v1beta1 had other defaults
 _TALOS = "KubeSchedulerConfig"
 _TALOS_SCHEDULER_KEYS = {"config", "env", "extraArgs", "extraVolumes", "image", "resources"}
 _TALOS_CLUSTER_KEYS = {"allowSchedulingOnControlPlanes", "apiServer", "controllerManager", "etcd", "proxy", "scheduler"}
@@ -191,11 +193,16 @@ def _check_configuration(place: str, document: Any) -> Notice | None:
             if problem := get_enabled_plugins(profile).fault:
                 raise Invalid(str(problem))
     except Invalid as error:
-        is_refused = isinstance(error, InvalidConfiguration) and error.stage in ("load", "validate")
-        is_current = document.get("apiVersion") == DEFAULT_DOCUMENT["apiVersion"]  # older ones had other defaults
-        names = _list_profile_names(document) if is_refused and is_current else []
+        names = _list_profile_names(document) if _stops_scheduler(document, error) else []
         return build_fallback(f"Invalid scheduler configuration at {place}: {error}.", names)
     return None
+
+
+def _stops_scheduler(document: Manifest, error: Invalid) -> bool:
+    """Return whether the error is kube-scheduler's too, and does not come from a plugin that only Podium lacks."""
+    if not isinstance(error, InvalidConfiguration) or document.get("apiVersion") not in _VERSIONS_LIKE_V1:
+        return False
+    return error.stage in ("load", "validate") or any(f'plugin "{name}"' in str(error) for name in IN_TREE)
 
 
 def _list_profile_names(document: Any) -> list[str]:

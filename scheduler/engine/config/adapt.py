@@ -8,8 +8,10 @@ from scheduler.engine import plugins
 from scheduler.engine.config.catalogue import DEFAULT_MULTI_POINT, known_plugins
 from scheduler.engine.config.decode import API_VERSION, KIND, decode
 from scheduler.engine.config.policy import convert_policy, is_policy
+from scheduler.engine.config.scheduler_names import index_profiles
 from scheduler.engine.config.v1alpha1 import convert_v1alpha1, is_v1alpha1
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import join_words
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest
@@ -18,6 +20,11 @@ from scheduler.engine.plugins.classic import PRIORITY_NAMES
 OLDER_VERSIONS = tuple(f"{API_VERSION}beta{number}" for number in (1, 2, 3))
 _PROCESS_SETTINGS = ("healthzBindAddress", "metricsBindAddress", "leaderElection")
 _REQUIRED = {"queueSort": "PrioritySort", "bind": "DefaultBinder"}
+_FORMER_DEFAULTS = {
+    **dict.fromkeys(("AzureDiskLimits", "EBSLimits", "GCEPDLimits"), "limits on volumes without a CSI driver"),
+    **dict.fromkeys(("NodePreferAvoidPods", "NodeResourcesLeastAllocated", "SelectorSpread"), "scores"),
+}
+UNKNOWN_PLUGIN = "unknown-plugin"
 
 
 def convert_classic(document: Any) -> Any:
@@ -44,8 +51,21 @@ def adapt_document(document: Any) -> tuple[Any, list[Notice]]:
         decode(document)
         document = copy_without_nulls(document)
         removed = {name for profile in document.get("profiles", ()) for name in _remove_unknown_plugins(profile)}
-        warnings += map(_describe_unknown_plugin, sorted(removed))
+        warnings += map(_describe_unknown_plugin, sorted(removed - _FORMER_DEFAULTS.keys()))
+        if former := sorted(removed & _FORMER_DEFAULTS.keys()):
+            warnings.append(_describe_former_defaults(former))
     return document, warnings
+
+
+def find_added_plugins(document: Any) -> dict[str, dict[str, list[str]]]:
+    """Return the extension points of each unknown plugin that a valid configuration adds, by profile."""
+    added: dict[str, dict[str, list[str]]] = {}
+    for scheduler, profile in index_profiles(copy_without_nulls(convert_classic(document))).items():
+        sections = profile.get("plugins", {})
+        for name in sorted(_find_unknown_plugins(sections) - _FORMER_DEFAULTS.keys()):
+            points = [point for point in sections if name in _list_plugins(sections, point, "enabled")]
+            added.setdefault(scheduler, {})[name] = points
+    return added
 
 
 def _replace_version(value: Any) -> Any:
@@ -57,16 +77,20 @@ def _replace_version(value: Any) -> Any:
     return API_VERSION if value in OLDER_VERSIONS else value
 
 
-def _remove_unknown_plugins(profile: Manifest) -> set[str]:
-    sections, known = profile.get("plugins", {}), known_plugins()
+def _find_unknown_plugins(sections: Manifest) -> set[str]:
+    known = known_plugins()
     enabled = {name for point in sections for name in _list_plugins(sections, point, "enabled")}
     # A plugin that is installed but failed to load remains an error.
-    unknown = {
+    return {
         name
         for name in enabled
         if name and name not in known and name not in PRIORITY_NAMES and not plugins.get_load_error(name)
     }
-    if not unknown:
+
+
+def _remove_unknown_plugins(profile: Manifest) -> set[str]:
+    sections, known = profile.get("plugins", {}), known_plugins()
+    if not (unknown := _find_unknown_plugins(sections)):
         return unknown
     for owner, key in [(profile, "pluginConfig"), *((section, "enabled") for section in sections.values())]:
         if key in owner:
@@ -89,4 +113,11 @@ def _describe_unknown_plugin(name: str) -> Notice:
     similar = get_close_matches(name[:100], DEFAULT_MULTI_POINT, 1, 0.85)
     hint = f" Did you mean {similar[0]}?" if similar else ""
     message = f'Plugin "{name}" is unknown and not simulated. The cluster may reject or rank nodes differently.{hint}'
-    return build_omission("unknown-plugin", message)
+    return build_omission(UNKNOWN_PLUGIN, message)
+
+
+def _describe_former_defaults(names: list[str]) -> Notice:
+    effects = join_words(sorted({_FORMER_DEFAULTS[name] for name in names}))
+    predicate, whose = ("is a default", "Its") if len(names) == 1 else ("are defaults", "Their")
+    message = f"{join_words(names)} {predicate} of older Kubernetes versions. {whose} {effects} are not simulated."
+    return build_omission(UNKNOWN_PLUGIN, message)

@@ -65,7 +65,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             self._print_configuration(error, options["output"])
 
     def _print_configuration(self, given: OnlyConfigurationError, output: str) -> None:
-        sections, notes = describe_configuration(given.profiles), list(map(str, given.warnings))
+        sections, notes = describe_configuration(given.profiles, given.written), list(map(str, given.warnings))
         notes.append(f"The defaults are those of Kubernetes {given.profiles.first.behavior.minor_version}.")
         if output == "table":
             self.print_lines(configuration_text.list_configuration_lines(sections, notes))
