@@ -3,6 +3,7 @@
 from collections.abc import Hashable, Iterable
 from typing import NamedTuple
 
+from scheduler.analysis.pod_labels import identify_labels
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.explain.pending.conflict import find_blocker
 from scheduler.engine.formatting import capitalize
@@ -49,8 +50,8 @@ class ReasonFinder:
         """
         info = PodInfo(pod)
         has_own = pod.spec.resource_claims or pod.nominated_node_name or info.has_volumes
-        labels = tuple(label for label in info.kind.labels if label[0] not in REPLICA_LABELS)
-        shared = info.namespace, labels, info.shape, info.priority, pod.spec.scheduler_name, controller_of(pod)
+        labels = identify_labels(self._state, info, REPLICA_LABELS)
+        shared = labels, info.shape, info.priority, pod.spec.scheduler_name, controller_of(pod)
         shape = pod.key if has_own else shared
         if shape not in self._found:
             if self.is_exhausted:

@@ -18,6 +18,7 @@ from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause
 from scheduler.analysis.evidence import Evidence, find_condition, get_created_us
 from scheduler.analysis.own_schedulers import describe_other_scheduler, is_own_pod
+from scheduler.analysis.pod_labels import identify_labels
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import (
     Report,
@@ -651,10 +652,5 @@ def identify_shape(pod: Pod, state: SimulationState | None = None) -> Hashable:
     if info.has_volumes or pod.spec.resource_claims or pod.nominated_node_name:
         return pod.key
     spec = msgspec.json.encode(msgspec.structs.replace(pod.spec, volumes=None))
-    unread = {key for key in (INDEX_LABEL, INSTANCE_ID) if key in pod.labels and f'"{key}"'.encode() not in spec}
-    if state is None or not unread:
-        return info.kind, controller_of(pod), spec
-    namespace = state.cluster.get("Namespace", "", info.namespace)
-    repelling = state.cluster.peek_snapshot().find_terms(info, namespace.labels if namespace else {}, "required-anti")
-    labels = tuple(label for label in info.kind.labels if label[0] not in unread)
-    return info.namespace, labels, pod.is_terminating, frozenset(key for key, _ in repelling), controller_of(pod), spec
+    labels = info.kind if state is None else identify_labels(state, info, (INDEX_LABEL, INSTANCE_ID))
+    return labels, controller_of(pod), spec
