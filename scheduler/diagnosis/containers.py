@@ -64,7 +64,15 @@ def trace_assigned(evidence: Evidence, pod: Pod) -> RootCause:
     if cause is None and health:
         return health.prepend(on_node)
     cause = cause or _trace_silence(evidence, pod, events, since_us)
-    return replace(cause, since_us=cause.since_us or since_us)
+    return replace(cause, since_us=cause.since_us or _date_failure(pod) or since_us)
+
+
+def _date_failure(pod: Pod) -> int | None:
+    """Return when a pod that has run stopped being ready or, if it is ready again, when it last crashed."""
+    ready = find_condition(pod, "Ready")
+    if ready and ready.status != "True":
+        return None if is_pending(pod) else ready.at_us
+    return max((ended.at_us for ended in list_exits(pod) if ended.at_us), default=None)
 
 
 def _has_own_fault(pod: Pod) -> bool:

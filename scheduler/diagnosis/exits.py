@@ -6,8 +6,10 @@ from typing import NamedTuple
 
 from scheduler.analysis.causes import Link, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import (
+    MINUTE_US,
     STARTUP_US,
     Evidence,
+    find_start_us,
 )
 from scheduler.analysis.reported import (
     Report,
@@ -22,6 +24,7 @@ from scheduler.engine.objects.pods import ContainerExit, ContainerState
 from scheduler.fixes.remedies import format_log_command
 
 CRASH_LOOP_RESTARTS = 3
+_RARE_INTERVAL_US = 60 * MINUTE_US  # in a loop, the kubelet waits five minutes at most
 
 
 class Exit(NamedTuple):
@@ -58,6 +61,11 @@ def find_crash(evidence: Evidence, pod: Pod) -> Exit | None:
     return next((found for found in repeated if evidence.is_recent(found.at_us, STARTUP_US)), None)
 
 
+def _is_rare(evidence: Evidence, pod: Pod, last: Exit) -> bool:
+    """Return whether the restarts are too few for the pod's age to show a loop."""
+    return last.restarts > 0 and not evidence.is_recent(find_start_us(pod), last.restarts * _RARE_INTERVAL_US)
+
+
 def trace_exit(
     evidence: Evidence, pod: Pod, found: Exit | None, events: list[Report], state: Report | None = None
 ) -> RootCause:
@@ -70,6 +78,9 @@ def trace_exit(
     if found:
         restarts = f", and was restarted {count(found.restarts, 'time')}" if found.restarts else ""
         text = f"{container} exited with code {found.code}{f' ({found.reason})' if found.reason else ''}{restarts}."
+    if found and found.at_us and not (state or pod.is_finished) and _is_rare(evidence, pod, found):
+        cause = replace(cause, title=f"{subject} has crashed")
+        text += f" The last exit was {evidence.describe_time(found.at_us)}."
     if found and found.reason == "OOMKilled":
         containers = (*(pod.spec.init_containers or ()), *(pod.spec.containers or ()))
         limits = next((item.resources.limits for item in containers if item.name == name and item.resources), None)

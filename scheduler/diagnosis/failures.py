@@ -63,7 +63,7 @@ def trace_failed(evidence: Evidence, pod: Pod) -> RootCause:
     failure, owner, since_us = read_failure(pod), evidence.find_owner(pod), get_created_us(pod)
     if failure is None:
         if found := next(list_exits(pod), None):
-            return replace(trace_exit(evidence, pod, found, []), since_us=since_us)
+            return replace(trace_exit(evidence, pod, found, []), since_us=found.at_us or since_us)
         failure = find_condition(pod, "DisruptionTarget") or Report("pod status", "Failed", "")
     known = classify_rejection(failure.reason) or FAILURE_REASONS.get(failure.reason)
     node = evidence.get_node(pod.node_name)
