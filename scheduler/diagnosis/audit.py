@@ -26,7 +26,8 @@ from scheduler.diagnosis.failures import trace_failures
 from scheduler.diagnosis.findings import Audit, Status, Symptom, convert_problem, group_symptoms
 from scheduler.diagnosis.notes import list_notes
 from scheduler.diagnosis.objects import may_fall_short, trace_object
-from scheduler.diagnosis.problems import Problem, ProblemFinder
+from scheduler.diagnosis.pods import Diagnosis, Outcome
+from scheduler.diagnosis.problems import Problem, ProblemFinder, rank_problem
 from scheduler.diagnosis.rollouts import describe_rollout_wait, list_held_rollouts, trace_revision
 from scheduler.diagnosis.scope import count_checked, describe_all_clear, list_lacking
 from scheduler.diagnosis.surplus import trace_surplus
@@ -66,6 +67,7 @@ def audit_cluster(
     )
     symptoms += _list_object_symptoms(evidence, symptoms)
     symptoms += [Symptom(cause.subject, cause) for cause in list_notes(evidence)]
+    problems = sorted([*problems, *_list_other_rows(problems, symptoms)], key=rank_problem)
     short = _find_short_workloads(evidence, symptoms, expanded)
     if namespace:
         related = {key for key, summary in evidence.workloads.items() if namespace in summary.namespaces}
@@ -82,6 +84,20 @@ def audit_cluster(
     cut_short = join_sentences("The simulation was cut short.", finder.run.describe_rest()) if is_cut_short else ""
     audit = Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short, short=short)
     return audit if audit.has_problems else replace(audit, all_clear=describe_all_clear(evidence, audit, namespace))
+
+
+def _list_other_rows(problems: list[Problem], symptoms: list[Symptom]) -> Iterator[Problem]:
+    """Yield a row for each workload that is short although no pod of it waits, as a failed Job is."""
+    listed = {problem.workload for problem in problems}
+    for symptom in symptoms:
+        key, cause, health = symptom.subject, symptom.cause, symptom.health
+        if key in listed or not (is_workload(key) and health.is_short and symptom.status.is_problem):
+            continue
+        listed.add(key)
+        outcome, reason = (Outcome.FAILED, "Failed") if health is Health.FAILED else (Outcome.NOT_READY, "Not ready")
+        diagnosis = Diagnosis(outcome, reason, root_causes=(cause,), cause=cause)
+        lacking = max(symptom.desired - symptom.ready, 0)
+        yield Problem(key, symptom.ready, symptom.desired, diagnosis, lacking, standing=symptom.standing)
 
 
 def _find_short_workloads(

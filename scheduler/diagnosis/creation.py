@@ -60,6 +60,7 @@ _ADVICE: dict[str, str] = {
     "privileges, relax the namespace's policy.",
 }
 _EXISTING_POD = re.compile(r'pods "([^"]+)" already exists')
+CONTROLLER_DUE = "controller-due"
 _RUN_ADVICE = "Run the simulation, to see whether the missing pods fit."
 _UNREACHABLE_WEBHOOK = (
     "Check the webhook's pods, its certificate, and that the control plane may connect to its port. If its add-on was "
@@ -352,6 +353,15 @@ def _is_starting_in_simulation(evidence: Evidence, summary: WorkloadSummary) -> 
     return is_untried or any(state.work.readying.get_due_us(pod.key) is not None for pod in summary.pods)
 
 
+def _is_controller_due(evidence: Evidence, summary: WorkloadSummary) -> bool:
+    """Return whether a simulated controller has yet to react. One that retries after a failure has reacted."""
+    state, work = evidence.state, evidence.state.work
+    if not state.settings.controllers or any(key in work.failures for key in summary.members):
+        return False
+    times = (work.reconciles.get_due_us(key) for key in summary.members if key not in state.ignored_workloads)
+    return any(due_us is not None and due_us <= state.now_us + SECOND_US for due_us in times)
+
+
 def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause:
     """Describe replicas that are missing for no visible reason: they are on their way if the workload is young."""
     subject, has_pods = format_key(summary.key), bool(evidence.state.pods)
@@ -361,7 +371,13 @@ def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause
     is_real = any(member.metadata.generation for member in summary.members.values())
     if _is_starting_in_simulation(evidence, summary):
         return replace(cause, text=f"{text}, and starts them in order.", advice=_RUN_ADVICE, progress=Progress.WAITING)
-    if evidence.provenance and (summary.key, cause.code) not in evidence.provenance.symptoms:
+    is_edited = evidence.provenance and (summary.key, cause.code) not in evidence.provenance.symptoms
+    if (is_edited or not is_real) and _is_controller_due(evidence, summary):
+        wait = _build_wait(
+            summary, f"{subject} waits for its controller", f"{text}, and its controller is about to run."
+        )
+        return replace(wait, advice=_RUN_ADVICE, variant=CONTROLLER_DUE)
+    if is_edited:
         return replace(cause, advice=_RUN_ADVICE, progress=Progress.UNEXPLAINED)
     if is_real and evidence.is_recent(newest_us, REACTION_US):
         return replace(cause, progress=Progress.WAITING)

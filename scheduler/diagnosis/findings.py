@@ -14,6 +14,7 @@ from scheduler.analysis.health import NO_STANDING, Health, Standing, format_repl
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import Report
 from scheduler.analysis.workloads import is_workload
+from scheduler.diagnosis.creation import CONTROLLER_DUE
 from scheduler.diagnosis.node_faults import are_alike, extend_remedies, is_same_fault
 from scheduler.diagnosis.pods import Outcome
 from scheduler.diagnosis.problems import Problem
@@ -44,6 +45,7 @@ _STATES = {
     Outcome.RESERVED: "reserved",
     Outcome.RESTARTING: "restarting",
     Outcome.NOT_READY: "not ready",
+    Outcome.FAILED: "Failed",
 }
 
 
@@ -530,9 +532,10 @@ class Audit:
 
     @property
     def has_problems(self) -> bool:
-        """Whether anything is stuck, unexplained or fits on no node, or the input is too incomplete to rule it out."""
+        """Whether anything is stuck, unexplained or fits on no node, or missing objects or pods leave that open."""
         fits_nowhere = any(problem.diagnosis.outcome is Outcome.UNSCHEDULABLE for problem in self.problems)
-        return self.is_incomplete or fits_nowhere or any(finding.status.is_problem for finding in self.findings)
+        is_open = self.is_incomplete or any(finding.cause.variant == CONTROLLER_DUE for finding in self.findings)
+        return is_open or fits_nowhere or any(finding.status.is_problem for finding in self.findings)
 
     @property
     def problem_count(self) -> int:

@@ -233,7 +233,7 @@ class ProblemFinder:
             if gaps:
                 found = Diagnosis(Outcome.UNKNOWN, "Unknown: its pods are not simulated", describe_gaps(resource, gaps))
                 problems.append(Problem(identify_manifest(resource), 0, 1, found, 1))
-        return sorted(problems, key=_rank)
+        return sorted(problems, key=rank_problem)
 
     def _find_suspects(self) -> set[ObjectKey]:
         """Return the top-level owners that have a pod to diagnose or a victim, or that report a failure."""
@@ -346,7 +346,7 @@ class ProblemFinder:
         return not self.run.is_exhausted and decision is not None and bool(decision.victims)
 
 
-def _rank(problem: Problem) -> tuple[bool, bool, float, int, int, ObjectKey]:
+def rank_problem(problem: Problem) -> tuple[bool, bool, float, int, int, ObjectKey]:
     outcome, cause = problem.diagnosis.outcome, problem.diagnosis.cause
     return (
         outcome is Outcome.SCHEDULABLE,

@@ -190,7 +190,7 @@ class Explanation(Schema):
 
 @router.get("/clusters/{cluster}/problems", response=describe_responses(200, ProblemPage))
 def list_problems(request: HttpRequest, cluster: ClusterName, paging: Query[Paging], at: At = None) -> Any:
-    """List the workloads with pending or missing pods, and the cause for each, worst first."""
+    """List the workloads that have failed or lack ready pods, and the cause for each, worst first."""
     row = get_cluster(request, cluster, at=at)
     audit = get_audit_with_warnings(row)
     page = paginate(audit.problems, paging, lambda found: (one.as_json() for one in found))
