@@ -91,6 +91,7 @@ class Remedy:
     loses_data: bool = False
     drawbacks: tuple[str, ...] = ()
     _original_id: str = field(default="", compare=False)
+    scales_down: bool = False
 
     def __hash__(self) -> int:
         return hash((self.title, self.commands))  # edits can hold mappings

@@ -43,7 +43,7 @@ def find_best_fix(finder: ProblemFinder, finding: Finding) -> Tried | None:
 def find_main_fixes(finder: ProblemFinder, finding: Finding, *, wants_two: bool = True) -> list[Tried]:
     """Return the best fix, and one of another kind. Without `wants_two`, only a node's recovery gets a second.
 
-    Fewer replicas are followed by a change that keeps them all.
+    Fewer replicas are offered whenever they work, beside a change that keeps them all.
     If nothing schedules the pods of all the finding's workloads, the fixes are for the first, and their titles say so.
     """
     if (search := find_search(finder, finding)) is None:
@@ -54,6 +54,8 @@ def find_main_fixes(finder: ProblemFinder, finding: Finding, *, wants_two: bool 
             fixes += filter(None, [search.find_alternative(fixes[0])])
             if fixes[1:] and fixes[1].fix.kind == FEWER_REPLICAS:
                 fixes += filter(None, [search.find_alternative(fixes[0], without=FEWER_REPLICAS)])
+            elif fixes[0].fix.kind != FEWER_REPLICAS:
+                fixes += search.find_of_kind(FEWER_REPLICAS)
     return [_relate_to_finding(finder, finding, tried) for tried in fixes]
 
 

@@ -18,6 +18,7 @@ from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Ed
 from scheduler.engine.framework.fixes.manifests import profile_of, with_arguments
 from scheduler.engine.framework.reasons import FitError, decode_fit_error
 from scheduler.engine.objects import ObjectKey
+from scheduler.fixes.fewer_replicas import FEWER_REPLICAS
 from scheduler.fixes.manifest_editor import Lookup, ManifestEditor
 from scheduler.fixes.ranking import ORDER, cost
 from scheduler.fixes.risk_levels import ClientRisk, Drawback, Level, deletes_data, list_drawbacks, loses_data
@@ -49,6 +50,7 @@ def build_remedy(tried: Tried) -> Remedy:
         loses_data=loses_data(tried.risks),
         is_workaround=bool(drawbacks),
         drawbacks=drawbacks,
+        scales_down=tried.fix.kind == FEWER_REPLICAS,
     )
 
 

@@ -204,6 +204,10 @@ class Search:
         """Return the first `limit` of the ranked fixes that work. Candidates that cannot beat them are not tested."""
         return self._find_best_among(lambda fix: True, limit)
 
+    def find_of_kind(self, kind: str) -> list[Tried]:
+        """Return the best fix of this kind, if one works."""
+        return self._find_best_among(lambda fix: fix.kind == kind)
+
     def find_alternative(self, best: Tried, without: str = "") -> Tried | None:
         """Return the fix to show beside `best`: one for the cluster if that changes the workload, and the reverse.
 

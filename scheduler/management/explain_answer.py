@@ -3,7 +3,6 @@
 import re
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field, replace
-from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 
 from scheduler.analysis.causes import Remedy
@@ -18,7 +17,7 @@ from scheduler.management.explain_text import format_explanation
 from scheduler.management.explaining import Explained, Explainer
 from scheduler.management.placement_text import format_workload_placement
 from scheduler.management.workload_text import format_workloads
-from scheduler.reports.advice import WITHHELD, list_advice
+from scheduler.reports.advice import WITHHELD, list_advice, shorten_advice
 from scheduler.reports.text import chain_commands, format_sentences, indent_lines, section
 
 if TYPE_CHECKING:
@@ -107,7 +106,7 @@ class ExplainAnswer:
         lines: list[str] = []
         for finding in audit_problems([Problem(owner, 0, 1, diagnosis, 1, (pod.key,))]).findings:
             remedies = self._search_remedies(finding, fixes) if self.wants_fixes else finding.cause.remedies
-            for label, text, remedy in islice(list_advice(finding, remedies, is_searched=self.wants_fixes), 2):
+            for label, text, remedy in shorten_advice(list_advice(finding, remedies, is_searched=self.wants_fixes)):
                 own = remedy.commands if remedy and not remedy.fix else ()
                 if own and remedy and remedy.deletes_data and not self.verbose:
                     own, text = (), f"{text} {WITHHELD}"

@@ -1,6 +1,6 @@
 """Words the first fixes of a finding in a line or two, for `diagnose` and `explain`."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from scheduler.analysis.cause_codes import Trait
@@ -46,10 +46,18 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
     labels = ["Or"] if direct else [name_workaround(finding), "Or"]
     for label, workaround in zip(labels, workarounds, strict=False):
         yield Advice(label, _summarize_remedy(workaround), workaround)
+    for workaround in workarounds[len(labels) :]:
+        if workaround.scales_down:
+            yield Advice("Or", _summarize_remedy(workaround), workaround)
     if finding.searchable and not is_searched:
         yield Advice("Fix", _HOW_TO_SEARCH)
     elif finding.searchable and not (usable or step):
         yield Advice("Fix", "None found.")
+
+
+def shorten_advice(advice: Iterable[Advice], limit: int = 2) -> list[Advice]:
+    """Return the first lines, and the offer of fewer replicas, which needs neither a node nor another rule."""
+    return [line for place, line in enumerate(advice) if place < limit or (line.remedy and line.remedy.scales_down)]
 
 
 def name_workaround(finding: Finding) -> str:

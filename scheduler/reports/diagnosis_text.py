@@ -21,7 +21,7 @@ from scheduler.diagnosis.suggestions import merge_remedies
 from scheduler.engine.formatting import count, join_sentences, list_some, strip_controls, strip_markup
 from scheduler.fixes.report import build_remedy, encode_best_fix
 from scheduler.fixes.search import Tried
-from scheduler.reports.advice import FEW_PROBLEMS, WITHHELD, Advice, list_advice, name_workaround
+from scheduler.reports.advice import FEW_PROBLEMS, WITHHELD, Advice, list_advice, name_workaround, shorten_advice
 from scheduler.reports.markdown import escape_markdown
 from scheduler.reports.problems import list_counters
 from scheduler.reports.stylesheets import read_stylesheets
@@ -106,8 +106,8 @@ class ProblemReport:
         return list(list_advice(finding, self._list_remedies(finding), is_searched=is_searched))
 
     def _select_advice(self, finding: Finding) -> list[Advice]:
-        """Return two lines of advice or, among many problems, only a fix that can stand alone."""
-        advice = self._list_advice(finding)[:2]
+        """Return the first lines of advice or, among many problems, only a fix that can stand alone."""
+        advice = shorten_advice(self._list_advice(finding))
         first = advice[0].remedy if advice else None
         is_enough = first and not first.is_recovery and self._audit.problem_count > FEW_PROBLEMS
         return advice[:1] if is_enough else advice
@@ -200,10 +200,10 @@ class ProblemReport:
         for number, finding in enumerate(shown, 1):
             advice, doubt = self._select_advice(finding), finding.describe_doubt()
             texts = list(filter(None, [finding.describe_briefly(), doubt and f"Note: {doubt}"]))
-            has_two_fixes = sum(line.remedy is not None for line in advice) == 2
+            has_two_fixes = sum(line.remedy is not None for line in advice[:2]) == 2
             texts = [" ".join(texts)] if has_two_fixes and doubt else texts
             lines += ["", _format_heading(number, finding), *(f"   {format_plain(text)}" for text in texts)]
-            for place, (label, text, remedy) in enumerate(advice[: 3 - len(texts)]):
+            for place, (label, text, remedy) in enumerate(shorten_advice(advice, 3 - len(texts))):
                 commands = self._list_brief_commands(remedy, is_second=has_two_fixes and place > 0) if is_few else ()
                 lines += [f"   {label}: {format_plain(text)}", *indent_lines(commands, "     ")]
         hint = "--verbose adds the evidence and every command."
