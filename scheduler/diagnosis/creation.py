@@ -40,10 +40,11 @@ from scheduler.engine.state.clone_claims import passes_on_claims
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.job_failures import measure_creation_delay
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet
 from scheduler.fixes.kubectl import format_kubectl
 from scheduler.fixes.quotas import suggest_higher_quota
-from scheduler.fixes.remedies import build_pod_deletion
+from scheduler.fixes.remedies import build_pod_deletion, redirect_to_generator
 
 _ADVICE: dict[str, str] = {
     RejectionCode.QUOTA_EXCEEDED: "Raise the quota, or reduce requests or replicas.",
@@ -88,6 +89,7 @@ def trace_missing(
         return replace(cause, remedies=(*cause.remedies, *no_surge), since_us=reported[0].at_us if reported else None)
     if obstacle and obstacle.code == "paused":
         remedy = Remedy("Resume it", commands=(format_resume(evidence, summary.key),))
+        remedy = redirect_to_generator(evidence.state, remedy, summary.key)
         title = f"{format_key(summary.key)} is paused"
         return RootCause(
             f"{title}, so it creates no new ReplicaSet.",
@@ -332,7 +334,7 @@ def _trace_controller(evidence: Evidence, key: ObjectKey, workload: Workload, *,
     return replace(cause, advice=advice, progress=Progress.UNEXPLAINED)
 
 
-def trace_scaled_down(summary: WorkloadSummary) -> RootCause | None:
+def trace_scaled_down(summary: WorkloadSummary, state: SimulationState | None = None) -> RootCause | None:
     """Return the cause for whatever needs this workload, if it is scaled to zero."""
     if summary.desired or summary.pods or summary.key[0] not in SERVING_KINDS:
         return None
@@ -341,6 +343,8 @@ def trace_scaled_down(summary: WorkloadSummary) -> RootCause | None:
     composite = split_by_subset(summary)
     if composite and all(subset.replicas is not None for subset in composite.owner.subsets):
         remedy = Remedy("Scale it up, to a total that the replicas of its subsets add up to")
+    if state is not None:
+        remedy = redirect_to_generator(state, remedy, summary.key)
     return RootCause(f"{title}.", code="scaled-to-zero", subject=summary.key, title=title, remedies=(remedy,))
 
 

@@ -10,6 +10,7 @@ from scheduler.analysis import blockers as root_causes
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import REACTION_US, STARTUP_US, Evidence, get_created_us, quote
+from scheduler.analysis.generators import find_generator
 from scheduler.analysis.own_schedulers import get_scheduler_name
 from scheduler.analysis.reasons import classify_event
 from scheduler.analysis.reported import Report
@@ -45,6 +46,7 @@ from scheduler.fixes.remedies import format_log_command
 
 _MAX_NODES = 5
 _MUCH = 1.5
+_EXCLUDING_PLUGINS = ("InterPodAffinity", "NodePorts")
 _DEVICE_PLUGINS = ("device-plugin", "gpu-operator", "gpu-driver", "nvidia-driver")
 
 
@@ -251,8 +253,10 @@ def _trace_conflict(evidence: Evidence, pod: Pod, conflict: Conflict) -> RootCau
     is_met_nowhere = not conflict.groups or conflict.blocker.distances.min() >= Distance.TOO_SMALL
     rivals = _list_rivals(evidence, pod, conflict)
     is_met_nowhere = is_met_nowhere or bool(rivals and conflict.blocker.rows.all())
+    origins, remedies = _describe_generated(evidence, evidence.find_owner(pod), conflict)
     return RootCause(
-        conflict.text,
+        join_sentences(conflict.text, origins),
+        remedies=remedies,
         code="conflict",
         subject=subject,
         title=conflict.summary,
@@ -263,9 +267,23 @@ def _trace_conflict(evidence: Evidence, pod: Pod, conflict: Conflict) -> RootCau
     )
 
 
+def _describe_generated(evidence: Evidence, owner: ObjectKey, conflict: Conflict) -> tuple[str, tuple[Remedy, ...]]:
+    """Return a sentence and a remedy if two workloads exclude each other, and the one in the way is generated."""
+    holders = {evidence.find_owner(party.pods[0]) for party in conflict.blocker.parties if party.pods}
+    if conflict.blocker.plugin not in _EXCLUDING_PLUGINS or len(holders) != 1 or owner in holders:
+        return "", ()
+    (holder,) = holders
+    own, other = find_generator(evidence.state, owner), find_generator(evidence.state, holder)
+    if other is None or other == own:
+        return "", ()
+    ending = f", and its own from {format_key(own)}" if own else ""
+    text = f"The workload in its way is generated from {format_key(other)}{ending}."
+    return text, (Remedy(f"Change or remove {format_key(own or owner)} or {format_key(other)}"),)
+
+
 def _list_rivals(evidence: Evidence, pod: Pod, conflict: Conflict) -> frozenset[ObjectKey]:
     """Return the workloads that a host port or an anti-affinity collides with, unless the pod's own is among them."""
-    if len(conflict.deciding) > 1 or conflict.blocker.plugin not in ("InterPodAffinity", "NodePorts") or is_daemon(pod):
+    if len(conflict.deciding) > 1 or conflict.blocker.plugin not in _EXCLUDING_PLUGINS or is_daemon(pod):
         return frozenset()
     owners = frozenset(evidence.find_owner(party.pods[0]) for party in conflict.blocker.parties if party.pods)
     return frozenset() if evidence.find_owner(pod) in owners else owners

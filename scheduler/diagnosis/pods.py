@@ -309,7 +309,7 @@ class Diagnoser:
             return (
                 self.evidence.follow_problem(islice(keys, 3))
                 or (missing and missing.cause)
-                or trace_scaled_down(summary)
+                or trace_scaled_down(summary, self.state)
             )
         return trace_object(self.evidence, key, value) if value else None
 

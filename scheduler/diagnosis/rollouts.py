@@ -26,7 +26,7 @@ from scheduler.engine.workloads.pod_identity import REVISION_HASH
 from scheduler.engine.workloads.rollouts import read_rollout
 from scheduler.fixes.kubectl import build_merge_arguments, describe_ownership, format_kubectl
 from scheduler.fixes.patches import get_path
-from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion
+from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion, redirect_to_generator
 
 _PAUSE_FIELDS = (("paused",), ("updateStrategy", "paused"), ("updateStrategy", "rollingUpdate", "paused"))
 _AFTER_CORRECTION = {
@@ -132,7 +132,7 @@ def add_rollback(evidence: Evidence, pod: Pod, cause: RootCause) -> RootCause:
     risks = filter(
         None, ("Everything else in the new template is undone too.", describe_ownership(evidence.state, key))
     )
-    rollback = Remedy(title, "low", tuple(risks), tuple(commands))
+    rollback = redirect_to_generator(evidence.state, Remedy(title, "low", tuple(risks), tuple(commands)), key)
     first = cause.remedies or ((Remedy(cause.advice.removesuffix(".")),) if cause.advice else ())
     cause = replace(cause, origin=None)  # a shared finding would show only one workload's rollback
     return replace(cause, remedies=(*first, rollback), advice=cause.advice if cause.remedies else "")
@@ -224,6 +224,7 @@ def trace_revision(
     if rollout.is_paused and not rollout.is_on_delete and outdated > rollout.kept:
         risk = "Its pods are replaced." if key[0] == "Deployment" else "More of its pods are updated."
         remedy = Remedy("Resume it", "medium", (risk,), (format_resume(evidence, key),))
+        remedy = redirect_to_generator(evidence.state, remedy, summary.key if summary.key in summary.members else key)
         if key[0] != "Deployment":  # no condition says since when
             return replace(held, text="It is paused.", remedies=(remedy,))
         paused = find_condition(workload, "Progressing")

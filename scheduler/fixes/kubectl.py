@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from scheduler.analysis.generators import find_generator
 from scheduler.engine.framework.fixes.change import Clone, Create, Delete, Patch, Path, Put
 from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
@@ -63,7 +64,9 @@ def describe_ownership(state: SimulationState, key: ObjectKey) -> str:
 
 def write_commands(state: Simulation, plan: Plan) -> list[str]:
     """Return lines for `bash -e`, or none if a part of the plan needs more than kubectl."""
-    return [] if plan.manual else [line for step in plan.steps for line in _write_step(state, step)]
+    if plan.manual or any(isinstance(step, Patch) and find_generator(state, step.key) for step in plan.steps):
+        return []
+    return [line for step in plan.steps for line in _write_step(state, step)]
 
 
 def _write_step(state: Simulation, step: Step) -> Iterator[str]:

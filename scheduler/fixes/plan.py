@@ -11,6 +11,7 @@ from typing import Literal, TypeAlias
 import msgspec
 
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
+from scheduler.analysis.generators import describe_generator
 from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.withdrawn_pods import is_withdrawn, restore_withdrawn_pod
 from scheduler.analysis.workloads import find_top_owner, get_workload, list_owners, summarize_workload
@@ -102,7 +103,7 @@ class Plan:
 
     `changes` are the lasting edits, to be made in Git. `manual` says why kubectl cannot make the fix, or is "".
     `subset` names the subset of a UnitedDeployment whose own selector or patch takes the whole change of its pod.
-    `is_subset_patched` says that this is its patch.
+    `is_subset_patched` says that this is its patch. `generator` says where to change a generated object instead.
     """
 
     steps: list[Step] = field(default_factory=list)
@@ -111,6 +112,7 @@ class Plan:
     unapplied: set[ObjectKey] = field(default_factory=set)
     subset: str = ""
     is_subset_patched: bool = False
+    generator: str = ""
 
 
 def find_workload(state: Simulation, pod: Pod) -> ObjectKey | None:
@@ -233,8 +235,14 @@ class _Planner:
         return any(term.matches(PodInfo(pod), namespace.labels if namespace else {}) for term in terms)
 
     def _add(self, step: Patch | Clone | Create | Delete | Arguments | Recreate) -> None:
+        if isinstance(step, Patch | Recreate):
+            self._note_generator(step.key)
         self.plan.steps.append(step)
         self.plan.changes.append(keep_user_fields(step) if isinstance(step, Patch | Recreate | Create) else step)
+
+    def _note_generator(self, key: ObjectKey) -> None:
+        self.plan.generator = self.plan.generator or describe_generator(self.state, key)
+        self._require_person(self.plan.generator)
 
     def _require_person(self, reason: str) -> None:
         self.plan.manual = self.plan.manual or reason
@@ -438,6 +446,8 @@ class _Planner:
             nodes["Node", "", pod.node_name] = None
         scaling = [self._scale_down(key, pods) for key, pods in surplus.items()]
         self.plan.changes += scaling
+        for key in surplus:
+            self._note_generator(key)
         path = ("spec", "unschedulable")
         cordoned = [key for key in nodes if not get_path(self.state.get_manifest(key), path)]
         self.plan.steps += [Patch(key, (Put(path, True),)) for key in cordoned]

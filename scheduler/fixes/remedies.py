@@ -1,8 +1,10 @@
 """Builds the remedies that several root causes share, with their kubectl commands and risks."""
 
+from dataclasses import replace
 from typing import Any, cast
 
 from scheduler.analysis.causes import Remedy, RiskLevel
+from scheduler.analysis.generators import describe_generator
 from scheduler.engine.framework.fixes.change import Fix, Patch, Path, Put
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key
@@ -25,10 +27,16 @@ def build_patch_remedy(
     edits = tuple(Put(path, value) for path, value in puts.items())
     command = format_kubectl("patch", key, *build_merge_arguments(edits))
     ownership = describe_ownership(state, key)
-    if (target := state.cluster.get(*key)) and (owner := get_controller(target)):
-        ownership = f"{owner.kind} `{owner.name}` controls it, and will undo this change. Make it there instead."
     warnings = tuple(filter(None, (*risks, ownership)))
-    return Remedy(title, risk, warnings, (command,), (Patch(key, edits),))
+    return redirect_to_generator(state, Remedy(title, risk, warnings, (command,), (Patch(key, edits),)), key)
+
+
+def redirect_to_generator(state: SimulationState, remedy: Remedy, *keys: ObjectKey) -> Remedy:
+    """Return a remedy that changes these objects. If one is generated, it says from what, and has no commands."""
+    for key in keys:
+        if place := describe_generator(state, key):
+            return replace(remedy, title=f"{remedy.title}. {place.removesuffix('.')}", commands=())
+    return remedy
 
 
 def convert_pool_fix(state: SimulationState, pod: Pod, fix: Fix) -> Remedy:

@@ -13,7 +13,7 @@ from scheduler.analysis.causes import Remedy, RiskLevel
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.analysis.placement.workloads import format_counts
 from scheduler.analysis.workloads import WORKLOAD_KINDS
-from scheduler.engine.formatting import capitalize, count, list_names, list_some
+from scheduler.engine.formatting import capitalize, count, join_sentences, list_names, list_some
 from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart
 from scheduler.engine.framework.fixes.manifests import profile_of, with_arguments
 from scheduler.engine.framework.reasons import FitError, decode_fit_error
@@ -68,7 +68,7 @@ def _summarize_fix(tried: Tried) -> str:
         destination = f" to `{moved[0].after}`" if len(moved) == 1 else ""
         costs.insert(0, f"Moves {list_some((f'`{victim.pod}`' for victim in moved), 2)}{destination}.")
     costs += [risk.text for risk in tried.risks if isinstance(risk, ClientRisk | Drawback)]
-    return " ".join([f"{tried.fix.short_title or tried.fix.title}.", *dict.fromkeys(costs)])
+    return join_sentences(f"{tried.fix.short_title or tried.fix.title}.", result.plan.generator, *dict.fromkeys(costs))
 
 
 def encode_fix(one: Tried, context: str = "") -> dict[str, Any]:

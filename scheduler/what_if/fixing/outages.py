@@ -19,6 +19,7 @@ from scheduler.engine.volumes.zones import ZONE
 from scheduler.fixes.kubectl import describe_ownership, write_commands
 from scheduler.fixes.patches import get_path
 from scheduler.fixes.plan import Plan
+from scheduler.fixes.remedies import redirect_to_generator
 from scheduler.fixes.subsets import ADAPTIVE_RISK, build_failover_patch
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.fixing.proposals import Variants, build_proposal
@@ -88,7 +89,8 @@ def _has_claims(summary: WorkloadSummary) -> bool:
 def _build_variants(baseline: Baseline, title: str, risks: list[str], edits: tuple[Patch, ...]) -> Variants:
     ownership = filter(None, (describe_ownership(baseline.state, edit.key) for edit in edits))
     commands = tuple(write_commands(baseline.state, Plan(list(edits))))
-    return [build_proposal(Remedy(title, "medium", (*risks, *ownership), commands, edits))]
+    remedy = Remedy(title, "medium", (*risks, *ownership), commands, edits)
+    return [build_proposal(redirect_to_generator(baseline.state, remedy, *(edit.key for edit in edits)))]
 
 
 def _find_domain_label(baseline: Baseline, lost: list[str]) -> str:
