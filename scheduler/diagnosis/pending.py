@@ -16,6 +16,7 @@ from scheduler.analysis.reasons import classify_event
 from scheduler.analysis.reported import Report
 from scheduler.diagnosis.components import find_running_pod
 from scheduler.diagnosis.custom_resources import QUEUE_LABEL, trace_holders
+from scheduler.diagnosis.default_requests import advise_on_default_requests
 from scheduler.diagnosis.nodes import trace_unavailable
 from scheduler.diagnosis.ranking import NODE_STATE_REASONS, find_lead, order_causes
 from scheduler.diagnosis.rollouts import count_outdated, trace_stale_pod
@@ -236,6 +237,7 @@ def choose_cause(evidence: Evidence, pod: Pod, conflict: Conflict | None, causes
         return next(iter(causes), None)
     if (cause := find_lead(conflict, causes)) is None:
         cause = explain_separated_volumes(evidence.state, pod, _trace_conflict(evidence, pod, conflict))
+        cause = advise_on_default_requests(evidence, pod, conflict, cause)
         return advise_on_absent_class(evidence.state, cause)
     if cause.has(Trait.UNTRIED):
         return cause

@@ -9,6 +9,7 @@ from math import ceil
 import numpy as np
 
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.formatting import count, format_amount, format_compared, format_readable, list_some
 from scheduler.engine.framework import Constraint, CycleContext, Distance, Int64Array, Party, PartyQuery, Reason
 from scheduler.engine.framework.fixes.requests import amount_of, get_request, list_containers
@@ -24,8 +25,8 @@ from scheduler.engine.framework.parties import (
     iter_pods,
     name_nodes,
 )
-from scheduler.engine.objects import Container, PodMetrics, Workload
-from scheduler.engine.objects.base import Manifest, get_controller, get_key
+from scheduler.engine.objects import Container, Pod, PodMetrics, Workload
+from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity, explain_shortage, short_name
 from scheduler.engine.values.quantity import parse, read_quantities
@@ -160,14 +161,13 @@ def _explain_request(cycle: CycleContext, resource: str) -> Iterator[Party]:
                 yield Party(
                     get_key("LimitRange", limits), "source", f"LimitRange `{key}` set a default for {resource}."
                 )
-    elif name := _find_limited_container(cycle, resource):
+    elif name := find_limited_container(cycle.snapshot, pod, resource):
         text = f"Container `{name}` requests its whole {resource} limit, which is the default if only a limit is set."
         yield Party(get_key("Pod", pod), "source", text)
 
 
-def _find_limited_container(cycle: CycleContext, resource: str) -> str:
+def find_limited_container(snapshot: Snapshot, pod: Pod, resource: str) -> str:
     """Return the container with the largest request if that may have been copied from its limit, or else ""."""
-    pod = cycle.pod.pod
     containers = [container for _, container in list_containers(pod)]
     largest = max(containers, key=lambda container: get_request(container, resource), default=None)
     if largest is None or largest.resources is None or resource not in (CPU, MEMORY, EPHEMERAL_STORAGE):
@@ -178,7 +178,7 @@ def _find_limited_container(cycle: CycleContext, resource: str) -> str:
     controller = get_controller(pod)
     if controller is None:  # nothing records what was written
         return largest.name
-    owner = cycle.snapshot.kind(controller.kind).get(f"{cycle.pod.namespace}/{controller.name}")
+    owner = snapshot.kind(controller.kind).get(f"{namespace_of(pod)}/{controller.name}")
     template = owner.pod_template if isinstance(owner, Workload) else {}
     return largest.name if _sets_only_limit(template, largest.name, resource) else ""
 
