@@ -20,7 +20,7 @@ from scheduler.diagnosis.default_requests import advise_on_default_requests
 from scheduler.diagnosis.nodes import trace_unavailable
 from scheduler.diagnosis.ranking import NODE_STATE_REASONS, find_lead, order_causes
 from scheduler.diagnosis.rollouts import count_outdated, trace_stale_pod
-from scheduler.diagnosis.volumes import advise_on_absent_class, explain_separated_volumes
+from scheduler.diagnosis.volumes import advise_on_absent_class, advise_on_capacity, explain_separated_volumes
 from scheduler.engine.admission.new_pods import LIMIT_RANGER
 from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -238,6 +238,7 @@ def choose_cause(evidence: Evidence, pod: Pod, conflict: Conflict | None, causes
     if (cause := find_lead(conflict, causes)) is None:
         cause = explain_separated_volumes(evidence.state, pod, _trace_conflict(evidence, pod, conflict))
         cause = advise_on_default_requests(evidence, pod, conflict, cause)
+        cause = advise_on_capacity(evidence.state, pod, conflict, cause)
         return advise_on_absent_class(evidence.state, cause)
     if cause.has(Trait.UNTRIED):
         return cause

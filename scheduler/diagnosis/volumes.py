@@ -15,6 +15,7 @@ from scheduler.diagnosis.nodes import trace_health
 from scheduler.diagnosis.rollouts import trace_held_volume
 from scheduler.engine.admission.default_class import default_class
 from scheduler.engine.controllers.kubelet import awaits_claim
+from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.formatting import list_names
 from scheduler.engine.framework.fixes.change import Path
 from scheduler.engine.objects import (
@@ -36,9 +37,10 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
 from scheduler.engine.volumes.affinity import VolumeAccess
 from scheduler.engine.volumes.parties import find_binding_parties, name_immediate_class
-from scheduler.engine.volumes.provisioning import NO_PROVISIONER
+from scheduler.engine.volumes.provisioning import NO_PROVISIONER, find_reported_nodes
 from scheduler.fixes.kubectl import format_kubectl
 from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion
+from scheduler.fixes.storage_capacity import list_tracked_classes
 
 CLAIM = "PersistentVolumeClaim"
 _GENERIC_WORDS = frozenset(
@@ -150,6 +152,25 @@ def advise_on_absent_class(state: SimulationState, cause: RootCause) -> RootCaus
         return cause
     advice = f"The cluster has no StorageClass at all. Install a storage provisioner with a class `{cause.subject[2]}`."
     return replace(cause, advice=advice, recheck=_recheck_storage)
+
+
+def advise_on_capacity(state: SimulationState, pod: Pod, conflict: Conflict, cause: RootCause) -> RootCause:
+    """Add advice to a conflict about the capacity that a CSI driver publishes for the nearest node."""
+    named = {party.key for party in conflict.blocker.parties if party.role == "source"}
+    if conflict.blocker.plugin != "VolumeBinding" or not conflict.nearest:
+        return cause
+    snapshot = state.cluster.peek_snapshot()
+    for storage_class in list_tracked_classes(state, pod):
+        if ("StorageClass", "", storage_class.name) not in named:
+            continue
+        if find_reported_nodes(snapshot, storage_class)[snapshot.row_of[conflict.nearest[0].name]]:
+            return replace(cause, advice="Free or add space in the driver's storage, or request a smaller volume.")
+        advice = (
+            "Read the log of the driver's provisioner, which publishes the capacity. Check the driver's topology "
+            "labels on the nodes, and the class's parameters."
+        )
+        return replace(cause, advice=advice)
+    return cause
 
 
 def explain_separated_volumes(state: SimulationState, pod: Pod, cause: RootCause) -> RootCause:

@@ -187,7 +187,7 @@ class _Planner:
 
         The change itself can requeue the pod before the scheduler's volume cache has it, and nothing requeues it again.
         """
-        if any(key[0] in (CLAIM, VOLUME, "StorageClass") for key in changed):
+        if any(key[0] in (CLAIM, VOLUME, "StorageClass", "CSIDriver") for key in changed):
             for claim in claims_of(self.pod, self.state.cluster.peek_snapshot()):
                 key = (CLAIM, pod_key(self.pod)[1], claim.name)
                 if key in changed or (claim.found and not claim.found.spec.volume_name):

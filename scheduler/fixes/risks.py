@@ -65,6 +65,7 @@ _BY_KIND = {
     "fewer-replicas": Drawback(
         Level.LOW, "It gives up the replicas that have no node. Whatever else sets their number must change too."
     ),
+    "untracked-capacity": Drawback(Level.MEDIUM, "Pods can then go to nodes where the driver cannot create a volume."),
     "own-pods": Risk(Level.MEDIUM, "The pods that it no longer counts can share a domain with it."),
     "volume-free": Risk(Level.HIGH, "The pod can read and overwrite the data on the volume."),
     "former-volume": Risk(Level.MEDIUM, "The pod starts with the old data, which may have been given up on purpose."),

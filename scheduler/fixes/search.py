@@ -51,6 +51,7 @@ from scheduler.fixes.risk_levels import Level, Risk, order_risks
 from scheduler.fixes.risks import assess_risks
 from scheduler.fixes.scaling import extend_fix, join_parts, needs_autoscaler
 from scheduler.fixes.scaling_candidates import suggest_scaling_fixes
+from scheduler.fixes.storage_capacity import suggest_untracked_capacity
 from scheduler.fixes.subsets import suggest_subset_fixes
 from scheduler.fixes.trial import Result, apply_edits, prepare_trials, queue_behind_older, simulate_fix
 
@@ -132,6 +133,7 @@ class Search:
             found += suggest_subset_fixes(self._prepared, self.pod)
             found += suggest_more_partners(self._prepared, self.cycle)
             found += suggest_fewer_replicas(self._prepared, self.cycle)
+            found += suggest_untracked_capacity(self.simulation, self.cycle)
             found += suggest_reserved_ordinal(self._prepared, self.cycle)
         scaling = {fix.id: fix for fix in self._scaling_fixes}
         if scaling:  # nobody adds an autoscaler's nodes by hand

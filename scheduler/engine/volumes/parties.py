@@ -179,7 +179,10 @@ def find_unbound_parties(cycle: CycleContext, claim: PersistentVolumeClaim, quer
     elif (size := provisioning.get_required_capacity(snapshot, claim, found)) is not None:
         node = Nodes(snapshot.columns, query.rows[:1])
         largest = max(provisioning.list_max_volume_sizes(snapshot, node, found), default=-1)
-        if largest < size:
+        if largest < 0 and not provisioning.find_reported_nodes(snapshot, found).any():
+            text = f"`{found.provisioner}` reports no CSIStorageCapacity for StorageClass `{found.name}` on any node"
+            yield Party(key, "source", f"{text}, so its disks need not be full.")
+        elif largest < size:
             room = f"room for at most {format_amount('memory', largest)}" if largest >= 0 else "no CSIStorageCapacity"
             text = (
                 f"`{found.provisioner}` reports {room} for StorageClass `{found.name}` on "

@@ -97,6 +97,15 @@ def list_max_volume_sizes(snapshot: Snapshot, node: Nodes, storage_class: Storag
     return tuple(map(get_max_volume_size, reached))
 
 
+def find_reported_nodes(snapshot: Snapshot, storage_class: StorageClass) -> BoolArray:
+    """Return a mask of the nodes for which a CSIStorageCapacity of the class states a size."""
+    reported = np.zeros(len(snapshot), np.bool_)
+    for capacity in _capacities(snapshot, storage_class):
+        if get_max_volume_size(capacity) >= 0:
+            reported |= _has_access(snapshot.columns.all_nodes, capacity)
+    return reported
+
+
 def _capacities(snapshot: Snapshot, storage_class: StorageClass) -> Iterator[CSIStorageCapacity]:
     for one in snapshot.kind("CSIStorageCapacity").values():
         capacity = cast(CSIStorageCapacity, one)
