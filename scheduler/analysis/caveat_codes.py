@@ -13,7 +13,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "fixes": ({_UNCHECKED}, "The question is too large to search for fixes."),
         "ignored-fields": (
             {_ASSUMED},
-            "The simulated version ignores fields of the input, or scores in another range.",
+            "A controller or the simulated version ignores fields of the input, or scores have another range.",
         ),
         "input-omission": ({_UNKNOWN}, "Part of the input is missing, was skipped or is not simulated."),
         "input-warning": ({_ASSUMED}, "Reading the input gave a warning."),

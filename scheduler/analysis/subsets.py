@@ -10,12 +10,12 @@ from scheduler.analysis.workloads import WorkloadSummary, summarize_workload
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, UnitedDeployment, Workload
 from scheduler.engine.objects import uniteddeployment as united
-from scheduler.engine.objects.uniteddeployment import Subset, WorkloadKind, get_subset_name
+from scheduler.engine.objects.uniteddeployment import Subset, get_subset_name
 from scheduler.engine.objects.uniteddeployment_status import FALSE, SCHEDULABLE, find_condition
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.ignored_fields import format_subsets
-from scheduler.engine.uniteddeployment.partitions import get_manual_partitions
+from scheduler.engine.uniteddeployment.partitions import get_manual_partitions, heeds_partitions
 from scheduler.engine.volumes.claims import iter_claim_names
 
 
@@ -167,7 +167,7 @@ def _list_unschedulable(owner: united.UnitedDeployment) -> Iterator[str]:
 def describe_partitions(state: SimulationState, key: ObjectKey) -> str:
     """Return a phrase for the partitions of a UnitedDeployment, or "" if it has none that its workloads heed."""
     composite = find_composite(state, key)
-    if composite is None or composite.owner.workload_kind is WorkloadKind.DEPLOYMENT:
+    if composite is None or not heeds_partitions(composite.owner):
         return ""
     partitions = get_manual_partitions(composite.owner)
     parts = [f"{partition:,} in subset `{name}`" for name, partition in partitions.items() if partition > 0]

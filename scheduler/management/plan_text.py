@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from scheduler.engine.formatting import count, strip_markup
 from scheduler.engine.uniteddeployment.descriptions import describe_allocator, describe_step
+from scheduler.engine.uniteddeployment.partitions import heeds_partitions
 from scheduler.management.planning import Planned
 from scheduler.reports.tables import align_columns
 from scheduler.reports.text import section
@@ -54,10 +55,14 @@ def _numbers(planned: Planned) -> list[str]:
         return []
     rows = [("subset", "replicas", "partition")]
     rows += [
-        (name, f"{number:,}", f"{planned.done.partitions.get(name, 0):,}")
+        (name, f"{number:,}", _format_partition(planned, planned.done.partitions.get(name, 0)))
         for name, number in allocation.replicas.items()
     ]
     return section("Replicas", align_columns(rows, right=(1, 2)))
+
+
+def _format_partition(planned: Planned, partition: int) -> str:
+    return "ignored" if partition and not heeds_partitions(planned.ud) else f"{partition:,}"
 
 
 def _derivation(planned: Planned) -> list[str]:
@@ -89,5 +94,5 @@ def _rows(planned: Planned) -> Iterator[str]:
     for delete in done.deletes:
         yield f"  delete {delete.kind.label} {delete.workload} ({delete.reason})"
     for update in done.updates:
-        what = f"{count(update.replicas, 'replica')}, partition {update.partition}"
+        what = f"{count(update.replicas, 'replica')}, partition {_format_partition(planned, update.partition)}"
         yield f"  batch {update.batch}: update {update.workload} to {what} ({update.reason})"

@@ -81,6 +81,7 @@ from scheduler.what_if.result import (
     sort_workloads,
 )
 from scheduler.what_if.run import Run, Step, needs_copy
+from scheduler.what_if.unchecked import judge_ignored_fields
 
 MAX_DOUBTED = 50
 """The maximum number of workloads with a Pending pod that are checked for causes that are not simulated."""
@@ -181,6 +182,7 @@ class Assessment:
             moves += self._match_replacements(after, disrupted.get(key, []))
         self.collect(unknowns.judge_storage_capacity(run))
         self.collect(judge_devices(run))
+        self.collect(judge_ignored_fields(state, map(self.find_owner, self.counts)))
         self.collect(self._judge_quiet_pools(workloads))
         self.collect(Caveat.assumption("operator-pods", text) for text in describe_replacements(run.disrupted.values()))
         scaling = report_autoscalers(self.baseline, run)

@@ -76,6 +76,7 @@ def list_caveat_texts(result: Result) -> list[str]:
         texts.append(f"Also in doubt: {names}.")
     texts += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
     texts += [caveat.text for caveat in result.caveats if caveat.code == "abandoned-claims"]
+    texts += [caveat.text for caveat in result.caveats if caveat.code == "ignored-fields" and caveat.subject]
     return texts + [f"Assumed: {caveat.text}" for caveat in result.caveats if caveat.code == "switchover"]
 
 

@@ -10,11 +10,20 @@ from scheduler.analysis.caveats import Caveat, format_title
 from scheduler.analysis.operators import is_rolled_out
 from scheduler.analysis.preparation import choose_samples
 from scheduler.analysis.restarts import Stranded, find_stranded, list_overcommitted
+from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.controllers.creation import build_pod_request
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectUpdated
-from scheduler.engine.formatting import count, join_words
-from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Opaque, PersistentVolumeClaim, Pod, StorageClass
+from scheduler.engine.formatting import count, join_words, strip_markup
+from scheduler.engine.objects import (
+    KubernetesObject,
+    Node,
+    ObjectKey,
+    Opaque,
+    PersistentVolumeClaim,
+    Pod,
+    StorageClass,
+)
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.inert_kinds import INERT_KINDS
 from scheduler.engine.objects.nodes import is_down
@@ -26,6 +35,7 @@ from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
 from scheduler.engine.state.webhooks import WEBHOOK_KINDS
+from scheduler.engine.uniteddeployment.ignored_fields import list_ignored_fields
 from scheduler.engine.values.requests import node_allocatable
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
@@ -73,6 +83,15 @@ def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey
             yield Caveat.about("unknown-controller", key, _DEPENDENTS_UNKNOWN)
         elif new and key[0] == "CronJob":
             yield Caveat.about("unknown-controller", key, "its next run is not simulated. What-if can apply it.")
+
+
+def judge_ignored_fields(state: Simulation, workloads: Iterable[ObjectKey]) -> Iterator[Caveat]:
+    """Yield the fields of these top-level workloads that their controller ignores."""
+    for key in dict.fromkeys(workloads):
+        if key[0] == "UnitedDeployment" and (composite := find_composite(state, key)):
+            for field in list_ignored_fields(composite.owner):
+                text = strip_markup(f"{format_title(key)}: {field.text} {field.advice}")
+                yield Caveat.assumption("ignored-fields", text, subject=key)
 
 
 def _may_be_mounted(key: ObjectKey) -> bool:

@@ -7,7 +7,9 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from scheduler.engine.formatting import list_names
-from scheduler.engine.objects.uniteddeployment import AdaptiveStrategy, UnitedDeployment
+from scheduler.engine.objects.uniteddeployment import AdaptiveStrategy, UnitedDeployment, WorkloadKind
+from scheduler.engine.uniteddeployment.defaulting import get_nested
+from scheduler.engine.uniteddeployment.partitions import get_manual_partitions, heeds_partitions
 from scheduler.engine.uniteddeployment.pod_fields import drop_unknown_fields
 
 
@@ -32,6 +34,7 @@ def list_ignored_fields(ud: UnitedDeployment) -> Iterator[_IgnoredField]:
     if strategy and strategy.adaptive not in (None, AdaptiveStrategy()) and not ud.adaptive:
         text = "The settings in scheduleStrategy.adaptive have no effect with the Fixed strategy."
         yield _IgnoredField("scheduleStrategy.adaptive", text, "Set scheduleStrategy.type to Adaptive, or remove them.")
+    yield from _list_ignored_partitions(ud)
     unknown = {
         subset.name: fields
         for subset in ud.subsets
@@ -44,6 +47,21 @@ def list_ignored_fields(ud: UnitedDeployment) -> Iterator[_IgnoredField]:
         yield _IgnoredField(
             "fields of a patch", text, "Write the patch against the pod template, as in `spec.containers`."
         )
+
+
+def _list_ignored_partitions(ud: UnitedDeployment) -> Iterator[_IgnoredField]:
+    if any(get_manual_partitions(ud).values()) and not heeds_partitions(ud):
+        if ud.workload_kind is WorkloadKind.DEPLOYMENT:
+            text = "Its partitions have no effect: a Deployment has none, so an update replaces every pod."
+            yield _IgnoredField("partitions", text, "To hold pods back, use a CloneSet or StatefulSet template.")
+        else:
+            text = "Its partitions have no effect with the OnDelete strategy, which updates any pod that is deleted."
+            yield _IgnoredField("partitions", text, "Set the template's updateStrategy to RollingUpdate.")
+    strategy = get_nested(ud.template, "spec", "updateStrategy")
+    stated = strategy.get("partition") or get_nested(strategy, "rollingUpdate").get("partition")
+    if stated and stated != "0%" and heeds_partitions(ud):
+        text = "The partition in its template has no effect: OpenKruise overwrites it for each subset."
+        yield _IgnoredField("the template's partition", text, "Use `spec.updateStrategy.manualUpdate.partitions`.")
 
 
 def format_subsets(names: list[str]) -> str:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from scheduler.engine.objects.uniteddeployment import UnitedDeployment
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
+from scheduler.engine.uniteddeployment.defaulting import get_nested
 
 
 def next_partitions(ud: UnitedDeployment, next_replicas: Mapping[str, int]) -> dict[str, int]:
@@ -21,3 +22,11 @@ def get_manual_partitions(ud: UnitedDeployment) -> Mapping[str, int]:
     strategy = ud.spec.update_strategy
     manual = strategy.manual_update if strategy is not None and strategy.type == "Manual" else None
     return (manual.partitions if manual else None) or {}
+
+
+def heeds_partitions(ud: UnitedDeployment) -> bool:
+    """Return whether the subsets' workloads get a partition at all."""
+    if ud.workload_kind is WorkloadKind.DEPLOYMENT:
+        return False
+    is_on_delete = get_nested(ud.template, "spec", "updateStrategy").get("type") == "OnDelete"
+    return ud.workload_kind is WorkloadKind.CLONE_SET or not is_on_delete
