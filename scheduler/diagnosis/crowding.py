@@ -6,17 +6,30 @@ from contextlib import suppress
 from heapq import nlargest
 from itertools import islice
 
+from msgspec.structs import replace
+
 from scheduler.analysis.blockers import list_affinity_terms
 from scheduler.analysis.causes import RootCause, build_note
 from scheduler.analysis.evidence import Evidence, find_condition, get_created_us
+from scheduler.analysis.moves import MAX_MOVED_PODS, Moves
 from scheduler.analysis.placement.patterns import find_packing_plugin
 from scheduler.diagnosis.idle_nodes import FULL, measure_nodes
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import compute_percent, count
+from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.labels import RequiredNodeAffinity, label_selector
 from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.objects.selectors import (
+    Affinity,
+    LabelSelector,
+    PodAffinity,
+    PodAffinityTerm,
+    TopologySpreadConstraint,
+    WeightedPodAffinityTerm,
+)
 from scheduler.engine.state.objects import has_matching_profile, list_nodes
 from scheduler.engine.values.requests import node_allocatable, pod_requests
 
@@ -106,12 +119,38 @@ def _advise_spread(evidence: Evidence, pods: list[Pod]) -> str:
     is_local = 2 * largest > len(pods)
     sharing = [pod for pod in pods if pod.namespace == namespace or not is_local]
     labels = Counter(item for pod in sharing for item in pod.labels.items())
-    selection = "a label that you add to them all"
+    selection, shared = "a label that you add to them all", {"spread-group": "small"}
     for label, number in labels.most_common(1):
         owners = {evidence.find_owner(pod) for pod in sharing if label in pod.labels.items()}
         if 2 * number > len(pods) and len(owners) >= _MIN_WORKLOADS:
-            selection = f"their shared label `{label[0]}={label[1]}`"
-    rule = "topologySpreadConstraint"
-    if not is_local or evidence.state.settings.behavior.is_classic:
+            selection, shared = f"their shared label `{label[0]}={label[1]}`", dict([label])
+            sharing = [pod for pod in sharing if label in pod.labels.items()]
+    selector = LabelSelector(match_labels=shared)
+    if is_local and not evidence.state.settings.behavior.is_classic:
+        rule = "ScheduleAnyway topologySpreadConstraint"
+        changed = [_add_spread(pod, selector) for pod in sharing]
+    else:
         rule = f"preferred pod anti-affinity{'' if is_local else ' across their namespaces'}"
-    return f"Give them one {rule} on kubernetes.io/hostname that selects {selection}."
+        namespaces = sorted(set(map(namespace_of, sharing)))
+        term = PodAffinityTerm(label_selector=selector, topology_key=HOSTNAME, namespaces=namespaces)
+        changed = [_add_anti_affinity(pod, term) for pod in sharing]
+    labeled = [replace(pod, metadata=replace(pod.metadata, labels={**pod.labels, **shared})) for pod in changed]
+    if set(Moves(evidence.state).roll_out(labeled[:MAX_MOVED_PODS])) <= {pods[0].node_name}:
+        return f"To see what keeps them there: podium explain {pods[0].key}"
+    return f"Give them one {rule} on {HOSTNAME} that selects {selection}."
+
+
+def _add_spread(pod: Pod, selector: LabelSelector) -> Pod:
+    rule = TopologySpreadConstraint(
+        max_skew=1, topology_key=HOSTNAME, when_unsatisfiable="ScheduleAnyway", label_selector=selector
+    )
+    rules = [*(pod.spec.topology_spread_constraints or ()), rule]
+    return replace(pod, spec=replace(pod.spec, topology_spread_constraints=rules))
+
+
+def _add_anti_affinity(pod: Pod, term: PodAffinityTerm) -> Pod:
+    affinity = pod.spec.affinity or Affinity()
+    stated = affinity.pod_anti_affinity or PodAffinity()
+    preferred = [*(stated.preferred or ()), WeightedPodAffinityTerm(weight=100, pod_affinity_term=term)]
+    affinity = replace(affinity, pod_anti_affinity=replace(stated, preferred=preferred))
+    return replace(pod, spec=replace(pod.spec, affinity=affinity))

@@ -6,6 +6,7 @@ from itertools import islice
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.causes import Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, get_created_us
+from scheduler.analysis.moves import MAX_MOVED_PODS, Moves
 from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import THRESHOLD
 from scheduler.engine.formatting import compute_percent, count, list_names
 from scheduler.engine.framework.fixes.node_models import is_control_plane
@@ -19,6 +20,7 @@ from scheduler.fixes.kubectl import format_kubectl
 
 FULL, _EMPTY = 0.7, 0.2
 _MAX_EMPTY_NODES = 10
+_MAX_RESTARTS = 3  # each is simulated in every diagnosis
 
 
 def trace_imbalance(evidence: Evidence) -> RootCause | None:
@@ -27,21 +29,18 @@ def trace_imbalance(evidence: Evidence) -> RootCause | None:
     shares = measure_nodes(evidence)
     full = {node.name for node in nodes if shares[node.name] >= FULL}
     empty = [node for node in nodes if shares[node.name] <= _EMPTY and not (node.taints or node.spec.unschedulable)]
-    movable = next(_list_movable(evidence, full, empty[:_MAX_EMPTY_NODES]), None) if full and empty else None
-    if movable is None:
+    selecting = _list_movable(evidence, full, empty[:_MAX_EMPTY_NODES]) if full and empty else ()
+    if not (candidates := list(islice(selecting, _MAX_RESTARTS))):
         return None
+    movable = next((key for key in candidates if _moves_on_restart(evidence, key, full)), None)
     text = (
         f"Pods request at least {FULL:.0%} of the CPU or memory of {list_names(sorted(full))}, but at most "
         f"{_EMPTY:.0%} of {list_names([node.name for node in empty])}. The scheduler places a pod once, and never "
         "moves it to a node that is added or freed later."
     )
-    remedy = Remedy(
-        f"Restart workloads one at a time, such as {format_key(movable)}, so that their pods are scheduled anew",
-        "medium",
-        ("Its pods are replaced in a rollout.",),
-        (format_kubectl("rollout restart", movable),),
-    )
     advice = "To keep nodes balanced, run a descheduler with LowNodeUtilization. Ignore this if you pack nodes."
+    if movable is None:
+        advice = "podium explain shows what keeps a workload on its nodes."
     title = (
         f"Pods are spread unevenly: {count(len(full), 'node is', 'nodes are')} nearly full, {len(empty)} nearly empty"
     )
@@ -53,9 +52,21 @@ def trace_imbalance(evidence: Evidence) -> RootCause | None:
         subject=subject,
         title=title,
         source="simulated",
-        remedies=(remedy,),
+        remedies=(_suggest_restart(movable),) if movable else (),
         progress=Progress.NOTE,
     )
+
+
+def _moves_on_restart(evidence: Evidence, key: ObjectKey, full: set[str]) -> bool:
+    """Return whether a rollout places every pod, and leaves fewer on the full nodes."""
+    pods = evidence.workloads[key].pods
+    nodes = Moves(evidence.state).roll_out(pods) if len(pods) <= MAX_MOVED_PODS else []
+    return bool(nodes) and sum(node in full for node in nodes) < sum(pod.node_name in full for pod in pods)
+
+
+def _suggest_restart(key: ObjectKey) -> Remedy:
+    title = f"Restart {format_key(key)}, so that its pods are scheduled anew"
+    return Remedy(title, "medium", ("Its pods are replaced in a rollout.",), (format_kubectl("rollout restart", key),))
 
 
 def list_kept_nodes(evidence: Evidence) -> Iterator[RootCause]:

@@ -7,6 +7,7 @@ from scheduler.analysis.evidence import Evidence, quote
 from scheduler.analysis.reasons import KnownReason, classify_event
 from scheduler.analysis.reported import Report
 from scheduler.analysis.signatures import Signature, match_signature
+from scheduler.diagnosis.node_remedies import check_drain
 from scheduler.engine.formatting import strip_controls
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key, namespace_of
@@ -25,7 +26,7 @@ def trace_message(evidence: Evidence, pod: Pod, report: Report, known: KnownReas
     subject = ("Node", "", pod.node_name) if known.scope == "node" else evidence.find_owner(pod)
     error = find_innermost_error(detailed.message)
     title = f"{format_key(subject)} {known.summary}" + (f" ({error})" if error else "")
-    remedies = (build_node_replacement(pod.node_name),) if known.scope == "node" else ()
+    remedies = (_suggest_drain(evidence, pod),) if known.scope == "node" else ()
     advice = known.advice
     if known == _FAILED_MOUNT and (volume := _find_driverless_volume(pod, detailed.message)):
         advice = (
@@ -36,6 +37,10 @@ def trace_message(evidence: Evidence, pod: Pod, report: Report, known: KnownReas
         remedies = (build_retry(pod),)
     text = describe_report(pod, detailed)
     return RootCause(text, advice, code=known.code, subject=subject, title=title, remedies=remedies)
+
+
+def _suggest_drain(evidence: Evidence, pod: Pod) -> Remedy:
+    return check_drain(evidence, pod.node_name, build_node_replacement(pod.node_name))
 
 
 def _find_driverless_volume(pod: Pod, message: str) -> str:
@@ -73,7 +78,7 @@ def _trace_signature(evidence: Evidence, pod: Pod, report: Report, signature: Si
     advice = signature.advice
     if signature.components and (cause := evidence.trace_component(signature.components, pod.node_name)):
         return cause.prepend(reported)
-    remedies = (Remedy(advice.removesuffix(".")), build_node_replacement(pod.node_name)) if signature.is_local else ()
+    remedies = (Remedy(advice.removesuffix(".")), _suggest_drain(evidence, pod)) if signature.is_local else ()
     advice = "" if remedies else advice
     return RootCause(
         f"{title}.", advice, code=signature.code, subject=subject, title=title, path=(reported,), remedies=remedies

@@ -40,6 +40,8 @@ def _join_remedies(remedies: Sequence[Remedy], other_names: str) -> Remedy:
     first, is_few = remedies[0], len(remedies) <= _MAX_WITH_COMMANDS
     if len(remedies) == 1 or not (is_few or first.edits):
         return first
+    if any(command.startswith("kubectl drain") for remedy in remedies for command in remedy.commands):
+        return first  # each drain was simulated with the other nodes' room
     return replace(
         first,
         title=f"{first.title}. Likewise for {other_names}",

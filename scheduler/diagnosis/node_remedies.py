@@ -1,10 +1,14 @@
-"""The remedies for a node whose kubelet has stopped reporting, with the edits that simulate them."""
+"""The remedies for a node that has failed, and their simulation."""
 
 import shlex
+from dataclasses import replace
 
 import msgspec
+from msgspec import structs
 
 from scheduler.analysis.causes import Remedy
+from scheduler.analysis.evidence import Evidence
+from scheduler.analysis.moves import Moves
 from scheduler.engine.formatting import list_names
 from scheduler.engine.framework.fixes.change import Clone, Delete, Patch, Put
 from scheduler.engine.framework.fixes.manifests import name_copy
@@ -17,6 +21,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.fixes.kubectl import format_kubectl
 
+_MAX_DRAINS = 10  # each costs a scheduling cycle for every pod of its node
 _TAINTS = ("spec", "taints")
 _READY = Put(("status", "conditions"), [{"type": "Ready", "status": "True"}])
 _RUNNING = Put(("status", "phase"), "Running")
@@ -48,7 +53,7 @@ def suggest_node_remedies(state: SimulationState, node: Node) -> tuple[Remedy, .
     bare = [pod.key for pod in pods if get_controller(pod) is None and not is_node_bound(pod)]
     losses = [f"No controller recreates {list_names(bare)}."] if bare else []
     place = f" in zone `{zone}`" if (zone := get_zone(node)) else ""
-    replace = Remedy(
+    substitute = Remedy(
         f"If the machine no longer exists, delete its Node object, which releases its pods, "
         f"and add a node like it{place}",
         "medium",
@@ -75,4 +80,22 @@ def suggest_node_remedies(state: SimulationState, node: Node) -> tuple[Remedy, .
             *released,
         ),
     )
-    return restore, replace, give_up
+    return restore, substitute, give_up
+
+
+def check_drain(evidence: Evidence, name: str, drain: Remedy) -> Remedy:
+    """Return a remedy that drains a node. Unless its pods fit elsewhere, it says what comes first, without commands."""
+    first_steps = evidence.remember("drains", dict[str, str])
+    if name not in first_steps:
+        node = evidence.get_node(name) if len(first_steps) < _MAX_DRAINS else None
+        first_steps[name] = _find_first_step(evidence.state, node) if node else "Check with podium what-if drain first"
+    return replace(drain, title=f"{first_steps[name]}. {drain.title}", commands=()) if first_steps[name] else drain
+
+
+def _find_first_step(state: SimulationState, node: Node) -> str:
+    pods = [info.pod for info in state.cluster.pods_on(node.name) if not is_node_bound(info.pod)]
+    moves = Moves(state, pods)
+    moves.cluster.update("Node", structs.replace(node, spec=structs.replace(node.spec, unschedulable=True)))
+    replaced = (pod for pod in pods if get_controller(pod) and not pod.is_terminating)
+    stranded = [pod.key for pod in replaced if not moves.place(pod)]
+    return f"First find another node for {list_names(stranded)}" if stranded else ""

@@ -20,6 +20,7 @@ from scheduler.analysis.restarts import list_overcommitted
 from scheduler.analysis.settling import list_stuck_drains
 from scheduler.analysis.signatures import match_signature
 from scheduler.diagnosis.node_remedies import (
+    check_drain,
     format_taint_command,
     suggest_node_remedies,
 )
@@ -209,7 +210,7 @@ def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
         advice = "If a drain or an upgrade is running, wait for it. Otherwise uncordon the node."
         return replace(cause, progress=Progress.WAITING, remedies=(), advice=advice if cause.remedies else "")
     if removal.is_cordon:
-        return _trace_refused_drain(node, pods, cause)
+        return _trace_refused_drain(evidence, node, pods, cause)
     if deeper := evidence.trace_component(("karpenter", "cluster-autoscaler")):
         return deeper.prepend(*cause.chain)
     finalizers = list_names(read_field(node.metadata.finalizers, list[str], []))
@@ -281,7 +282,7 @@ def _trace_returning(evidence: Evidence, pod: Pod, since_us: int | None) -> Root
     return RootCause(text, advice, code="returning-pod", subject=owner, title=f"{format_key(owner)} puts its pods back")
 
 
-def _trace_refused_drain(node: Node, pods: list[Pod], cause: RootCause) -> RootCause:
+def _trace_refused_drain(evidence: Evidence, node: Node, pods: list[Pod], cause: RootCause) -> RootCause:
     """Complete the cause of an idle cordon with the pods, if any, for which kubectl refuses to drain the node."""
     bare = [pod.key for pod in pods if not get_controller(pod)]
     scratch = [pod.key for pod in pods if list_empty_dirs(pod)]
@@ -300,6 +301,7 @@ def _trace_refused_drain(node: Node, pods: list[Pod], cause: RootCause) -> RootC
         (command,),
         deletes_data=True,
     )
+    drain = check_drain(evidence, node.name, drain)
     text = f"kubectl drain refuses it without {join_words(flags)}: {join_words(facts)}."
     title = f"{cause.title}, and a drain needs {join_words(flags)}"
     return replace(

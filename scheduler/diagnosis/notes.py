@@ -10,14 +10,17 @@ from typing import cast
 
 import msgspec
 
-from scheduler.analysis.blockers import find_idle_selectors, list_affinity_terms
-from scheduler.analysis.cause_codes import Trait
+from scheduler.analysis.blockers import find_idle_selectors
+from scheduler.analysis.cause_codes import Trait, Trial
 from scheduler.analysis.causes import Link, RootCause, build_note, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, quote
+from scheduler.analysis.moves import rename_pod
+from scheduler.analysis.placement.closed_domains import explain_closed_domains, read_allowed_skews
 from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.placement.usage import find_hidden_loads
 from scheduler.analysis.placement.workload_spreads import count_spreads
 from scheduler.analysis.placement.workloads import explain_workload_placement
+from scheduler.analysis.preview import unbind_pod
 from scheduler.analysis.spread import count_by_domain, measure_skew
 from scheduler.analysis.subsets import list_parts, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
@@ -25,15 +28,15 @@ from scheduler.diagnosis.crowding import trace_crowding
 from scheduler.diagnosis.disruptions import list_disruption_notes
 from scheduler.diagnosis.idle_nodes import list_kept_nodes, trace_imbalance
 from scheduler.engine.controllers.daemons import eligible_nodes
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, PluginError
 from scheduler.engine.formatting import count, join_sentences, join_words, list_names
+from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.node_labels import describe_node_selector, format_requirement
 from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, Pod, PodDisruptionBudget, PodSpec, Taint, Workload
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.workloads import CronJob
-from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import KIND, PodIndex, compute_all_statuses
 from scheduler.engine.state.objects import list_nodes
@@ -86,7 +89,21 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
                 for text in (group.text, *(party.text for party in group.parties[:1]))
             )
             note = note.prepend(Link(join_sentences(*placement.texts, *reasons), "simulated", key))
+        if note.type.trial is Trial.SPREAD and explained[note.code] <= _MAX_EXPLAINED:
+            note = _add_closed_domains(evidence, summary, note)
         yield note
+
+
+def _add_closed_domains(evidence: Evidence, summary: WorkloadSummary, note: RootCause) -> RootCause:
+    skews = read_allowed_skews(evidence.state.adapt_pod(summary.pods[0])) or {HOSTNAME: 1}
+    if closure := explain_closed_domains(evidence.state, summary.pods, skews):
+        return replace(note, text=join_sentences(note.text, closure.text), advice=closure.advice)
+    return note
+
+
+def _advise_trial(pod: Pod) -> str:
+    """A stricter rule or a deletion can leave a pod Pending, so only a trial may suggest one."""
+    return f"To simulate changes that spread its pods: podium explain {pod.key} --fixes"
 
 
 def _list_usage_notes(evidence: Evidence) -> Iterator[RootCause]:
@@ -148,8 +165,7 @@ def _check_selectors(evidence: Evidence, summary: WorkloadSummary) -> RootCause 
     if not (pod.spec.affinity or pod.spec.topology_spread_constraints):
         return None
     if idle := join_sentences(*find_idle_selectors(evidence.state, pod)):
-        advice = "Make the rule's labelSelector match the pods' labels."
-        return build_note("idle-selector", summary.key, "has a rule without effect", idle, advice)
+        return build_note("idle-selector", summary.key, "has a rule without effect", idle, _advise_trial(pod))
     return None
 
 
@@ -160,31 +176,14 @@ def _check_nodes(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node]
 def _check_spread(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node]) -> RootCause | None:
     """Return a note if a workload's replicas are closer together than a rule asks."""
     key, pod = summary.key, evidence.state.adapt_pod(summary.pods[0])
-    anti_affinity = pod.spec.affinity.pod_anti_affinity if pod.spec.affinity else None
-    skews = {term.topology_key: 1 for term in list_affinity_terms(anti_affinity)}
-    skews |= {rule.topology_key: rule.max_skew for rule in pod.spec.topology_spread_constraints or ()}
-    for label, allowed in skews.items():
+    for label, allowed in read_allowed_skews(pod).items():
         counts = count_by_domain(evidence.state, summary.pods, label)
         if not counts or max(counts.values()) <= allowed:
             continue
         if measure_skew(counts, _count_domains(evidence, pod, label, nodes)) > allowed:
-            is_classic = evidence.state.settings.behavior.is_classic
-            revision = f" with matchLabelKeys [{TEMPLATE_HASH}]" if TEMPLATE_HASH in pod.labels else ""
-            hard = "required anti-affinity" if is_classic else f"DoNotSchedule{revision}"
-            advice = f"Nothing moves running pods. If the rule must hold, use {hard}, which replaces them."
-            if _is_required(pod, label):
-                advice = "The rule applies only when a pod is scheduled. Delete a surplus pod, or run a descheduler."
             text = f"One value of `{label}` has {max(counts.values())} of its {count(len(summary.pods), 'pod')}."
-            return build_note("uneven", key, "is spread less than it asks", text, advice)
+            return build_note("uneven", key, "is spread less than it asks", text, _advise_trial(pod))
     return None
-
-
-def _is_required(pod: Pod, label: str) -> bool:
-    """Return whether the pod has a hard spread or anti-affinity rule by this label."""
-    anti_affinity = pod.spec.affinity.pod_anti_affinity if pod.spec.affinity else None
-    keys = [term.topology_key for term in (anti_affinity and anti_affinity.required) or ()]
-    rules = pod.spec.topology_spread_constraints or ()
-    return label in keys + [rule.topology_key for rule in rules if rule.when_unsatisfiable != "ScheduleAnyway"]
 
 
 def _check_single_node(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node]) -> RootCause | None:
@@ -205,11 +204,7 @@ def _check_single_node(evidence: Evidence, summary: WorkloadSummary, nodes: list
         f"Its {count(len(summary.pods), 'pod is', 'pods are')} on `{pod.node_name}`. By default, spreading is one "
         "score among several, and nothing moves running pods."
     )
-    rule = "a topologySpreadConstraint on kubernetes.io/hostname with DoNotSchedule"
-    if evidence.state.settings.behavior.is_classic:
-        rule = "a pod anti-affinity on kubernetes.io/hostname"
-    advice = f"Add {rule}, which also replaces the pods."
-    return build_note("one-node", summary.key, "has all its replicas on one node", text, advice)
+    return build_note("one-node", summary.key, "has all its replicas on one node", text, _advise_trial(pod))
 
 
 def _count_domains(evidence: Evidence, pod: Pod, label: str, nodes: list[Node]) -> int:
@@ -247,7 +242,7 @@ def _list_drain_notes(evidence: Evidence) -> Iterator[RootCause]:
             continue
         nodes = (evidence.get_node(pod.node_name) for pod in index.select(budget))
         if not any(node and node.spec.unschedulable for node in nodes):  # otherwise the drain is a finding
-            yield _describe_strict_budget(evidence, budget, required, expected)
+            yield _describe_strict_budget(evidence, budget, required, expected, next(iter(index.select(budget)), None))
     for node in list_nodes(state):
         for event in evidence.reports.list_events("Node", node):
             is_blocked = event.reason == "DisruptionBlocked" and any(word in event.message for word in _BLOCKS_REMOVAL)
@@ -259,7 +254,16 @@ def _list_drain_notes(evidence: Evidence) -> Iterator[RootCause]:
                 )
 
 
-def _describe_strict_budget(evidence: Evidence, budget: PodDisruptionBudget, required: int, expected: int) -> RootCause:
+def _has_room_for_another(evidence: Evidence, pod: Pod) -> bool:
+    try:
+        return len(evidence.state.new_cycle(unbind_pod(rename_pod(pod))).run_filters().feasible) > 0
+    except PluginError:
+        return False
+
+
+def _describe_strict_budget(
+    evidence: Evidence, budget: PodDisruptionBudget, required: int, expected: int, sample: Pod | None
+) -> RootCause:
     key, needs = get_key(KIND, budget), f"requires {required} of {count(expected, 'pod')}"
     if get_controller(budget):
         owner = find_top_owner(evidence.state, key)
@@ -267,6 +271,8 @@ def _describe_strict_budget(evidence: Evidence, budget: PodDisruptionBudget, req
         note = build_note("strict-budget", key, "", text, "")
         return replace(note, title=f"Drains wait for the operator of {format_key(owner)}")
     is_count = isinstance(budget.spec.min_available, int)  # a percentage or maxUnavailable grows with the replicas
-    advice = f"Before a drain, {'add a replica or lower minAvailable' if is_count else 'set maxUnavailable to 1'}."
+    advice = f"Before a drain, {'lower minAvailable' if is_count else 'set maxUnavailable to 1'}."
+    if is_count and sample and _has_room_for_another(evidence, sample):
+        advice = "Before a drain, add a replica or lower minAvailable."
     text = f"It {needs}, so it blocks drains and scale-downs."
     return build_note("strict-budget", key, "can never allow an eviction", text, advice)

@@ -1,25 +1,32 @@
 """Traces a workload whose pods do not reach its current revision to its root cause."""
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
+
+from msgspec import structs
 
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, find_condition, get_created_us, quote
+from scheduler.analysis.moves import Moves, build_next_pod
 from scheduler.analysis.reported import Report
 from scheduler.analysis.subsets import describe_partitions, split_by_subset
-from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
+from scheduler.analysis.workloads import WorkloadSummary, find_top_owner, summarize_workload
 from scheduler.diagnosis.components import advise_on_component
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.deployments import REVISION
 from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.errors import PluginError
+from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.framework.fixes.change import Path, Put
 from scheduler.engine.objects import Deployment, ObjectKey, Pod, UnitedDeployment, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.workloads.daemon_template import pod_template
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
 from scheduler.engine.workloads.in_place import flatten_update_strategy
 from scheduler.engine.workloads.pod_identity import REVISION_HASH
@@ -221,29 +228,33 @@ def trace_revision(
         path=(link,),
         progress=Progress.NOTE,
     )
+
+    def describe_hold(**fields: Any) -> RootCause:
+        return _check_next_pod(evidence, key, workload, replace(held, **fields))
+
     if rollout.is_paused and not rollout.is_on_delete and outdated > rollout.kept:
         risk = "Its pods are replaced." if key[0] == "Deployment" else "More of its pods are updated."
         remedy = Remedy("Resume it", "medium", (risk,), (format_resume(evidence, key),))
         remedy = redirect_to_generator(evidence.state, remedy, summary.key if summary.key in summary.members else key)
         if key[0] != "Deployment":  # no condition says since when
-            return replace(held, text="It is paused.", remedies=(remedy,))
+            return describe_hold(text="It is paused.", remedies=(remedy,))
         paused = find_condition(workload, "Progressing")
         is_recent = paused is not None and evidence.is_recent(paused.at_us, OPERATION_US)
         progress, since_us = Progress.WAITING if is_recent else Progress.STUCK, paused.at_us if paused else None
-        return replace(held, text="It is paused.", remedies=(remedy,), progress=progress, since_us=since_us)
+        return describe_hold(text="It is paused.", remedies=(remedy,), progress=progress, since_us=since_us)
     if rollout.is_on_delete:
-        return replace(
-            held, text="Its update strategy is OnDelete.", advice="Delete its pods one by one to update them."
+        return describe_hold(
+            text="Its update strategy is OnDelete.", advice="Delete its pods one by one to update them."
         )
     if rollout.kept and (partitions := describe_partitions(evidence.state, summary.key)):
         title = f"Rollout of {format_key(summary.key)} is on hold"
         advice = "Lower its `spec.updateStrategy.manualUpdate.partitions` to update the rest."
-        return replace(held, subject=summary.key, title=title, text=f"It has {partitions}.", advice=advice)
+        return describe_hold(subject=summary.key, title=title, text=f"It has {partitions}.", advice=advice)
     if overrun := _trace_overrun(held, workload, outdated):
         return overrun
     if rollout.kept:
         text = f"Its partition is {rollout.partition}."
-        return replace(held, text=text, advice="Lower the partition to update the rest.")
+        return describe_hold(text=text, advice="Lower the partition to update the rest.")
     leaving = (get_key("Pod", pod) for pod in evidence.inactive.get(summary.key, ()) if pod.is_terminating)
     if cause := evidence.follow_problem(leaving):
         return cause.prepend(link)
@@ -268,6 +279,24 @@ def trace_revision(
         path=(link,),
         progress=progress,
     )
+
+
+def _check_next_pod(evidence: Evidence, key: ObjectKey, workload: Workload, held: RootCause) -> RootCause:
+    """Withdraw the advice to let a rollout go on, if a new pod would not fit even in place of the oldest."""
+    state, template = evidence.state, workload.pod_template
+    running = (pod for pod in summarize_workload(state, key).pods if pod.node_name)
+    if (old := min(running, key=lambda pod: get_created_us(pod) or 0, default=None)) is None:
+        return held
+    template = pod_template(template, old.node_name) if key[0] == "DaemonSet" else template
+    if (new := build_next_pod(state, key, template, old.name)) is None:
+        return held
+    if workload.spec.volume_claim_templates:
+        new = structs.replace(new, spec=structs.replace(new.spec, volumes=old.spec.volumes))
+    with suppress(PluginError):
+        if conflict := find_conflict(Moves(state, [old]).start_cycle(new).run_filters()):
+            text = join_sentences(held.text, f"An updated `{old.name}` would fit on no node.", conflict.text)
+            return replace(held, text=text, advice="First make room for it, or correct the template.", remedies=())
+    return held
 
 
 def _trace_overrun(held: RootCause, workload: Workload, outdated: int) -> RootCause | None:

@@ -6,6 +6,7 @@ from typing import Any
 from msgspec import structs, to_builtins
 
 from scheduler.analysis.causes import RootCause, build_note
+from scheduler.analysis.moves import Moves, require_nodes
 from scheduler.analysis.subsets import CompositeWorkload, SubsetSummary
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.errors import Invalid
@@ -35,9 +36,20 @@ def list_subset_notes(state: SimulationState, composite: CompositeWorkload) -> I
         names = format_subsets(sorted(set(map(get_subset_name, strays))))
         text = f"Outside the nodes of {names}: {pods}, on {nodes}."
         advice = "Nothing moves a running pod. Correct the nodes' labels, or delete the pods once the selector works."
+        if not _fit_their_subsets(state, composite):
+            advice = "Not all of them fit on their subset's nodes. Correct the nodes' labels, or make room there."
         yield build_note("outside-subset", key, f"has {count(len(strays), 'pod')} on the wrong nodes", text, advice)
     if _is_reconciled(state, composite):
         yield from _compare_templates(composite)
+
+
+def _fit_their_subsets(state: SimulationState, composite: CompositeWorkload) -> bool:
+    moves = Moves(state)
+    for subset in composite.subsets:
+        term = read_field(subset.spec.node_selector_term, NodeSelectorTerm, NodeSelectorTerm())
+        if not all(moves.recreate(require_nodes(pod, term)) for pod in _list_strays(state, subset)):
+            return False
+    return True
 
 
 def _list_strays(state: SimulationState, subset: SubsetSummary) -> Iterator[Pod]:

@@ -8,12 +8,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 import msgspec
+from msgspec.structs import replace
 
 from scheduler.analysis.causes import RootCause, build_note
+from scheduler.analysis.moves import Moves, require_nodes
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count, list_names, list_some
 from scheduler.engine.labels import label_selector, node_selector
-from scheduler.engine.objects import NodeSelector, Opaque, Pod, get_kind, kind_of
+from scheduler.engine.objects import NodeSelector, Opaque, Pod, Toleration, get_kind, kind_of
 from scheduler.engine.objects.base import Value, read_field
 from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.selectors import LabelSelector, NodeSelectorTerm
@@ -31,6 +33,7 @@ class _Subset(Value, frozen=True):
     max_replicas: int | str | None = None
     required_node_selector_term: NodeSelectorTerm | None = None
     required_node_selector: NodeSelectorTerm | None = None  # its name in v1beta1
+    tolerations: tuple[Toleration, ...] = ()
 
 
 class _Target(Value, frozen=True):
@@ -99,8 +102,32 @@ def _count_spread(state: SimulationState, summary: WorkloadSummary, name: str, s
         return _SpreadCount(text, None)
     which = "without a subset" if unassigned else "over a limit"
     advice = f"Recreate the pods {which}: each new pod goes to the first subset that is below its limit, if any is."
+    if not _can_recreate(state, spec, pods, assigned, total):
+        advice = f"Make room in a subset that is below its limit: not all of the pods {which} would find a node."
     note = build_note("subset-over-limit", summary.key, "does not follow its WorkloadSpread", text, advice, name)
     return _SpreadCount(text, note)
+
+
+def _can_recreate(state: SimulationState, spec: _Spec, pods: list[Pod], assigned: dict[str, str], total: int) -> bool:
+    """Return whether each pod that is over a limit, or has no subset, fits in the first subset with a free place."""
+    places, misplaced = Counter[str](), []
+    for subset in spec.subsets:
+        limit = subset.max_replicas
+        places[subset.name] = len(pods) if limit is None else resolve_int_or_percent(limit, total, up=True)
+    for pod in pods:
+        if places[assigned[pod.name]] > 0:
+            places[assigned[pod.name]] -= 1
+        else:
+            misplaced.append(pod)
+    moves = Moves(state, misplaced)
+    for pod in misplaced:
+        target = next((subset for subset in spec.subsets if places[subset.name] > 0), _Subset())
+        places[target.name] -= 1
+        tolerations = [*(pod.spec.tolerations or ()), *target.tolerations]
+        new = replace(pod, spec=replace(pod.spec, tolerations=tolerations))
+        if not moves.place(require_nodes(new, target.required_node_selector_term or target.required_node_selector)):
+            return False
+    return True
 
 
 def _read_subset(pod: Pod, spread: str, spec: _Spec) -> str:

@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from scheduler.analysis.placement.closed_domains import explain_closed_domains, read_allowed_skews
 from scheduler.analysis.placement.pods import PodPlacement, explain_placement
 from scheduler.analysis.placement.record import NO_RECORD, PlacementRecord
 from scheduler.analysis.placement.replicas import list_owned_pods, list_replicas
@@ -115,6 +116,9 @@ def explain_workload_placement(
     is_drawn = sum(len(summary.pattern.replay.turns) for summary in replays) >= len(placed)
     texts = [] if is_drawn else [f"Pods by node: {format_counts(by_node)}."]
     texts += _describe_spread(state, placed, by_node, replica.cycle)
+    skews = read_allowed_skews(state.adapt_pod(placed[0]))
+    if with_replays and (closure := explain_closed_domains(state, placed, skews)):
+        texts.append(join_sentences(*closure))
     desired = count_desired(state, key[0], workload) if isinstance(workload, AnyWorkload) else len(pods)
     spreads = [
         join_sentences(spread.text, spread.note.advice if spread.note else "")
