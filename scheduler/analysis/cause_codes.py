@@ -76,6 +76,7 @@ class Trait(Flag):
     FOREIGN = auto()  # the pod passed the built-in filters, so no other cause says more
     NO_PRIORITY = auto()  # a simulated replacement would get a priority that a real one does not
     PREVENTION = auto()  # its advice prevents a repeat, and does not schedule the pod
+    ADD_ON = auto()  # nodes wait for an add-on, as a new or restarted one would too
 
 
 @dataclass(frozen=True, slots=True)
@@ -244,7 +245,8 @@ _OTHERS = (
               search=SearchRole.NEVER),
 )
 _NOTES = (
-    CauseType("no-nodes", "A DaemonSet runs on no node.", traits=Trait.PLACEMENT),
+    CauseType("no-nodes", "A DaemonSet runs on no node. It is a problem if it leaves out a node that waits for it.",
+              search=SearchRole.NEVER, traits=Trait.PLACEMENT | Trait.ADD_ON),
     CauseType("skips-nodes", "A DaemonSet selects nodes whose taints it does not tolerate.", traits=Trait.PLACEMENT),
     CauseType("uneven", "A workload's pods are spread less than its spread or anti-affinity rule asks.",
               trial=Trial.SPREAD,

@@ -66,7 +66,9 @@ def audit_cluster(
         expanded,
     )
     symptoms += _list_object_symptoms(evidence, symptoms)
-    symptoms += [Symptom(cause.subject, cause) for cause in list_notes(evidence)]
+    blamed = {symptom.cause.subject for symptom in symptoms if symptom.cause.has(Trait.ADD_ON)}
+    notes = (note for note in list_notes(evidence) if not (note.subject in blamed and note.has(Trait.PLACEMENT)))
+    symptoms += [Symptom(note.subject, note) for note in notes]
     problems = sorted([*problems, *_list_other_rows(problems, symptoms)], key=rank_problem)
     short = _find_short_workloads(evidence, symptoms, expanded)
     if namespace:

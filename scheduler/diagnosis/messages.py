@@ -7,6 +7,7 @@ from scheduler.analysis.evidence import Evidence, quote
 from scheduler.analysis.reasons import KnownReason, classify_event
 from scheduler.analysis.reported import Report
 from scheduler.analysis.signatures import Signature, match_signature
+from scheduler.diagnosis.daemon_sets import trace_absent_add_on
 from scheduler.diagnosis.node_remedies import check_drain
 from scheduler.engine.formatting import strip_controls
 from scheduler.engine.objects import ObjectKey, Pod
@@ -78,6 +79,9 @@ def _trace_signature(evidence: Evidence, pod: Pod, report: Report, signature: Si
     advice = signature.advice
     if signature.components and (cause := evidence.trace_component(signature.components, pod.node_name)):
         return cause.prepend(reported)
+    node = evidence.get_node(pod.node_name)
+    if signature.components and node and (absent := trace_absent_add_on(evidence, signature.components, node)):
+        return absent.prepend(reported)
     remedies = (Remedy(advice.removesuffix(".")), _suggest_drain(evidence, pod)) if signature.is_local else ()
     advice = "" if remedies else advice
     return RootCause(

@@ -19,6 +19,7 @@ from scheduler.analysis.reported import Report, list_conditions
 from scheduler.analysis.restarts import list_overcommitted
 from scheduler.analysis.settling import list_stuck_drains
 from scheduler.analysis.signatures import match_signature
+from scheduler.diagnosis.daemon_sets import trace_absent_add_on
 from scheduler.diagnosis.node_remedies import (
     check_drain,
     format_taint_command,
@@ -26,7 +27,7 @@ from scheduler.diagnosis.node_remedies import (
 )
 from scheduler.engine.autoscalers.karpenter.do_not_disrupt import DO_NOT_DISRUPT, forbids_disruption
 from scheduler.engine.clock import SECOND_US, parse_time
-from scheduler.engine.formatting import count, join_words, list_names
+from scheduler.engine.formatting import count, join_sentences, join_words, list_names
 from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key, read_field
@@ -124,6 +125,8 @@ def _trace_unready(evidence: Evidence, node: Node, ready: Report) -> RootCause:
             return deeper.prepend(Link(text, subject=key))
         if ready.at_us is not None and evidence.is_recent(get_created_us(node), STARTUP_US):
             return replace(cause, title=f"{format_key(key)} is starting", progress=Progress.WAITING)
+        if match and (absent := trace_absent_add_on(evidence, match[0].components, node)):
+            return replace(absent, since_us=ready.at_us).prepend(Link(text, subject=key))
         advice = match[0].advice if match else "Read the logs of the kubelet and the container runtime on the node."
         return replace(cause, advice=advice, path=tuple(_list_warnings(evidence, key)))
     owners = (get_controller(pod) for pod in _list_movable(evidence, node))
@@ -145,6 +148,10 @@ def _trace_start_up(evidence: Evidence, node: Node) -> RootCause | None:
     if node.status and node.status.conditions and evidence.is_recent(since_us, STARTUP_US):
         title = f"{format_key(key)} is starting"
         return RootCause(text, code="node-starting", subject=key, title=title, progress=Progress.WAITING)
+    if absent := trace_absent_add_on(evidence, words, node):
+        purpose = f"By its name, it should remove the start-up taint `{taint.key}`."
+        path = (Link(text, subject=key),)
+        return replace(absent, text=join_sentences(purpose, absent.text), path=path, since_us=since_us)
     advice = (
         f"The add-on that removes this taint ({join_words(words, 'or')}) must be installed, tolerate the node's taints "
         "and be allowed to update nodes. Do not tolerate the taint in other pods."

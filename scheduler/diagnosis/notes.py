@@ -25,22 +25,20 @@ from scheduler.analysis.spread import count_by_domain, measure_skew
 from scheduler.analysis.subsets import list_parts, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
 from scheduler.diagnosis.crowding import trace_crowding
+from scheduler.diagnosis.daemon_sets import check_daemon_set
 from scheduler.diagnosis.disruptions import list_disruption_notes
 from scheduler.diagnosis.idle_nodes import list_kept_nodes, trace_imbalance
-from scheduler.engine.controllers.daemons import eligible_nodes
 from scheduler.engine.errors import Invalid, PluginError
-from scheduler.engine.formatting import count, join_sentences, join_words, list_names
+from scheduler.engine.formatting import count, join_sentences, list_names
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
-from scheduler.engine.framework.node_labels import describe_node_selector, format_requirement
 from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.labels import RequiredNodeAffinity
-from scheduler.engine.objects import Node, Pod, PodDisruptionBudget, PodSpec, Taint, Workload
+from scheduler.engine.objects import Node, Pod, PodDisruptionBudget, Taint, Workload
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import KIND, PodIndex, compute_all_statuses
 from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.values.taints import first_untolerated, format_taint
 from scheduler.fixes.budgets import read_budget_counts
 
 _MAX_EXPLAINED = 3
@@ -73,7 +71,7 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
                     "no-parallelism", key, "has parallelism 0", "It starts no pods.", "Raise spec.parallelism."
                 )
             elif key[0] == "DaemonSet":
-                note = _check_daemon_set(summary, nodes, reserved)
+                note = check_daemon_set(evidence.state, summary, nodes, reserved)
             elif len(summary.pods) == summary.scheduled > 1:
                 check = partial(_check_nodes, evidence, summary, nodes)
                 note = _check_selectors(evidence, summary) or evidence.recall("placement", summary, check, inputs)
@@ -125,38 +123,6 @@ def _list_subset_notes(evidence: Evidence) -> Iterator[RootCause]:
 def _is_reservation(taint: Taint) -> bool:
     source = identify_taint(taint)
     return not (source and source.is_temporary)
-
-
-def _check_daemon_set(summary: WorkloadSummary, nodes: list[Node], reserved: list[Node]) -> RootCause | None:
-    """Return a note if a DaemonSet runs nowhere, or only a taint keeps it off some nodes."""
-    key, workload = summary.key, summary.members.get(summary.key)
-    if not isinstance(workload, Workload) or not (template := workload.spec.template) or not nodes:
-        return None
-    pod, is_idle = Pod(spec=read_field(template.get("spec"), PodSpec, PodSpec())), not (summary.desired or summary.pods)
-    candidates = nodes if is_idle else reserved
-    selected = set(eligible_nodes(template, candidates, effects=()))
-    if is_idle and not selected:
-        return build_note("no-nodes", key, "runs on no node", *_describe_selection(pod))
-    if not (skipped := selected.difference(eligible_nodes(template, candidates))):
-        return None
-    taints = (taint for node in candidates if node.name in skipped for taint in node.taints)
-    hard = (taint for taint in taints if taint.effect != "PreferNoSchedule")
-    names = list_names(format_taint(taint) for taint in hard if first_untolerated([taint], pod.spec.tolerations or ()))
-    text = f"It selects {list_names(sorted(skipped))}, but does not tolerate {names}."
-    advice = "If it should run there, add a toleration to its template."
-    if is_idle:
-        return build_note("no-nodes", key, "runs on no node", text, advice)
-    return build_note("skips-nodes", key, f"leaves out {count(len(skipped), 'tainted node')}", text, advice)
-
-
-def _describe_selection(pod: Pod) -> tuple[str, str]:
-    """Return the text and the advice for a DaemonSet whose pod selects no node."""
-    affinity = RequiredNodeAffinity.of(pod)
-    rules = [f"`{format_requirement(one)}`" for one in affinity.labels.requirements]
-    rules += [describe_node_selector(affinity.affinity)] if affinity.affinity else []
-    if pod.node_name:
-        return f"Its template sets nodeName to `{pod.node_name}`.", "Correct or remove nodeName."
-    return f"No node matches {join_words(rules)}.", "Label the nodes on which it should run, or correct its selector."
 
 
 def _check_selectors(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:

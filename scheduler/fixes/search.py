@@ -29,8 +29,10 @@ from scheduler.engine.framework.fixes.change import (
     pod_key,
 )
 from scheduler.engine.framework.fixes.combining import combine_fixes
+from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.framework.reasons import ReasonCode
-from scheduler.engine.objects import Pod
+from scheduler.engine.framework.taint_sources import identify_taint
+from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
@@ -128,6 +130,7 @@ class Search:
         found = _candidates(self.simulation, self.pod, self.cycle)
         if get_daemon_node(self.pod):
             found = [one for one in found if not any(map(_leaves_node, one[0].edits))]
+        found = [sound for candidate in found if (sound := tuple(filterfalse(self._copies_stuck_node, candidate)))]
         if self._is_filtered:
             found += suggest_right_sizing(self._prepared, NearMisses.of(self.cycle), self.others)
             found += suggest_subset_fixes(self._prepared, self.pod)
@@ -143,6 +146,13 @@ class Search:
         if self.foreseen:
             found = [real for candidate in found if (real := tuple(filterfalse(self._names_foreseen_pod, candidate)))]
         return found if len(self.cycle.feasible) else [*suggest_rollout_fixes(self._prepared, self.pod), *found]
+
+    def _copies_stuck_node(self, fix: Fix) -> bool:
+        """A simulated copy loses its start-up taint. Only a node that has lost it shows that a real one would."""
+        if not any(map(_adds_node, fix.edits)):
+            return False
+        workers = [node for node in self.cycle.snapshot.columns.nodes if not is_control_plane(node)]
+        return all(map(_awaits_add_on, workers or self.cycle.snapshot.columns.nodes))
 
     def _names_foreseen_pod(self, fix: Fix) -> bool:
         removals = (edit.key for edit in fix.edits if isinstance(edit, Restart | Delete) and edit.key[0] == "Pod")
@@ -358,6 +368,10 @@ def _leaves_node(edit: Edit) -> bool:
     if isinstance(edit, Patch):
         return any("nodeAffinity" in one.path for one in edit.puts) and edit.key[0] == "Pod"
     return _adds_node(edit)
+
+
+def _awaits_add_on(node: Node) -> bool:
+    return any(source and source.agents for source in map(identify_taint, node.taints))
 
 
 def _adds_node(edit: Edit) -> bool:

@@ -5,6 +5,7 @@ from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Remedy
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.analysis.workloads import find_top_owner, list_owners
@@ -88,6 +89,8 @@ class ExplainAnswer:
             return Fixes(self.explainer.simulation, doubt="the scheduler's message contradicts the simulation")
         if one.diagnosis and one.diagnosis.lacks_priority:
             return Fixes(self.explainer.simulation, doubt="a simulated replacement would get its class's priority")
+        if one.diagnosis and one.diagnosis.cause and one.diagnosis.cause.has(Trait.ADD_ON):
+            return Fixes(self.explainer.simulation, doubt="a new node would wait for the same add-on")
         awaits_node = bool(one.diagnosis and one.diagnosis.awaits_node)
         if one.diagnosis and one.diagnosis.loses_to_others:
             return Fixes(self.explainer.finder.get_state(one.pod.key), self.context, awaits_node=awaits_node)
