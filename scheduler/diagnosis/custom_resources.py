@@ -14,10 +14,11 @@ from scheduler.analysis.evidence import (
     get_created_us,
     quote,
 )
+from scheduler.analysis.gangs import list_group_names
 from scheduler.analysis.reported import Report, list_conditions
 from scheduler.analysis.workloads import list_owners
 from scheduler.diagnosis.components import format_describe_command
-from scheduler.diagnosis.gangs import add_gang_facts, list_group_names
+from scheduler.diagnosis.gangs import add_gang_facts
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, api_kind
 from scheduler.engine.objects.base import get_key, namespace_of, read_field

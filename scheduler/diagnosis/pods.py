@@ -137,6 +137,7 @@ class Diagnosis:
     `withdrawn`: for missing replicas, the key of the stand-in pod that was diagnosed. See `withdrawn_pods`.
     `needs_preemption`: the pod fits in simulation only by preempting others. `nodes`: where it fits.
     `is_contradicted`: the scheduler's message rules out the simulated result, so no advice may rest on that.
+    `awaits_gang`: too few pods of its PodGroup fit, whether this one does or not.
     """
 
     outcome: Outcome
@@ -158,6 +159,7 @@ class Diagnosis:
     is_contradicted: bool = False
     needs_preemption: bool = False
     nodes: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
+    awaits_gang: bool = False
 
     @property
     def is_pending(self) -> bool:
@@ -191,7 +193,7 @@ class Diagnosis:
     @property
     def overrides_simulation(self) -> bool:
         """Whether pages should lead with this diagnosis, because the simulated cycle's result alone would mislead."""
-        differs = bool(self.disagreement) or self.depends_on_others
+        differs = bool(self.disagreement) or self.depends_on_others or self.awaits_gang
         return differs or self.outcome in _NOT_SHOWN_BY_CYCLE
 
     @property
@@ -212,6 +214,8 @@ class Diagnosis:
             return f"`{pod.key}` was rejected by the kubelet on `{pod.node_name}`, and is never scheduled again."
         if self.outcome is Outcome.NOT_TRIED:
             return f"`{pod.key}` fits, but stays Pending: no scheduler has tried it."
+        if self.awaits_gang:
+            return f"`{pod.key}` stays Pending: its PodGroup cannot start."
         if self.lacks_nodes:
             return f"`{pod.key}` is Pending. The input has no nodes, so nothing was simulated."
         if self.outcome is Outcome.UNKNOWN:

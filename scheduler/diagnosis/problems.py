@@ -36,6 +36,7 @@ from scheduler.diagnosis.failures import list_rejected
 from scheduler.diagnosis.motion import Motion, find_motion
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome, needs_diagnosis
 from scheduler.diagnosis.races import adopt_later_cause, foresee_node, has_waited_in_vain, mention_rivals
+from scheduler.diagnosis.short_gangs import ShortGangs
 from scheduler.engine.admission.rejections import decode_rejection
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import ObjectKey, Pod
@@ -190,7 +191,7 @@ class ProblemFinder:
         if self.simulation.queued(pod.key) is None or not needs_diagnosis(pod):
             return alone
         self._alone[pod.key] = alone
-        return alone if self._is_final(alone) else None
+        return alone if self._is_final(alone) and not self._has_gangs else None
 
     def _is_final(self, alone: Diagnosis) -> bool:
         """Return whether no dry run can change a diagnosis. One that the cluster confirms needs something under way."""
@@ -283,8 +284,18 @@ class ProblemFinder:
     def _busy_workloads(self) -> set[ObjectKey]:
         return list_busy_workloads(self.run.after)
 
+    @cached_property
+    def _has_gangs(self) -> bool:
+        return any(self.simulation.objects("PodGroup"))
+
+    @cached_property
+    def _gangs(self) -> ShortGangs:
+        return ShortGangs(self.evidence, self.run, self._diagnose_by_run)
+
     def _diagnose_pod(self, pod: Pod) -> Diagnosis | None:
         diagnosis = self._diagnose_by_run(pod)
+        if diagnosis and self._has_gangs and (corrected := self._gangs.correct(pod, diagnosis)) is not diagnosis:
+            return corrected
         if diagnosis is None or pod.node_name or not is_from_cluster(pod) or not self.run.bound:
             return diagnosis
         return mention_rivals(self.evidence, self.run, pod, diagnosis)

@@ -91,6 +91,8 @@ class ExplainAnswer:
             return Fixes(self.explainer.simulation, doubt="a simulated replacement would get its class's priority")
         if one.diagnosis and one.diagnosis.cause and one.diagnosis.cause.has(Trait.ADD_ON):
             return Fixes(self.explainer.simulation, doubt="a new node would wait for the same add-on")
+        if one.diagnosis and one.diagnosis.awaits_gang:
+            return Fixes(self.explainer.simulation, doubt="a trial would schedule the pods of its PodGroup one by one")
         awaits_node = bool(one.diagnosis and one.diagnosis.awaits_node)
         if one.diagnosis and one.diagnosis.loses_to_others:
             return Fixes(self.explainer.finder.get_state(one.pod.key), self.context, awaits_node=awaits_node)

@@ -9,7 +9,8 @@ from typing import Any
 
 import msgspec
 
-from scheduler.diagnosis.gangs import GROUP_NAMES
+from scheduler.analysis.gangs import GROUP_NAMES
+from scheduler.analysis.generators import OWNER_ANNOTATIONS
 from scheduler.engine.autoscalers.cluster_autoscaler.node_groups import OWNER_KIND, OWNER_NAME
 from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import SAFE_TO_EVICT, SCALE_DOWN_DISABLED
 from scheduler.engine.autoscalers.karpenter.do_not_disrupt import DO_NOT_DISRUPT
@@ -32,6 +33,7 @@ READ_ANNOTATIONS = (
     *("container.apparmor.security.beta.kubernetes.io/*", "*seccomp.security.alpha.kubernetes.io/*"),
     *("kubectl.kubernetes.io/restartedAt", "kubernetes.io/limit-ranger", DELETION_COST, MIRROR, PATCH_ANNOTATION),
     *(CLASS, *IS_DEFAULT, SELECTED_NODE, MIGRATED_PLUGINS, PREFER_AVOID_PODS, *NODE_SELECTOR_ANNOTATIONS, *GROUP_NAMES),
+    *OWNER_ANNOTATIONS,
     *(DO_NOT_DISRUPT, SAFE_TO_EVICT, f"{SAFE_TO_EVICT}-local-volumes", SCALE_DOWN_DISABLED, OWNER_KIND, OWNER_NAME),
     *(*SYNC_ANNOTATIONS, INDEX_LABEL),
 )

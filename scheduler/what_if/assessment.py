@@ -181,6 +181,7 @@ class Assessment:
             workloads.append(self._judge(key, before, after, disrupted.get(key, []), placed.get(key, [])))
             moves += self._match_replacements(after, disrupted.get(key, []))
         self.collect(unknowns.judge_storage_capacity(run))
+        self.collect(unknowns.judge_gangs(run))
         self.collect(judge_devices(run))
         self.collect(judge_ignored_fields(state, map(self.find_owner, self.counts)))
         self.collect(self._judge_quiet_pools(workloads))

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.blockers import find_absent_kinds, find_blockers
 from scheduler.analysis.caveats import Caveat
+from scheduler.analysis.gangs import find_gang, list_members, read_min_members
 from scheduler.analysis.own_schedulers import get_scheduler_name, list_own_schedulers, name_schedulers
 from scheduler.analysis.preparation import RESTORED
 from scheduler.analysis.workloads import Obstacle, list_owners
@@ -228,3 +229,15 @@ def judge_storage_capacity(run: Run) -> Iterator[Caveat]:
         if number > 1 and isinstance(driver, CSIDriver) and driver.spec.storage_capacity:
             text = f"{name} must provision {number} volumes. Each fits its capacity, but their sum is not checked."
             yield Caveat.unknown("storage-capacity", text)
+
+
+def judge_gangs(run: Run) -> Iterator[Caveat]:
+    """Yield an unknown for each PodGroup of which the run has placed pods, but fewer than start together."""
+    state = run.after
+    placed = run.list_placed() if any(state.objects("PodGroup")) else ()
+    groups = {get_key("PodGroup", group): group for pod in placed if (group := find_gang(state, pod))}
+    for key, group in groups.items():
+        bound, needed = sum(bool(pod.node_name) for pod in list_members(state, group)), read_min_members(group)
+        if bound < needed:
+            text = f"only {bound:,} of the {needed:,} pods that it needs get a node, so its scheduler may start none."
+            yield Caveat.about("pod-group", key, text)
