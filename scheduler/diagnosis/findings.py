@@ -196,7 +196,10 @@ class Finding:
             return self.cause.chain
         subject = format_key(first.subject)
         alike = (other for other in self.symptoms if (other.subject, other.state) == (first.subject, first.state))
-        text = f"{subject} has {count(sum(other.affected for other in alike), 'pod')} {first.state}."
+        affected = sum(other.affected for other in alike)
+        own = sum(other.affected for other in self.symptoms if other.subject == first.subject)
+        has_other_causes = own < first.desired - first.ready and not first.is_unapplied
+        text = f"{subject} has {count(affected, 'pod')} {first.state}{' for this reason' if has_other_causes else ''}."
         text = f"{subject} is {first.state}." if first.subject[0] == "Pod" else text
         is_simulated = first.problem and first.problem.diagnosis.outcome in (Outcome.FORBIDDEN, Outcome.PREEMPTED)
         return (Link(text, "simulated" if is_simulated else "reported", first.subject), *self.cause.chain)

@@ -309,9 +309,7 @@ def trace_untried(evidence: Evidence, pod: Pod) -> RootCause | None:
         return None
     since_us, name = get_created_us(pod), pod.spec.scheduler_name or "default-scheduler"
     is_default = name == "default-scheduler"
-    pods = evidence.state.pods.values()
-    working = evidence.remember("schedulers", lambda: {other.spec.scheduler_name for other in pods if other.node_name})
-    is_known = is_default or name in working
+    is_known = is_default or _has_bound_pods(evidence, name)
     if is_known and evidence.is_recent(since_us, REACTION_US):
         title = f"{format_key(evidence.find_owner(pod))} has new pods"
         text = f"Pod `{pod.key}` is new, and `{name}` has not reported on it yet."
@@ -346,6 +344,31 @@ def trace_untried(evidence: Evidence, pod: Pod) -> RootCause | None:
         path=(link,),
         since_us=since_us,
         allows_search=not is_default,
+    )
+
+
+def _has_bound_pods(evidence: Evidence, scheduler: str) -> bool:
+    pods = evidence.state.pods.values()
+    return scheduler in evidence.remember(
+        "schedulers", lambda: {pod.spec.scheduler_name for pod in pods if pod.node_name}
+    )
+
+
+def trace_absent_scheduler(evidence: Evidence, pod: Pod) -> RootCause | None:
+    """Return the cause for a pod without a profile, if the input has the system's pods and no sign of its scheduler."""
+    state, name = evidence.state, get_scheduler_name(pod)
+    if state.settings.get_coverage().has_unused_configuration or not state.list_namespace("Pod", "kube-system"):
+        return None
+    if name == "default-scheduler" or _has_bound_pods(evidence, name) or find_running_pod(evidence, name):
+        return None
+    return RootCause(
+        "No profile or running pod in the input has that name, and it has placed no pod.",
+        "Start that scheduler, or correct schedulerName.",
+        code="no-scheduler",
+        subject=("Scheduler", "", name),
+        title=f"Pods wait for the scheduler `{name}`",
+        source="simulated",
+        allows_search=False,
     )
 
 

@@ -49,6 +49,7 @@ from scheduler.diagnosis.pending import (
     choose_cause,
     leave_to_own_scheduler,
     rank_causes,
+    trace_absent_scheduler,
     trace_device_binding,
     trace_device_claim,
     trace_gates,
@@ -638,6 +639,8 @@ def _describe_unknown(evidence: Evidence, pod: Pod, found: Diagnosis) -> RootCau
         return replace(cause, code="unschedulable", title=found.reason, progress=Progress.STUCK, allows_search=True)
     if report and not has_matching_profile(evidence.state, pod):
         return trace_refusal(evidence, pod, report)
+    if not has_matching_profile(evidence.state, pod) and (absent := trace_absent_scheduler(evidence, pod)):
+        return absent
     cause = trace_report(evidence, pod, report, found.simulated, "Read the pod's Events and its scheduler's log.")
     if not has_group(pod) or not has_matching_profile(evidence.state, pod):
         return cause
