@@ -15,3 +15,15 @@ def diagnose(capsys, tmp_path):
         return ran.status, json.loads(ran.out)
 
     return call
+
+
+@pytest.fixture
+def answer(capsys, tmp_path):
+    """Return the text of a command."""
+
+    def call(objects, command="diagnose --all --fixes", config=None):
+        ran = run(capsys, *command.split(), *written(tmp_path, objects, config))
+        assert ran.out, ran.err
+        return ran.out
+
+    return call

@@ -128,3 +128,16 @@ def attachment(node_name, **status):
 
 
 MOUNT = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
+
+
+def labeled(manifest, labels):
+    return merge(manifest, metadata={"labels": manifest["metadata"].get("labels", {}) | labels})
+
+
+def unapplied(manifest):
+    written = {field: value for field, value in manifest.items() if field != "status"}
+    return written | {"metadata": {"name": manifest["metadata"]["name"]}}
+
+
+def containers(**fields):
+    return {"containers": [{"name": "main", "image": "app"} | fields]}

@@ -6,7 +6,9 @@ import pytest
 
 from scheduler.engine.workloads.rollouts import read_rollout
 from tests.diagnosis.objects import assigned, exited, merge, node, waiting, workload
+from tests.diagnosis.subset_cases import build_united, get_workload_spec, settle
 from tests.engine.workload_world import World, a_template, a_workload
+from tests.fixes.dumps import dump
 from tests.what_if import manifests
 from tests.what_if.asking import ask
 
@@ -95,3 +97,26 @@ def test_a_release_fails_if_the_one_pod_beyond_a_percentage_is_never_updated():
     old, new = (manifests.workload("CloneSet", "web", 3, fields=fields, image=image) | KRUISE for image in ("a", "b"))
     clusters = ([manifests.node("a"), manifests.quota({"pods": pods}), old] for pods in "34")
     assert [ask(objects, "apply", [new]).verdict for objects in clusters] == ["fails", "ok"]
+
+
+CANARY = {"type": "Manual", "manualUpdate": {"partitions": {"a": 1}}}
+
+
+@pytest.mark.parametrize(
+    ("kind", "strategy", "text"),
+    [
+        ("deployment", None, "a Deployment has none"),
+        ("statefulSet", {"type": "OnDelete"}, "no effect with the OnDelete strategy"),
+        ("cloneSet", {"partition": 2}, "The partition in its template has no effect"),
+        ("cloneSet", None, ""),
+    ],
+)
+def test_an_ignored_partition_is_named_wherever_its_object_is_judged(answer, tmp_path, kind, strategy, text):
+    united = build_united(2, kind, updateStrategy=CANARY)
+    get_workload_spec(united).update({"updateStrategy": strategy} if strategy else {})
+    (release := tmp_path / "release.json").write_text(json.dumps(united))
+    objects = dump(settle(united))
+    for command in ("diagnose --all", "plan", f"what_if apply --manifest {release}", "what_if drain b1"):
+        output = answer(objects, command)
+        assert text in output, command
+        assert ("no effect" in output) == bool(text), command

@@ -128,3 +128,14 @@ def test_pods_and_successes_without_an_index_still_count():
     assert world.counts(INDEX) == {"": 2, "0": 1}
     world.run(100)
     assert (world.pods, world.status("Job", "web")["succeeded"]) == ([], 6)
+
+
+def test_a_replica_that_a_rule_singles_out_has_its_own_reason():
+    term = {"topologyKey": HOSTNAME, "labelSelector": {"matchLabels": {INDEX: "0"}}}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    rival = running(workload("ReplicaSet", "rival", cpu="1m", affinity=affinity), "n0")
+    world = start([*rival, workload("Job", "web", cpu="999", fields=INDEXED)])
+    pods = {pod.labels[INDEX]: pod for pod in world.pods if not pod.node_name}
+    rejections = world.simulation.new_cycle(pods["1"], all_nodes=True).run_filters().trace.rejections
+    finder = ReasonFinder(world.simulation, attempts=1)
+    assert [bool(finder.find(pods[index], rejections)) for index in "120"] == [True, True, False]
