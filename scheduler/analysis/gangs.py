@@ -7,8 +7,6 @@ from typing import Any, cast
 from scheduler.analysis.moves import Moves
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.config.adapt import UNKNOWN_PLUGIN
-from scheduler.engine.errors import PluginError
-from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.objects import Opaque, Pod
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.pods import is_active
@@ -68,22 +66,14 @@ def place_members(moves: Moves, pods: Collection[Pod]) -> Room | None:
         return None
     placed, obstacle, refused = [], "", None
     for pod in pods:
-        if (shape := PodInfo(pod).shape) == refused:
+        info = PodInfo(pod)
+        if info.shape == refused:
             continue
         if moves.place(pod):
             placed.append(pod)
             continue
-        refused = None if PodInfo(pod).has_volumes else shape
-        if not (obstacle := obstacle or _explain_failure(moves, pod)):
+        refused = None if info.has_volumes else info.shape
+        if not (obstacle := obstacle or moves.explain_failure(pod)):
             moves.remove(placed)
             return None
     return Room(placed, obstacle)
-
-
-def _explain_failure(moves: Moves, pod: Pod) -> str:
-    cycle = moves.start_cycle(pod)
-    try:
-        conflict = None if cycle.run().victims else find_conflict(cycle)
-    except PluginError:
-        return ""
-    return conflict.text if conflict else ""

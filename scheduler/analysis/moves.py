@@ -10,6 +10,7 @@ from scheduler.engine.admission.admission import admit
 from scheduler.engine.controllers.creation import build_admission_context, build_pod
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, PodiumError
+from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.constraints import describe_groups, find_parties, group_nodes, list_constraints
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Affinity, NodeSelector, ObjectKey, Pod
@@ -42,6 +43,16 @@ class Moves:
         if node:
             self.cluster.add_pod(replace(unbind_pod(pod), spec=replace(pod.spec, node_name=node)))
         return node
+
+    def explain_failure(self, pod: Pod) -> str:
+        """Return why the pod finds no node, even by preemption. Return "" if it does, or that is unknown."""
+        cycle = self.start_cycle(pod)
+        try:
+            decision = cycle.run()
+            conflict = None if decision.node or decision.victims else find_conflict(cycle)
+        except PluginError:
+            return ""
+        return conflict.text if conflict else ""
 
     def remove(self, pods: Iterable[Pod]) -> None:
         self.cluster = remove_pods(self.cluster, pods)

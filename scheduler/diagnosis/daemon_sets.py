@@ -100,7 +100,8 @@ def trace_absent_add_on(evidence: Evidence, words: Sequence[str], node: Node) ->
         return None
     trace = partial(_trace_exclusion, evidence.state, key, template)
     if evidence.remember(("selects any", key), lambda: bool(eligible_nodes(template, list_nodes(evidence.state)))):
-        return None if is_central else evidence.remember(("absent add-on", key, node.name), lambda: trace(node))
+        obstacles = bool(eligible_nodes(template, [node], effects=())), *map(format_taint, node.taints)
+        return None if is_central else evidence.remember(("absent add-on", key, obstacles), lambda: trace(node))
     return evidence.remember(("absent add-on", key), trace)
 
 

@@ -1,12 +1,12 @@
 """Traces a workload whose pods do not reach its current revision to its root cause."""
 
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 from msgspec import structs
 
+from scheduler.analysis.blockers import find_absent_kinds
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, find_condition, get_created_us, quote
@@ -18,8 +18,6 @@ from scheduler.diagnosis.components import advise_on_component
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.deployments import REVISION
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.errors import PluginError
-from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.framework.fixes.change import Path, Put
 from scheduler.engine.objects import Deployment, ObjectKey, Pod, UnitedDeployment, Workload
@@ -292,11 +290,10 @@ def _check_next_pod(evidence: Evidence, key: ObjectKey, workload: Workload, held
         return held
     if workload.spec.volume_claim_templates:
         new = structs.replace(new, spec=structs.replace(new.spec, volumes=old.spec.volumes))
-    with suppress(PluginError):
-        if conflict := find_conflict(Moves(state, [old]).start_cycle(new).run_filters()):
-            text = join_sentences(held.text, f"An updated `{old.name}` would fit on no node.", conflict.text)
-            return replace(held, text=text, advice="First make room for it, or correct the template.", remedies=())
-    return held
+    if find_absent_kinds(state, new) or not (obstacle := Moves(state, [old]).explain_failure(new)):
+        return held
+    text = join_sentences(held.text, f"An updated `{old.name}` would fit on no node.", obstacle)
+    return replace(held, text=text, advice="First make room for it, or correct the template.", remedies=())
 
 
 def _trace_overrun(held: RootCause, workload: Workload, outdated: int) -> RootCause | None:

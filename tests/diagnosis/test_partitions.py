@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from scheduler.engine.objects import get_kind
 from scheduler.engine.workloads.rollouts import read_rollout
 from tests.diagnosis.objects import assigned, exited, merge, node, waiting, workload
 from tests.diagnosis.subset_cases import build_united, get_workload_spec, settle
@@ -115,8 +116,8 @@ def test_an_ignored_partition_is_named_wherever_its_object_is_judged(answer, tmp
     united = build_united(2, kind, updateStrategy=CANARY)
     get_workload_spec(united).update({"updateStrategy": strategy} if strategy else {})
     (release := tmp_path / "release.json").write_text(json.dumps(united))
-    objects = dump(settle(united))
+    objects = [{"apiVersion": get_kind(item["kind"]).api_version} | item for item in dump(settle(united))]
     for command in ("diagnose --all", "plan", f"what_if apply --manifest {release}", "what_if drain b1"):
-        output = answer(objects, command)
+        output = answer([united] if command == "plan" else objects, command)
         assert text in output, command
         assert ("no effect" in output) == bool(text), command

@@ -104,6 +104,10 @@ USER = workload(volumes=using("data"))
 LOCAL = a_volume(
     storageClassName="late", nodeAffinity={"required": {"nodeSelectorTerms": [zone_term("gone", key=HOST)]}}
 )
+TRACKED = [
+    {"kind": "CSIDriver", "metadata": {"name": a_class()["provisioner"]}, "spec": {"storageCapacity": True}},
+    {"kind": "CSIStorageCapacity", "metadata": {"name": "other", "namespace": "default"}, "storageClassName": "other"},
+]
 FORMER = {"phase": "Released", "claimRef": {"namespace": "default", "name": "data", "uid": "1"}}
 POLITE = priority_class("polite", 500, preemptionPolicy="Never")
 FAR = [{"matchLabelExpressions": [{"key": ZONE, "values": ["far"]}]}]
@@ -308,6 +312,10 @@ CASES = {
     ),
     "no claim": ([node(), a_class(), USER], "claim no-claim"),
     "no claim, a spare volume": ([node(), a_volume(phase="Available"), USER], "claim"),
+    "no published capacity": (
+        [node(), a_class(), *TRACKED, a_claim(storageClassName="late"), USER],
+        "untracked-capacity",
+    ),
     "claim typo": ([node(), a_class(), a_claim("data1", storageClassName="late"), USER], "claim-slip"),
     "no class": ([node(), a_class(), a_claim(storageClassName="gp3"), USER], "claim-class class volume"),
     "no default class": ([node(), a_class(), a_claim(), USER], "default-class"),

@@ -275,9 +275,9 @@ def test_a_new_node_is_modelled_on_a_healthy_worker_in_the_zone_that_needs_it():
     ("key", "kinds"),
     [
         ("node.kubernetes.io/disk-pressure", ["recover", "add-node"]),
-        ("node.cloudprovider.kubernetes.io/uninitialized", ["recover", "add-node"]),
-        ("node.cilium.io/agent-not-ready", ["recover", "add-node"]),
-        ("karpenter.sh/unregistered", ["recover", "add-node"]),
+        ("node.cloudprovider.kubernetes.io/uninitialized", ["recover"]),
+        ("node.cilium.io/agent-not-ready", ["recover"]),
+        ("karpenter.sh/unregistered", ["recover"]),
         ("example.com/maintenance", ["recover", "add-node"]),
         ("node.kubernetes.io/out-of-service", ["add-node"]),
         ("ToBeDeletedByClusterAutoscaler", ["add-node"]),
@@ -288,7 +288,9 @@ def test_a_new_node_is_modelled_on_a_healthy_worker_in_the_zone_that_needs_it():
 def test_a_failing_starting_or_leaving_node_is_not_tolerated_untainted_or_uncordoned(key, kinds):
     fixes = find_fixes([node(taints=taint(key)), pod()])
     assert [(tried.fix.kind, tried.commands) for tried in fixes] == [(kind, ()) for kind in kinds]
-    assert list_kinds([node(taints=taint(key), unschedulable=True), pod()]) == ["add-node"]
+    assert list_kinds([node(taints=taint(key), unschedulable=True), pod()]) == [
+        kind for kind in kinds if kind != "recover"
+    ]
 
 
 def test_an_operators_claim_on_a_lost_node_is_deleted_for_the_operator_to_create():

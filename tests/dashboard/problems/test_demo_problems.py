@@ -1,6 +1,7 @@
 """The Problems page of an untouched demo."""
 
 import pytest
+from django.urls import reverse
 
 from scheduler.diagnosis.findings import Status
 from scheduler.selectors.problems import get_audit
@@ -13,14 +14,6 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 @pytest.mark.parametrize("name", DEMOS)
 def test_no_finding_is_unexplained(name):
     findings = get_audit(DEMOS[name]()).findings
-    print(
-        name,
-        [
-            (f.status.value, f.title, f.chain[0].text, f.symptoms[0].figure, f.impact)
-            for f in findings
-            if name in "autoscaled rollout"
-        ],
-    )
     assert [finding.title for finding in findings if finding.status is Status.UNEXPLAINED] == []
 
 
@@ -30,9 +23,9 @@ def test_pods_that_the_next_step_creates_are_no_problem():
     assert audit.problem_count == 0
 
 
-def test_a_finding_says_that_it_has_only_some_of_the_unready_pods(client):
+def test_a_finding_says_that_it_has_only_some_of_the_unready_pods(browser):
     cluster = DEMOS["autoscaled"]()
-    page = client.get(f"/c/{cluster.name}/problems/").content.decode()
+    page = browser.get(reverse("problems", args=[cluster.name])).content.decode()
     assert ">5 of 9 ready<" in page
     assert "has 1 pod not ready for this reason." in page
     assert "has 2 pods Pending." in page
