@@ -493,6 +493,8 @@ class Diagnoser:
         elif lead is None:
             is_new = untried is not None and outcome is Outcome.UNKNOWN and not has_matching_profile(self.state, pod)
             lead = untried if is_new else _describe_unknown(evidence, pod, found)
+            if lead and lead.has(Trait.UNTRIED):
+                causes.append(lead)
         if lead and not pod.node_name and is_own_pod(self.state, pod):
             lead = leave_to_own_scheduler(pod, lead, is_explained=bool(failure or found.conflict or is_held))
         lead = lead and replace(lead, since_us=lead.since_us or (get_created_us(pod) if is_from_cluster(pod) else None))
