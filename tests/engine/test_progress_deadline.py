@@ -7,6 +7,7 @@ from scheduler.analysis.settling import Ending
 from scheduler.analysis.stepping import is_visible
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock
+from scheduler.engine.objects import merge_patch
 from scheduler.engine.simulation.codec.state import build_checkpoint, restore
 from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.workloads.deployment_conditions import is_past_deadline
@@ -87,3 +88,18 @@ def test_a_rollback_is_progress_at_once_and_a_lost_pod_is_no_rollout(world):
 def test_a_deleted_deployment_leaves_no_timer(world):
     world.delete("Deployment", "web")
     assert world.simulation.next_timer_us is None
+
+
+@pytest.mark.parametrize("conditions", [None, [{"type": "Progressing", "status": "True", "reason": "x1"}]])
+def test_an_imported_status_that_is_right_stays_and_scaling_begins_no_rollout(conditions):
+    world = World(nodes=1)
+    world.add("Deployment", build_web("1"))
+    world.run(5)
+    status = merge_patch(world.status("Deployment", "web"), {"conditions": conditions})
+    world.update("Deployment", build_web("1") | {"status": status})
+    world.run(5)
+    assert world.status("Deployment", "web") == status
+    world.update("Deployment", build_web("1", replicas=20))
+    world.run(30)
+    assert world.status("Deployment", "web")["availableReplicas"] < 20
+    assert not has_failed(world.simulation)

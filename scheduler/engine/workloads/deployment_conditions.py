@@ -10,6 +10,7 @@ CREATED, UPDATED, DEADLINE_EXCEEDED = "NewReplicaSetCreated", "ReplicaSetUpdated
 _COMPLETE, _PAUSED, _RESUMED = "NewReplicaSetAvailable", "DeploymentPaused", "DeploymentResumed"
 _AVAILABLE, _UNAVAILABLE = "MinimumReplicasAvailable", "MinimumReplicasUnavailable"
 _UNDER_WAY = (CREATED, UPDATED, _RESUMED, "FoundNewReplicaSet")
+_PROGRESS_REASONS = (*_UNDER_WAY, _COMPLETE, _PAUSED, DEADLINE_EXCEEDED)
 _NO_DEADLINE = 2**31 - 1
 _CONDITIONS = {
     _AVAILABLE: ("Available", "True", "Deployment has minimum availability."),
@@ -77,15 +78,18 @@ def plan_conditions(
     """Return the conditions for these new counts. `start` is the reason of a rollout that begins now, or ""."""
     before = deployment.status or {}
     conditions = read_conditions(before)
+    progress = conditions.get("Progressing", {}).get("reason")
+    if progress not in _PROGRESS_REASONS:  # an anonymised dump hides most
+        progress = None
     if not before or any(before.get(name, 0) != number for name, number in counts.items()):
         conditions.pop("ReplicaFailure", None)  # an imported one
         if reason := _judge_availability(deployment, counts, conditions):
             set_reason(conditions, reason, deployment, replica_set, now_us)
-    elif not start and "Progressing" not in conditions:  # a status that is right stays as it was given
+    elif not start and progress is None:  # a status that is right stays as it was given
         return list(conditions.values())
     if not _has_deadline(deployment):
         conditions.pop("Progressing", None)
-    elif reason := _judge_progress(deployment, counts, conditions.get("Progressing", {}).get("reason"), start):
+    elif reason := _judge_progress(deployment, counts, progress, start):
         set_reason(conditions, reason, deployment, replica_set, now_us)
     return list(conditions.values())
 

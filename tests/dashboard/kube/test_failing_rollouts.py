@@ -1,6 +1,7 @@
 """What clients and pages are told of an image that does not start, and of the deadline that follows."""
 
 import pytest
+from django.core.management import CommandError, call_command
 
 from dashboard.common.links import get_object_url
 from scheduler.engine.commands import AdvanceToNextTimer
@@ -54,13 +55,16 @@ def test_such_a_pod_holds_its_room(kube):
 
 
 @pytest.mark.slow
-def test_a_replacement_that_does_not_start_stops_a_drain(kube):
+def test_a_replacement_that_does_not_start_stops_a_drain(kube, capsys):
     budget = {"metadata": {"name": "web"}, "spec": {"selector": {"matchLabels": {"app": "web"}}, "minAvailable": 1}}
     kube.create(DEPLOYMENTS, build_deployment("web"))
     kube.create("apis/policy/v1/namespaces/default/poddisruptionbudgets", budget)
     finish_run(kube.cluster)
     fail_images(kube, "app:1")
     first, second = list_names(kube, "Running")
+    with pytest.raises((CommandError, SystemExit)):
+        call_command("what_if", "drain", "node-0", "--cluster", "lab")
+    assert "does not start: its namespace lists it" in capsys.readouterr().out
     assert evict(kube, first) == 201
     finish_run(kube.cluster)
     [replacement] = list_names(kube, "Pending")
