@@ -188,10 +188,11 @@ class ProblemFinder:
     def diagnose_without_run(self, pod: Pod, cycle: Cycle | None = None) -> Diagnosis | None:
         """Return the result of `diagnose`, or None if it depends on the dry run."""
         alone = self._before.diagnose(pod, cycle)
-        if self.simulation.queued(pod.key) is None or not needs_diagnosis(pod):
+        may_await_gang = self._has_gangs and not pod.node_name and pod.key in self.simulation.pods
+        if not (self.simulation.queued(pod.key) or may_await_gang) or not needs_diagnosis(pod):
             return alone
         self._alone[pod.key] = alone
-        return alone if self._is_final(alone) and not self._has_gangs else None
+        return alone if self._is_final(alone) and not may_await_gang else None
 
     def _is_final(self, alone: Diagnosis) -> bool:
         """Return whether no dry run can change a diagnosis. One that the cluster confirms needs something under way."""
@@ -202,6 +203,11 @@ class ProblemFinder:
     def diagnose_created(self, pod: Pod) -> Diagnosis:
         """Diagnose a pod that the dry run has created."""
         return self._diagnose_pod(pod) or self._after.diagnose(pod)
+
+    def count_held_by_gangs(self, workload: ObjectKey) -> int:
+        """Count the workload's pods that the dry run has bound, although their PodGroup cannot start."""
+        pods = summarize_workload(self.run.after, workload).pods if self._has_gangs else ()
+        return sum(self.diagnose_created(pod).awaits_gang for pod in pods if pod.key in self.run.bound)
 
     def get_state(self, key: str) -> Simulation:
         """Return the state in which this pod was found unschedulable."""

@@ -226,6 +226,9 @@ class Explainer:
                 self.pods += withdrawn or [by_subset[subset] for subset in sorted(by_subset)] or found[:1]
                 owners |= {name} if found else set()
         reports = complete_reports(settled, report_workloads(settled, {one.key for one in expandable}))
+        for report in reports if expandable else ():
+            held = self.finder.count_held_by_gangs((report["kind"], report["namespace"], report["name"]))
+            report |= {"scheduled": report["scheduled"] - held, "pending": report["pending"] + held}
         self.workloads = [one for one in reports if not key or f"{one['namespace']}/{one['name']}" in {key, *owners}]
 
     def explain(self, *, sample: bool, node: str = "", progress: Progress) -> Iterator[Explained]:

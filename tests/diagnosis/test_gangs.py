@@ -47,6 +47,7 @@ def test_part_of_a_gang_is_not_schedulable(answer, members):
 def test_explain_agrees(answer, members, name):
     text = answer([node(), group(), *members], f"explain {name} --fixes")
     assert "cannot start" in text.splitlines()[0]
+    assert "2 of 3 replicas scheduled" not in text
     assert NUMBERS in text
 
 
@@ -77,6 +78,8 @@ def test_a_gang_explains_only_the_refusals_that_its_room_causes(answer, schedule
 
     members = [labeled(refuse(name, "rejected while waiting on permit", "2"), {LABEL: "train"}) for name in "abc"]
     other = refuse("notebook", "0/1 nodes are available: 1 Insufficient cpu.", cpu)
-    text = answer([node(cpu="5"), group(status={"phase": "Scheduling"}), *members, other])
+    objects = [node(cpu="5"), group(status={"phase": "Scheduling"}), *members, other]
+    assert (NUMBERS in answer(objects, "explain notebook")) == (problems == 1)
+    text = answer(objects)
     assert text.startswith(f"{problems} problem")
     assert re.search(f"{NUMBERS}.*It needs 2 cpu.*wait in Permit", text)

@@ -40,6 +40,7 @@ def test_fewer_replicas_are_offered(answer, command, spec):
     assert "Or: Scale StatefulSet default/web down to 2 replicas" in answer(clash(spec, {}), command)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("metadata", "source"),
     [
