@@ -7,7 +7,8 @@ from itertools import islice
 from pathlib import Path
 from types import SimpleNamespace
 
-from dashboard.kube.completion.others import complete_budget, complete_node
+from dashboard.kube.completion.budgets import complete_budget
+from dashboard.kube.completion.others import complete_node
 from dashboard.kube.completion.pods import complete_pod
 from dashboard.kube.shaping import shape_manifest
 from scheduler.engine.admission.admission import admit, assign_identity
