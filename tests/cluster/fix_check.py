@@ -6,7 +6,7 @@ import uuid
 from collections import Counter
 from contextlib import suppress
 
-from scheduler.engine.objects import CLUSTER_SCOPED, copy_without_nulls, key_of
+from scheduler.engine.objects import CLUSTER_SCOPED, copy_without_nulls, get_kind, key_of
 from scheduler.engine.objects.patch import merge_patch
 from scheduler.engine.objects.pods import holds_spare_room
 from scheduler.engine.simulation.batch import load_simulation
@@ -28,7 +28,7 @@ VERSIONS = {
     **dict.fromkeys(("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "ControllerRevision"), "apps/v1"),
     **dict.fromkeys(("Pod", "PersistentVolumeClaim", "PersistentVolume", "Node"), "v1"),
     **dict.fromkeys(("DeviceClass", "ResourceSlice", "ResourceClaim"), "resource.k8s.io/v1"),
-    "StorageClass": "storage.k8s.io/v1",
+    **dict.fromkeys(("StorageClass", "CSIDriver", "CSIStorageCapacity"), "storage.k8s.io/v1"),
     "PriorityClass": "scheduling.k8s.io/v1",
 }
 WORKLOADS = ("Job", "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet")
@@ -95,7 +95,7 @@ class Site:
     def path(self, kind):
         root = "/api/v1" if VERSIONS[kind] == "v1" else f"/apis/{VERSIONS[kind]}"
         scope = "" if kind in CLUSTER_SCOPED else f"/namespaces/{self.namespace}"
-        return f"{root}{scope}/{kind.lower()}{'es' if kind.endswith('s') else 's'}"
+        return f"{root}{scope}/{get_kind(kind).plural}"
 
     def list(self, *kinds):
         return [
