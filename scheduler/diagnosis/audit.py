@@ -40,7 +40,11 @@ from scheduler.engine.objects.uniteddeployment import get_subset_name
 
 
 def audit_cluster(
-    finder: ProblemFinder, forbidden: Mapping[ObjectKey, str] | None = None, namespace: str = ""
+    finder: ProblemFinder,
+    forbidden: Mapping[ObjectKey, str] | None = None,
+    namespace: str = "",
+    *,
+    with_notes: bool = True,
 ) -> Audit:
     """Diagnose everything in the finder's simulation. `forbidden` has the error of each object that admission refused.
 
@@ -66,9 +70,10 @@ def audit_cluster(
         expanded,
     )
     symptoms += _list_object_symptoms(evidence, symptoms)
-    blamed = {symptom.cause.subject for symptom in symptoms if symptom.cause.has(Trait.ADD_ON)}
-    notes = (note for note in list_notes(evidence) if not (note.subject in blamed and note.has(Trait.PLACEMENT)))
-    symptoms += [Symptom(note.subject, note) for note in notes]
+    if with_notes:
+        blamed = {symptom.cause.subject for symptom in symptoms if symptom.cause.has(Trait.ADD_ON)}
+        notes = (note for note in list_notes(evidence) if not (note.subject in blamed and note.has(Trait.PLACEMENT)))
+        symptoms += [Symptom(note.subject, note) for note in notes]
     problems = sorted([*problems, *_list_other_rows(problems, symptoms)], key=rank_problem)
     short = _find_short_workloads(evidence, symptoms, expanded)
     if namespace:
