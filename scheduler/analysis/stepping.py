@@ -13,6 +13,7 @@ from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.controllers.deletions import has_incomplete_deletions
 from scheduler.engine.controllers.handlers import SCAN_US
 from scheduler.engine.controllers.injection import inherit_sidecars
+from scheduler.engine.controllers.resting import list_resting_workloads, note_resting_workloads
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.events import (
     Event,
@@ -64,10 +65,11 @@ class SnapshotFacts(NamedTuple):
 
 
 class PreparedSnapshot(NamedTuple):
-    """The costly part of `SnapshotFacts`."""
+    """The costly part of `SnapshotFacts`, and the workloads that earlier runs have found `resting` in the snapshot."""
 
     changes: list[tuple[PreparingAction, ObjectKey, Manifest]]
     doubts: dict[ObjectKey, Caveat]
+    resting: list[ObjectKey]
 
 
 LoadFacts = Callable[[Simulation], SnapshotFacts]
@@ -248,7 +250,8 @@ def examine_snapshot(snapshot: Simulation, prepared: PreparedSnapshot | None = N
     """Pass `prepared` if it is at hand."""
     summaries = summarize_workloads(snapshot).items()
     stuck = {key: _read_inputs(snapshot, summary) for key, summary in summaries if _is_stuck(snapshot, summary)}
-    changes, doubts = prepared or prepare_snapshot(snapshot)
+    changes, doubts, resting = prepared or prepare_snapshot(snapshot)
+    note_resting_workloads(snapshot, resting)
     pending = {queued.key for queued in snapshot.queue}
     return SnapshotFacts(stuck, changes, {key for key, _ in summaries}, pending, doubts)
 
@@ -262,7 +265,7 @@ def prepare_snapshot(snapshot: Simulation) -> PreparedSnapshot:
         prepare_object(trial, action, key, body)
 
     doubts = Preparation(trial, record_change).workload_caveats
-    return PreparedSnapshot(changes, doubts)
+    return PreparedSnapshot(changes, doubts, list_resting_workloads(snapshot))
 
 
 def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:

@@ -46,8 +46,8 @@ def analyze_snapshot(cluster_id: int, progress: Progress | None = None) -> None:
             if progress:
                 progress("Preparing forecasts", 0, 0)
             snapshot = _load_snapshot(cluster_id)
-            _recall(cluster_id, PreparedSnapshot, lambda: prepare_snapshot(snapshot))
             _recall(cluster_id, Unsimulated, lambda: find_unsimulated(snapshot, MAX_STEPS))
+            _recall(cluster_id, PreparedSnapshot, lambda: prepare_snapshot(snapshot))  # with what that run has learned
     except Exception:  # the cluster is stored, so its import has not failed
         _log.exception("The snapshot of cluster %s was not analyzed. Its first forecast tries again.", cluster_id)
 

@@ -23,6 +23,7 @@ from scheduler.engine.workloads.pod_identity import REVISION_HASH
 _SELF_CONTAINED = frozenset({"Deployment", "ReplicaSet", "ReplicationController"})
 """The kinds whose reconcile reads nothing outside the workload's family, until it decides to write."""
 _KINDS = _SELF_CONTAINED | {"StatefulSet", "AdvancedStatefulSet", "CloneSet", "DaemonSet"}
+_ALWAYS = float("-inf"), None  # the record of a workload that depends on neither the time nor other objects
 
 
 class RestingWorkloads:
@@ -107,6 +108,25 @@ class RestingWorkloads:
             return None
         others = family.recall(_list_node_names).difference(eligible)
         return eligible, {name: state.cluster.get("Node", "", name) for name in others}
+
+
+def list_resting_workloads(state: SimulationState) -> list[ObjectKey]:
+    """Return those that are known to rest at any time, for as long as their family stays as it is."""
+    records = (family.recall(_start_records) or {} for family in get_families(state).by_owner.values())
+    return [
+        key
+        for by_key in records
+        for key, record in by_key.copy().items()
+        if key[0] in _SELF_CONTAINED and record == _ALWAYS
+    ]
+
+
+def note_resting_workloads(state: SimulationState, keys: Iterable[ObjectKey]) -> None:
+    """Take over what `list_resting_workloads` found in an equal state."""
+    families = get_families(state).by_member
+    for key in keys:
+        if key in families and (records := families[key].recall(_start_records)) is not None:
+            records[key] = _ALWAYS
 
 
 def _start_records(family: Family) -> dict[ObjectKey, tuple[float, object]] | None:

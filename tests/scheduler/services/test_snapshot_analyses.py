@@ -6,6 +6,7 @@ from io import StringIO
 import pytest
 from django.core.management import call_command
 
+from scheduler import store
 from scheduler.models.snapshot_analysis import SnapshotAnalysis
 from scheduler.services import forecasts, snapshot_analyses, steps
 from scheduler.store.visibility import limit_values
@@ -42,6 +43,7 @@ def cluster(tmp_path):
 def forecast_in_new_process(cluster):
     forecasts._unsimulated.clear()
     steps._facts.clear()
+    store.forget()
     edit = get_last_edit(cluster)
     pair = forecasts.play_edits(cluster, [edit])
     return forecasts.summarize_pair(pair, edit), pair.edited.events, pair.without.events
@@ -53,13 +55,16 @@ def forbid_analysis(monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(24 if IS_FULL else 4))
+@pytest.mark.parametrize("seed", range(24) if IS_FULL else (0, 1, 17))
 def test_a_forecast_is_the_same_with_the_stored_analyses(cluster, monkeypatch, seed):
     cluster, rng = cluster if seed < 16 else import_production(), random.Random(seed)
     while not get_last_edit(cluster):
         make_random_edit(cluster, rng)
     with limit_values(lambda: seed % 2):
         computed = forecast_in_new_process(cluster)
+        SnapshotAnalysis.objects.all().delete()
+        snapshot_analyses.analyze_snapshot(cluster.pk)
+        snapshot_analyses.recall_facts(cluster.pk, is_masked=False)  # for a state with nothing to mask
         forbid_analysis(monkeypatch)
         assert forecast_in_new_process(cluster) == computed
 
