@@ -115,7 +115,8 @@ def write(
             except _ConflictError:
                 if by_run and attempt >= ATTEMPTS:
                     break
-                if not by_run and time.monotonic() - began > PATIENCE_SECONDS:
+                is_retry = attempt > 1  # a long slice may have spoiled a first attempt that took all the time
+                if not by_run and is_retry and time.monotonic() - began > PATIENCE_SECONDS:
                     break
             time.sleep(random.uniform(0, 0.005 * 2 ** min(attempt, 5)))
             _checkpoint_before_retry(cluster_id)

@@ -185,5 +185,20 @@ def test_who_has_written_or_died_asks_no_longer(redis_url, monkeypatch):
         assert precedence.is_wait_requested(7)
     assert not precedence.is_wait_requested(7)
     monkeypatch.setattr(precedence, "ASK_SECONDS", -1.0)
-    precedence.Precedence(8).ask()
-    assert not precedence.is_wait_requested(8)
+    with precedence.Precedence(8) as silent:
+        silent.ask()
+        assert not precedence.is_wait_requested(8)
+
+
+@pytest.mark.services
+def test_a_slow_writer_keeps_its_request_and_its_place(redis_url, monkeypatch):
+    monkeypatch.setattr(precedence, "_RENEW_SECONDS", 0.01)
+    with precedence.Precedence(7) as slow:
+        with monkeypatch.context() as expired:
+            expired.setattr(precedence, "ASK_SECONDS", -1.0)
+            slow.ask()
+        asked = time.time()
+        wait_until(lambda: precedence.is_wait_requested(7))
+        slow.ask()
+        assert precedence.is_wait_requested(7, asked_by=asked)
+    assert not precedence.is_wait_requested(7)

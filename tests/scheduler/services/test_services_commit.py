@@ -91,7 +91,7 @@ def test_endless_conflicts_end_with_a_sentence_and_nothing_written(monkeypatch):
 
     with pytest.raises(Busy, match="nothing was done"):
         write(cluster.pk, decide, actor="mine")
-    assert Event.objects.filter(cluster=cluster, kind="CycleFinished", actor="others").count() == 1
+    assert Event.objects.filter(cluster=cluster, kind="CycleFinished", actor="others").count() == 2  # always one retry
     assert not Event.objects.filter(cluster=cluster, actor="mine").exists()
 
 
