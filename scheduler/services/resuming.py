@@ -1,5 +1,6 @@
 """Makes an import continue the run that an export has recorded."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Literal
 
@@ -9,7 +10,7 @@ from scheduler.engine.clock import LATEST_US
 from scheduler.engine.commands import LoadScenario
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, join_words
 from scheduler.engine.notices import Notice
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.sensitive_values import has_sensitive_values
@@ -59,7 +60,11 @@ def select_run(reader: Reader, resume: Resume, *, is_redacted: bool) -> Recorded
 
 def describe_run(run: RecordedRun) -> str:
     steps = f", with {count(len(run.scenario), 'scenario step')}" if run.scenario else ""
-    return f"Using the seed, clock and settings of the export{steps}."
+    sentence = f"Using the seed, clock and settings of the export{steps}."
+    keys = {(step.kind, step.object) for step in run.scenario if step.manifest and step.kind in ("ConfigMap", "Secret")}
+    if amounts := [count(number, kind) for kind, number in sorted(Counter(kind for kind, _ in keys).items())]:
+        sentence += f" The scenario is stored with the data of {join_words(amounts)}."
+    return sentence
 
 
 def list_arrivals(reader: Reader, run: RecordedRun) -> list[Entry]:

@@ -211,6 +211,8 @@ def test_a_secret_in_the_scenario_is_neither_masked_nor_redacted_but_left_out(ex
     redacted = resume(export(cluster).out, redact=True)
     assert CANARY not in masked + read_log(redacted.cluster)
     assert all("1 scenario step with unknown kinds" in text for text in (masked, list_warnings(redacted)))
+    assert "Secret" not in str(redacted.report.notes)
+    assert "The scenario is stored with the data of 1 Secret." in str(resume(export(cluster).out, "whole").report.notes)
 
 
 @pytest.mark.sweep
