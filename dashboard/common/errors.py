@@ -9,7 +9,7 @@ from urllib.parse import urlencode, urlsplit
 from django.contrib.messages import get_messages
 from django.contrib.sessions.exceptions import SessionInterrupted
 from django.db import Error, InterfaceError, InternalError, OperationalError
-from django.http import Http404, HttpRequest, HttpResponse
+from django.http import Http404, HttpRequest, HttpResponse, JsonResponse
 from django.shortcuts import render
 from django.urls import NoReverseMatch, Resolver404, ResolverMatch, resolve, reverse
 from django.views import defaults
@@ -17,6 +17,7 @@ from django.views import defaults
 from config.write_tracking import SavedWrites, get_saved_writes, is_disk_error, track_writes
 from dashboard.access import may_read, wants_json
 from dashboard.common.views import read_at_seq, refuse, show
+from dashboard.kube.errors import StatusError
 from dashboard.staticfiles import NotCollectedError
 from scheduler.admin.drawer import is_in_drawer
 from scheduler.engine.formatting import strip_markup
@@ -88,8 +89,7 @@ def bad_request(request: HttpRequest, exception: Exception) -> HttpResponse:
     """Return a 400 response for a malformed or oversized request, without using request context that may be broken."""
     if isinstance(exception, SessionInterrupted) and _follows_outage(exception):
         return _answer_database_error(request)
-    sentence = "The request is invalid."
-    return refuse(sentence, 400) if wants_json(request) else render(None, "400.html", status=400)
+    return _build_json_error(request, "The request is invalid.", 400) or render(None, "400.html", status=400)
 
 
 def _follows_outage(error: BaseException | None) -> bool:
@@ -116,13 +116,13 @@ def not_found(request: HttpRequest, exception: Exception) -> HttpResponse:
 def server_error(request: HttpRequest) -> HttpResponse:
     """Answer an unhandled exception, in JSON if the client expects it. Django logs the exception."""
     error = sys.exception()
-    if isinstance(error, _OUTAGES) or (wants_json(request) and isinstance(error, Error)):
+    if isinstance(error, _OUTAGES) or (isinstance(error, Error) and (wants_json(request) or _is_kube_api(request))):
         return _answer_database_error(request)
     if isinstance(error, OSError) and is_disk_error(error):
         return _answer_storage_error(request, report_disk_failure(error), "503-disk.html")
     if isinstance(error, NotCollectedError):  # as text, because a page would have no styles
         return refuse(str(error), 503) if wants_json(request) else HttpResponse(f"{error}\n", "text/plain", 503)
-    return refuse("Internal error. See the server log.", 500) if wants_json(request) else defaults.server_error(request)
+    return _build_json_error(request, "Internal error. See the server log.", 500) or defaults.server_error(request)
 
 
 def _answer_database_error(request: HttpRequest) -> HttpResponse:
@@ -136,6 +136,8 @@ def _answer_storage_error(request: HttpRequest, sentence: str, template: str) ->
     outcome = "Try again in a moment."
     if request.method not in ("GET", "HEAD"):
         outcome = get_saved_writes().describe() or f"This request saved nothing. {outcome}"
+    if _is_kube_api(request):
+        return _build_status(f"{sentence} {outcome}", 503)
     is_scripted = is_in_drawer(request) or request.headers.get("accept", "").startswith("application/json")
     if wants_json(request) or is_scripted:
         return refuse(f"{sentence} {outcome}", 503)
@@ -178,7 +180,19 @@ def _find_cluster(request: HttpRequest) -> Cluster | None:
 
 
 def _build_json_error(request: HttpRequest, sentence: str, status: int) -> HttpResponse | None:
-    return refuse(strip_markup(sentence) or NOTHING, status) if wants_json(request) else None
+    text = strip_markup(sentence) or NOTHING
+    if _is_kube_api(request):
+        return _build_status(text, status)
+    return refuse(text, status) if wants_json(request) else None
+
+
+def _is_kube_api(request: HttpRequest) -> bool:
+    return request.resolver_match is not None and request.resolver_match.url_name == "kube-api"
+
+
+def _build_status(sentence: str, status: int) -> HttpResponse:
+    """kubectl prints the message of no other body."""
+    return JsonResponse(StatusError(status, sentence).status, status=status)
 
 
 def _get_message(exception: Exception) -> str:
