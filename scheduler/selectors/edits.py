@@ -2,14 +2,13 @@
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import groupby
 
 from scheduler import store
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
-from scheduler.services.edit_marks import EditMark, get_snapshot_seq, load_edit_marks
+from scheduler.services.edit_marks import EditMark, get_snapshot_seq, group_commands, load_edit_marks
 from scheduler.services.edit_wording import Change, describe_edit
 from scheduler.services.history import is_in_lineage
 from scheduler.services.reversals import Reversal, find_reversal
@@ -185,8 +184,7 @@ def load_numbered_edit(cluster: Cluster, first_seq: int) -> tuple[int, Edit]:
 
 def number_edits(parts: Iterable[Edit | EditMark]) -> dict[int, int]:
     """Map the first event of each part to its edit's number. Successive parts of one command are one edit."""
-    commands = groupby(parts, lambda part: part.session or part.first_seq)
-    return {part.first_seq: number for number, (_, own) in enumerate(commands, 1) for part in own}
+    return {part.first_seq: number for number, own in enumerate(group_commands(parts), 1) for part in own}
 
 
 def _count_edits(parts: Iterable[EditMark]) -> int:

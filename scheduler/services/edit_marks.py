@@ -1,6 +1,7 @@
 """Records which events of a log are the snapshot, and which are edits."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from itertools import groupby
 from typing import Any, NamedTuple
 
 import msgspec
@@ -54,6 +55,11 @@ def load_edit_marks(cluster_id: int) -> list[EditMark]:
     with connection.cursor() as cursor:
         cursor.execute(_MARKS, [cluster_id])
         return list(map(EditMark._make, cursor.fetchall()))
+
+
+def group_commands(parts: Iterable[Edit | EditMark]) -> list[list[Edit | EditMark]]:
+    """Group the successive edits of one kubectl or Helm command. Any other edit is a command of its own."""
+    return [list(own) for _, own in groupby(parts, lambda part: part.session or part.first_seq)]
 
 
 def load_edit_ranges(cluster_id: int) -> dict[int, int]:

@@ -1,7 +1,7 @@
 """Groups the edits of one Helm command.
 
 Unlike kubectl, Helm does not say which requests belong together. So a user's writes with Helm share a session until one
-records the command's outcome in the release's Secret.
+records the command's outcome in the release's Secret, or the beginning of another command.
 """
 
 import re
@@ -10,7 +10,8 @@ from hashlib import sha256
 
 from django.db.models import QuerySet
 
-from scheduler.engine.events import Event, ObjectDeleted
+from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted
+from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
@@ -40,6 +41,29 @@ def ends_command(manifest: Manifest, events: Sequence[Event]) -> bool:
 
 def _get_status(record: Manifest) -> str:
     return str((record["metadata"].get("labels") or {}).get("status"))
+
+
+def close_abandoned_session(cluster_id: int, session: str, manifest: Manifest, events: Sequence[Event]) -> None:
+    """End the session before this write, if that begins a command while another has recorded no outcome."""
+    command = _identify_command(manifest)
+    if command is None or any(isinstance(event.happening, ObjectDeleted) for event in events):
+        return
+    ranges = list(Edit.objects.filter(cluster_id=cluster_id, session=session).values_list("first_seq", "last_seq"))
+    records = EventRow.objects.filter(cluster_id=cluster_id, object_key__contains="/sh.helm.release.v1.")
+    is_creation = any(isinstance(event.happening, ObjectAdded) for event in events)
+    for seqs in ranges:
+        for payload in records.filter(seq__range=seqs).values_list("payload", flat=True):
+            earlier = _identify_command(payload.get("manifest", {}))
+            if earlier and (is_creation or earlier != command):  # hooks update the record of their own command
+                close_session(cluster_id, session, ranges[-1][1])
+                return
+
+
+def _identify_command(manifest: Manifest) -> tuple[ObjectKey, str] | None:
+    """Return the key and the status of a record whose command is under way."""
+    if manifest.get("type") != _RECORD_TYPE or _get_status(manifest) not in (*_ACTIONS, "uninstalling"):
+        return None
+    return key_of("Secret", manifest), _get_status(manifest)
 
 
 def close_session(cluster_id: int, session: str, seq: int) -> None:

@@ -18,7 +18,10 @@ from scheduler.models.edit import Edit
 from scheduler.services.actors import SCHEDULER_SUFFIX
 from scheduler.services.clusters import cluster_reset, describe_undo_conflict
 from scheduler.services.commit import Committed
-from scheduler.services.edit_marks import SETTING_EVENTS
+from scheduler.services.edit_marks import SETTING_EVENTS, EditMark, group_commands, load_edit_marks
+from scheduler.services.edit_wording import describe_edits
+from scheduler.services.helm_commands import is_helm_session
+from scheduler.services.history import is_in_lineage
 
 MAX_LOOKBACK = 2_000  # events; to undo a longer action, name the event to go back to
 OBJECTS = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectDeleted": "deleted"}
@@ -112,23 +115,23 @@ def _iterate_run_actions(cluster_id: int, head: int) -> Iterator[Undoable]:
     An action that may begin before the `MAX_LOOKBACK` events that are read is yielded only if it is the newest.
     """
     born = Checkpoint.objects.filter(cluster_id=cluster_id).order_by("seq").values_list("seq", flat=True).first() or 1
-    first = True
-    for stretch in reversed(store.lineage(cluster_id, head)):
-        rows = _rows(cluster_id, max(stretch.after, born), stretch.last)
+    first, lineage, unread_seq = True, store.lineage(cluster_id, head), head
+    marks = [mark for mark in load_edit_marks(cluster_id) if is_in_lineage(lineage, mark.first_seq)]
+    commands = {parts[-1].end_seq: parts for parts in group_commands(mark for mark in marks if mark.first_seq > born)}
+    for stretch in reversed(lineage):
+        rows = _rows(cluster_id, max(stretch.after, born), min(stretch.last, unread_seq))
         is_cut = len(rows) == MAX_LOOKBACK
-        edits = Edit.objects.filter(cluster_id=cluster_id, first_seq__gt=max(stretch.after, born))
-        starts = dict(edits.values_list("end_seq", "first_seq"))
         while rows:
-            if rows[0].seq in starts:  # an edit and its run are one action
-                row = Event.objects.get(cluster_id=cluster_id, seq=starts[rows[0].seq])
+            if parts := commands.get(rows[0].seq, []):  # one action, with its run and the steps between its parts
+                row = Event.objects.get(cluster_id=cluster_id, seq=parts[0].first_seq)
             else:
-                row = _find_action_start(list(takewhile(lambda row: row.seq not in starts, rows)))  # noqa: B023
+                row = _find_action_start(list(takewhile(lambda row: row.seq not in commands, rows)))
             if is_cut and row is rows[-1] and not first:
                 return
             if not row.actor.endswith(SCHEDULER_SUFFIX):  # it would do the same again at once
-                yield Undoable(_describe_action(row, rows), row.seq - 1, head)
+                yield Undoable(_describe_command(cluster_id, parts) or _describe_action(row, rows), row.seq - 1, head)
                 first = False
-            rows = [one for one in rows if one.seq < row.seq]
+            rows, unread_seq = [one for one in rows if one.seq < row.seq], row.seq - 1
         if is_cut or stretch.after < born:
             return
 
@@ -280,6 +283,14 @@ def _by_binding(row: Event, before: list[Event]) -> bool:
 
 def _is_same_move_batch(row: Event, earlier: Event) -> bool:
     return earlier.kind == "PodMoved" and (earlier.at_us, earlier.payload["cause"]) == (row.at_us, row.payload["cause"])
+
+
+def _describe_command(cluster_id: int, parts: list[Edit | EditMark]) -> str:
+    """Name a command of Helm, or one of several parts, as the edits menu does. Return "" for any other."""
+    if len(parts) < 2 and not any(is_helm_session(part.session) for part in parts):
+        return ""
+    edits = Edit.objects.filter(cluster_id=cluster_id, first_seq__in=[part.first_seq for part in parts])
+    return f"the edit “{describe_edits(cluster_id, list(edits)).title}”"
 
 
 def _describe_action(row: Event, rows: list[Event]) -> str:

@@ -13,7 +13,7 @@ from scheduler.services.commit import check_writable
 
 
 class Command(PodiumCommand):
-    help = "Undo the last action: a cycle, an object change or a queue flush. The event log is kept."
+    help = "Undo the last action: a cycle, an edit, a kubectl or Helm command, or a queue flush. The event log is kept."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:

@@ -5,6 +5,7 @@ from contextlib import suppress
 
 import pytest
 from django.core.management import CommandError, call_command
+from django.db import OperationalError
 from django.urls import reverse
 
 from dashboard.common.forecasts import build_forecast_bar
@@ -13,7 +14,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import Position
 from scheduler.selectors.steps import describe_steps
-from scheduler.services import cycle_step
+from scheduler.services import cycle_step, undo
 from tests.dashboard.edits.forecasting import forecast_last
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import create_user, log_in
@@ -190,3 +191,45 @@ def test_each_helm_command_is_one_entry_which_undo_takes_back_whole(kube, monkey
     for secrets, deployments in ((2, 3), (1, 3), (0, 0)):
         browser.post(reverse("edit-restore", args=["lab"]), {"to": "last", "edit": reload(kube)[1].last.first_seq})
         assert [len(kube.get(path)["items"]) for path in (SECRETS, DEPLOYMENTS)] == [secrets, deployments]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("revision", "status"), [(2, "pending-rollback"), (1, "uninstalling")])
+def test_an_interrupted_helm_command_ends_where_the_next_begins(kube, revision, status):
+    kube.create("api/v1/namespaces", {"metadata": {"name": "first"}}, **HELM)
+    record_release(kube, 1, "pending-install")
+    path = f"{SECRETS}/sh.helm.release.v1.site.v1"
+    require_success(kube.send("PUT", path, kube.get(path) | {"data": {"hook": "bmV3"}}, **HELM))
+    assert list_entries(kube) == ["Install Helm release"]
+    record_release(kube, revision, status)
+    assert list_entries(kube)[:-1] == ["Install Helm release"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("undoes_a_step", [False, True])
+def test_the_undo_command_takes_back_a_whole_helm_command(kube, undoes_a_step):
+    kube.create(SECRETS, build_secret())
+    record_release(kube, 1, "pending-install")
+    kube.create(DEPLOYMENTS, build_deployment("web", 1), **HELM)
+    kube.run()
+    if undoes_a_step:
+        undo(kube.cluster.pk)
+        kube.run()
+    record_release(kube, 1, "deployed")
+    assert undo(kube.cluster.pk)[0].text == "the edit “Install Helm release: default/site”"
+    assert [len(kube.get(path)["items"]) for path in (SECRETS, DEPLOYMENTS)] == [1, 0]
+
+
+@pytest.mark.parametrize("media_type", ["application/json", "application/vnd.kubernetes.protobuf"])
+@pytest.mark.parametrize(
+    ("error", "code", "text"), [(OperationalError, 503, "This request saved nothing."), (KeyError, 500, "server log")]
+)
+def test_a_failure_of_the_server_is_a_status(kube, monkeypatch, media_type, error, code, text):
+    def fail(*arguments):
+        raise error("database or disk is full")
+
+    monkeypatch.setattr("dashboard.kube.views._write", fail)
+    kube.client.raise_request_exception = False
+    status = kube.send("POST", SECRETS, build_secret(), media_type).json()
+    assert (status["kind"], status["code"]) == ("Status", code)
+    assert text in status["message"]
