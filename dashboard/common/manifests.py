@@ -3,11 +3,11 @@
 import yaml
 from django.http import HttpRequest
 
+from dashboard.access import mask_for_request
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.manifests.admit import kind_of
 from scheduler.models import Cluster
 from scheduler.selectors.past import is_past, objects_of
-from scheduler.services.access import mask_for_user
 from scheduler.services.projection.tables import load_manifest
 
 
@@ -20,6 +20,4 @@ def load_yaml(request: HttpRequest, cluster: Cluster, key: ObjectKey) -> str:
         manifest = next((found for found in named if key_of(kind_of(found), found) == key), None)
     else:
         manifest = load_manifest(cluster.pk, key)
-    return (
-        yaml.safe_dump(mask_for_user(request.user, manifest), sort_keys=False, allow_unicode=True) if manifest else ""
-    )
+    return yaml.safe_dump(mask_for_request(request, manifest), sort_keys=False, allow_unicode=True) if manifest else ""

@@ -19,6 +19,7 @@ from django.urls import reverse
 from django.utils.functional import SimpleLazyObject
 from django.views.decorators.http import require_safe
 
+from dashboard.access import may_view_values
 from dashboard.common.branches import find_origin
 from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.formatting import format_clock
@@ -124,6 +125,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "cluster_summaries": SimpleLazyObject(lambda: _summarize_clusters(request)),
         "can_write": can_edit and at is None,
         "can_edit": can_edit,
+        "shows_values": lambda: may_view_values(request),
         "head_seq": cluster and getattr(cluster, "head_seq", cluster.seq),
         "may_import": may_create(request.user) or not request.user.is_authenticated,
         "at": at,

@@ -1,6 +1,7 @@
 """Puts objects into the form that a request asks for: whole, as their metadata, or as the table that kubectl prints."""
 
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
 from operator import itemgetter
 from typing import Any
@@ -10,10 +11,10 @@ from django.http import HttpRequest
 from dashboard.kube.columns import AGE, NONE, format_age, format_job_duration, list_columns
 from dashboard.kube.errors import StatusError
 from dashboard.kube.event_forms import convert_event
-from dashboard.kube.masking import check_helm_access, mask_object
+from dashboard.kube.masking import check_helm_access, mask_object, sign_revision
 from dashboard.kube.resources import Address, Resource
 from dashboard.kube.selection import dig
-from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects import ObjectKey, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 
 _META, _PARTIAL = "meta.k8s.io/v1", "PartialObjectMetadata"
@@ -29,13 +30,26 @@ class Form:
     is_table: bool = False
     include: str = "Metadata"
     is_partial: bool = False
+    is_own: Callable[[ObjectKey], bool] | None = None
+    """For the owner of a masked copy, whether an object has only their own values."""
+    is_helm_lookup: bool = False
+    is_rollback: bool = False
 
     def mask(self, manifest: Manifest) -> Manifest:
         """Return the object as its user may see it, and an Event in the API that was asked."""
-        masked = mask_object(manifest) if self.is_masked else manifest
+        masked = self._hide_values(manifest) if self.is_masked else manifest
         if self.resource.hides_namespace:
             return merge_patch(masked, {"metadata": {"namespace": None}})
         return convert_event(masked, self.resource.api_version) if self.resource.kind == "Event" else masked
+
+    def _hide_values(self, manifest: Manifest) -> Manifest:
+        kind = self.resource.kind
+        if self.is_own and self.is_own(key_of(kind, manifest)):
+            return manifest
+        if self.is_helm_lookup:
+            check_helm_access(kind)
+        masked = mask_object(manifest)
+        return sign_revision(kind, masked) if self.is_rollback else masked
 
     def format_object(self, manifest: Manifest, now_us: int) -> Manifest:
         if self.is_table:
@@ -98,9 +112,16 @@ def is_from_helm(request: HttpRequest) -> bool:
     return request.headers.get("user-agent", "").startswith("Helm/")
 
 
-def negotiate_form(request: HttpRequest, address: Address, *, is_masked: bool, is_watch: bool) -> Form:
+def negotiate_form(
+    request: HttpRequest,
+    address: Address,
+    *,
+    is_masked: bool,
+    is_watch: bool,
+    is_own: Callable[[ObjectKey], bool] | None = None,
+) -> Form:
     """Return the form that the Accept header prefers among those that this request can have. May raise a Status."""
-    if is_masked and is_from_helm(request):
+    if is_masked and is_from_helm(request) and is_own is None:
         check_helm_access(address.resource.kind)
     is_read = request.method == "GET"
     is_list = request.method != "POST" and not (address.name or is_watch)
@@ -116,7 +137,19 @@ def negotiate_form(request: HttpRequest, address: Address, *, is_masked: bool, i
     include = request.GET.get("includeObject") or "Metadata"
     if kind == "Table" and include not in ("Metadata", "None", "Object"):
         raise StatusError(400, "includeObject must be Metadata, None or Object")
-    return Form(address.resource, is_masked, kind == "Table", include, kind == partial)
+    is_lookup = is_read and bool(
+        address.name or request.GET.get("labelSelector")
+    )  # a wait lists all, and reads no data
+    return Form(
+        address.resource,
+        is_masked,
+        kind == "Table",
+        include,
+        kind == partial,
+        is_own,
+        is_helm_lookup=is_lookup and is_from_helm(request),
+        is_rollback=is_read and request.headers.get("kubectl-command") == "kubectl rollout undo",
+    )
 
 
 def _list_accepted(header: str) -> list[str]:

@@ -15,6 +15,8 @@ from scheduler.engine.objects.sensitive_values import MASK, may_need_masking
 from scheduler.manifests.sensitive import MASKED_ANNOTATION, count_masks, mask_values
 
 _ENCODED_MASK = encode_text(MASK)
+SOURCE_ANNOTATION = "podium.dev/masked-revision"
+TEMPLATE_PATHS = {"ReplicaSet": "spec.template", "ControllerRevision": "data.spec.template"}
 
 
 def mask_object(manifest: Manifest) -> Manifest:
@@ -25,6 +27,19 @@ def mask_object(manifest: Manifest) -> Manifest:
     if applied := dig(manifest, "metadata.annotations", {}).get(LAST_APPLIED):
         masked = merge_patch(masked, {"metadata": {"annotations": {LAST_APPLIED: _mask_applied(applied)}}})
     return masked
+
+
+def sign_revision(kind: str, masked: Manifest) -> Manifest:
+    """Put a revision's name into its masked template, so that a rollback says whose values it means.
+
+    kubectl would otherwise also skip a rollback that changes only values.
+    """
+    if kind not in TEMPLATE_PATHS or not count_masks(dig(masked, TEMPLATE_PATHS[kind])):
+        return masked
+    patch: Manifest = {"metadata": {"annotations": {SOURCE_ANNOTATION: masked["metadata"]["name"]}}}
+    for field in reversed(TEMPLATE_PATHS[kind].split(".")):
+        patch = {field: patch}
+    return merge_patch(masked, patch)
 
 
 def count_placeholders(manifest: Manifest) -> int:

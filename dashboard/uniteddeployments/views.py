@@ -14,6 +14,7 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods
 
+from dashboard.access import mask_for_request
 from dashboard.common.actions import edits_past
 from dashboard.common.downloads import write_csv
 from dashboard.common.tries import may_try, read_moment, try_and_announce
@@ -42,7 +43,7 @@ from scheduler.models import Cluster, UnitedDeployment
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
 from scheduler.selectors.reconciles import locate_reconcile
-from scheduler.services.access import mask_for_user, may_write
+from scheduler.services.access import may_write
 from scheduler.services.objects import Edit, change_manifests
 from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import NotNow
@@ -198,7 +199,7 @@ def show_workload_yaml(request: HttpRequest, cluster: str, namespace: str, name:
 def _format_download(request: HttpRequest, manifest: Manifest) -> str:
     """Return the masked manifest as YAML, under the OpenKruise that it is for if that matters."""
     text = yaml.safe_dump(
-        export.drop_internal_annotations(mask_for_user(request.user, manifest)), sort_keys=False, allow_unicode=True
+        export.drop_internal_annotations(mask_for_request(request, manifest)), sort_keys=False, allow_unicode=True
     )
     release = RELEASES.get(manifest["apiVersion"].removeprefix(f"{GROUP}/"))
     return f"# For {release}.\n{text}" if release and manifest["kind"] != "StatefulSet" else text
@@ -261,7 +262,7 @@ def _render_page(
     """Render a UnitedDeployment's page. `head` is the newest event number, needed when the page shows the past."""
     stored, context = _load_context(cluster, namespace, name, given, head=head, faults=faults)
     if workload := context.get("workload"):
-        context["generated"] = compare_with_template(workload, partial(mask_for_user, request.user))
+        context["generated"] = compare_with_template(workload, partial(mask_for_request, request))
     if not context["wish"].is_changed:
         findings = load_quick_findings(cluster, build_key(namespace, name))
         context |= {"findings": findings or [], "awaits_findings": findings is None}
@@ -278,7 +279,7 @@ def _render_page(
         state={},
         releases=RELEASES,
         manifest=yaml.dump(
-            mask_for_user(request.user, stored), Dumper=yaml.CSafeDumper, sort_keys=False, allow_unicode=True
+            mask_for_request(request, stored), Dumper=yaml.CSafeDumper, sort_keys=False, allow_unicode=True
         ),
         row=row,
         may_apply=may_try(request, cluster),

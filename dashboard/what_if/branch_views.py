@@ -8,7 +8,7 @@ from django.http import HttpRequest, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
 
-from dashboard.access import may_read_imported
+from dashboard.access import may_read_imported, record_cluster
 from dashboard.common.views import PageNotFound, cluster_view, read_number, show
 from dashboard.what_if import presenters
 from dashboard.what_if.views import read_seq
@@ -44,6 +44,7 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     base = None if "\0" in name else get_visible_clusters(request.user).filter(name=name).first()
     if base is None:
         raise PageNotFound(f"Cluster `{name[:63]}` not found.")
+    record_cluster(request, base.pk)
     given = request.GET.get("base_event", ""), request.GET.get("event", "")
     base_seq, seq = read_seq(base, given[0]), read_seq(cluster, given[1])
     if "origin" in request.GET and not given[0]:

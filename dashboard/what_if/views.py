@@ -12,7 +12,7 @@ from django.urls import reverse
 from django.utils.text import slugify
 from django.views.decorators.http import require_POST
 
-from dashboard.access import may_read_imported
+from dashboard.access import mask_for_request, may_read_imported
 from dashboard.common.autoscaler_fields import convert_uploads
 from dashboard.common.downloads import download
 from dashboard.common.tries import may_try, try_and_open_board
@@ -31,7 +31,7 @@ from scheduler.reports.profile_comparison import export_profile
 from scheduler.reports.what_if_report import render_report
 from scheduler.selectors.edits import load_edits
 from scheduler.services import what_if
-from scheduler.services.access import mask_for_user, may_delete, may_write
+from scheduler.services.access import may_delete, may_write
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.tries import TriedChange
 from scheduler.services.what_if_cases import build_case_change, build_suggested_change, has_case
@@ -210,7 +210,7 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
         is_outdated=presenters.is_outdated(cluster, job.seq),
         inputs=presenters.list_inputs(msgspec.convert(job.question, Question)),
         progress=what_if.get_progress(job),
-        manifest="---\n".join(map(yaml_text, mask_for_user(request.user, objects[:SHOWN_OBJECTS]))),
+        manifest="---\n".join(map(yaml_text, mask_for_request(request, objects[:SHOWN_OBJECTS]))),
         more_objects=len(objects[SHOWN_OBJECTS:]),
         may_cancel=_may_cancel(request, job),
         may_delete=_may_delete(request, job),

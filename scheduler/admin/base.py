@@ -156,7 +156,8 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         """Return the form class, configured for this request: validate-only mode, the last save error, and masking."""
         form = super().get_form(request, obj, change, **kwargs | {"fields": list_model_fields(obj)})
         values = {"checking": "_check" in request.POST, "fault": getattr(request, "podium_fault", "")}
-        values |= {"masked": not may_view_sensitive(request.user), "is_in_drawer": is_in_drawer(request)}
+        is_masked = not may_view_sensitive(request.user, obj.cluster_id if obj else None)
+        values |= {"masked": is_masked, "is_in_drawer": is_in_drawer(request)}
         values["field_order"] = flatten_fieldsets(self.get_fieldsets(request, obj))  # for the list of errors
         return type(form.__name__, (form,), values | {"user": request.user, "past": get_past_cluster(request)})
 
@@ -287,7 +288,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
             return self._undo(request, obj)
         found = versions(obj.cluster_id, self.key_of(obj))
         context = {
-            "entries": entries(found, masked=not may_view_sensitive(request.user)),
+            "entries": entries(found, masked=not may_view_sensitive(request.user, obj.cluster_id)),
             "number": len(found),
             "events_url": events_url(obj, self.key_of(obj)),
             "may_undo": self.has_change_permission(request, obj),

@@ -77,7 +77,7 @@ class EventAdmin(ReadOnlyAdmin):
         """Return the event with its payload masked for this user. The read-only admin never saves the instance."""
         event = super().get_object(request, object_id, from_field)
         if event is not None:
-            event.payload = mask_for_user(request.user, event.payload)
+            event.payload = mask_for_user(request.user, event.payload, event.cluster_id)
         return event
 
     def get_list_display(self, request: HttpRequest) -> tuple[str, ...]:

@@ -37,6 +37,23 @@ class Ancestor(models.Model):
         return self.name
 
 
+class Ownership(models.Model):
+    """Names the user to whom a cluster, or the one that it is a branch of, was handed out.
+
+    Unlike a restriction, it does not pass to another cluster of the same name.
+    """
+
+    cluster = models.OneToOneField(Cluster, on_delete=models.CASCADE, related_name="+")
+    user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="+")
+    shows_values = models.BooleanField(default=False, help_text="The owner sees all its sensitive values.")
+
+    class Meta:
+        default_permissions = ()
+
+    def __str__(self) -> str:
+        return f"{self.cluster} of {self.user}"
+
+
 class ApiToken(models.Model):
     """An API token that authenticates requests as its user. Only the SHA-256 digest of the secret is stored."""
 

@@ -4,6 +4,7 @@ from django.contrib.auth.models import AbstractUser, AnonymousUser
 
 from scheduler.engine.objects.placeholders import VIEW_SENSITIVE
 from scheduler.manifests.sensitive import Data, mask_values
+from scheduler.models.access import Ownership
 
 WRITE = "scheduler.change_cluster"
 IMPORT = "scheduler.add_cluster"
@@ -24,8 +25,26 @@ def may_create(user: AbstractUser | AnonymousUser) -> bool:
     return bool(user.is_authenticated and user.is_active and user.has_perm(IMPORT))
 
 
-def may_view_sensitive(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_authenticated and user.is_active and user.has_perm(VIEW_SENSITIVE))
+def may_view_sensitive(user: AbstractUser | AnonymousUser, cluster_id: int | None = None) -> bool:
+    """Return whether the user may see the sensitive values of this cluster or, without one, of any."""
+    if not (user.is_authenticated and user.is_active):
+        return False
+    if user.has_perm(VIEW_SENSITIVE):
+        return True
+    return cluster_id is not None and _load_copies(user).get(cluster_id, False)
+
+
+def owns_copy(user: AbstractUser, cluster_id: int) -> bool:
+    return cluster_id in _load_copies(user)
+
+
+def _load_copies(user: AbstractUser | AnonymousUser) -> dict[int, bool]:
+    """Map the user's copies to whether they show values. The instance keeps this, as it does its permissions."""
+    if "podium_copies" not in vars(user):
+        owned = Ownership.objects.filter(user__id=user.pk or 0)
+        vars(user)["podium_copies"] = dict(owned.values_list("cluster_id", "shows_values"))
+    copies: dict[int, bool] = vars(user)["podium_copies"]
+    return copies
 
 
 def may_restrict(user: AbstractUser | AnonymousUser) -> bool:
@@ -37,6 +56,6 @@ def may_use_admin(user: AbstractUser | AnonymousUser) -> bool:
     return bool(user.is_active and (user.is_staff or user.has_perm(USE_ADMIN)))
 
 
-def mask_for_user(user: AbstractUser | AnonymousUser, data: Data) -> Data:
+def mask_for_user(user: AbstractUser | AnonymousUser, data: Data, cluster_id: int | None = None) -> Data:
     """Return a manifest, patch or event payload with its sensitive values masked, unless the user may see them."""
-    return data if may_view_sensitive(user) else mask_values(data)
+    return data if may_view_sensitive(user, cluster_id) else mask_values(data)

@@ -24,6 +24,7 @@ from scheduler.services.commit import Decide, apply_events, record_new_cluster, 
 from scheduler.services.coverage import complete_settings, list_unlogged_omissions
 from scheduler.services.edit_marks import copy_marks
 from scheduler.services.notifications import publish
+from scheduler.services.ownership import inherit_owner
 from scheduler.services.past import load_settled_state
 from scheduler.services.projection import Changes, prepare
 from scheduler.services.projection.prepare import build_manifest
@@ -88,6 +89,7 @@ def cluster_branch(
         _insert(branch)
         record_new_cluster(branch)
         inherit_restrictions(branch, origin)
+        inherit_owner(branch, origin)
         if summary is not None:
             summary.save(branch.pk)
         _copy_log(cluster_id, branch.pk, summary.seq if summary else 0, seq)

@@ -14,6 +14,7 @@ from scheduler.models import Cluster
 from scheduler.models.access import Ancestor, Restriction
 from scheduler.services.branch import NAME_LENGTH, cluster_branch
 from scheduler.services.clusters import cluster_delete
+from scheduler.services.ownership import has_values_to_mask, record_owner
 from scheduler.services.restrictions import may_view_cluster
 from scheduler.services.roles import OPERATOR
 
@@ -34,22 +35,27 @@ def protect_original(original: Cluster, group_name: str) -> bool:
 
 
 def hand_out_copy(
-    original: Cluster, user: User, *, replace: bool = False
+    original: Cluster, user: User, *, replace: bool = False, shows_values: bool | None = None
 ) -> tuple[Literal["created", "kept", "replaced"], str]:
     """See that the user has a private copy of the cluster at `original.seq`. Return what was done, and its name.
 
+    Without `shows_values`, a kept copy stays as it is, and a new one is masked if the original has anything to mask.
     It is one transaction. Raises `Refused`.
     """
+    shows_new = not has_values_to_mask(original) if shows_values is None else shows_values
     with transaction.atomic():
         name = _reserve_name(original.name, user)
         existing = Cluster.objects.filter(name=name).first()
         if existing and not replace:
             if not may_view_cluster(user, name):
                 raise Refused(f"{name} exists, but is hidden from this user. See: podium restrict {name}")
+            record_owner(existing, user, shows_values)
             return "kept", name
         if existing:
             cluster_delete(existing.pk)
-        _detach(cluster_branch(original.pk, original.seq, name), original.description)
+        copy = cluster_branch(original.pk, original.seq, name)
+        _detach(copy, original.description)
+        record_owner(copy, user, shows_new)
     return "replaced" if existing else "created", name
 
 

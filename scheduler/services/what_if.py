@@ -120,7 +120,7 @@ def submit_question(
 @contextmanager
 def _read_state(cluster: Cluster, seq: int | None, user: Any) -> Iterator[Simulation]:
     """Yield the state at event `seq` as the user may see it. Raises Invalid."""
-    hides_values = _hides_values(user)
+    hides_values = _hides_values(user, cluster.pk)
     try:
         with limit_values(lambda: not hides_values), store.reading(cluster.pk, seq) as simulation:
             yield simulation
@@ -255,16 +255,16 @@ def start_job(
             title=_name_job(question),
             question=msgspec.to_builtins(question) | ({UNREAD_TYPES: msgspec.to_builtins(unread)} if unread else {}),
             is_limited=True,
-            is_masked=_hides_values(viewer),
+            is_masked=_hides_values(viewer, cluster.pk),
             drops_values=hasattr(cluster, "mirror") or cluster.ancestors.filter(mirrored=True).exists(),
         )
         what_if_tasks.add_tasks(job.pk, tasks)
     return job
 
 
-def _hides_values(user: Any) -> bool:
+def _hides_values(user: Any, cluster_id: int) -> bool:
     """Without a user, the caller is a program that can read the database anyway."""
-    return user is not None and not may_view_sensitive(user)
+    return user is not None and not may_view_sensitive(user, cluster_id)
 
 
 def _check_release_access(job: WhatIfJob, user: Any) -> None:
@@ -304,7 +304,7 @@ def rerun_job(job: WhatIfJob, user: Any, fix: int | None = None, domain: str | N
     else:
         raise Refused("This result has no such fix or domain.")
     later = list_jobs(job.cluster).filter(pk__gt=job.pk, seq=job.seq, user=user, title=_name_job(question))
-    for other in later.filter(state__in=(*UNFINISHED, WhatIfState.DONE), is_masked=_hides_values(user)):
+    for other in later.filter(state__in=(*UNFINISHED, WhatIfState.DONE), is_masked=_hides_values(user, job.cluster_id)):
         if msgspec.json.encode(other.question) == msgspec.json.encode(question):
             return other
     return start_job(job.cluster, question, user, job.seq)

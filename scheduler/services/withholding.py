@@ -32,7 +32,7 @@ _edits: LRUCache[tuple[int, datetime, int], bool] = LRUCache(2_000)
 def may_view_inputs(job: WhatIfJob, user: Any) -> bool:
     """Return whether the user may see, or has submitted, every sensitive value that the job was given."""
     is_author = job.user_id is not None and job.user_id == user.pk
-    return may_view_sensitive(user) or (job.is_masked and is_author)
+    return may_view_sensitive(user, job.cluster_id) or (job.is_masked and is_author)
 
 
 def screen_job(job: WhatIfJob, user: Any) -> WhatIfJob:

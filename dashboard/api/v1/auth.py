@@ -7,6 +7,7 @@ from django.core.exceptions import PermissionDenied
 from django.http import Http404, HttpRequest
 from ninja.security import HttpBearer
 
+from dashboard.access import record_cluster
 from dashboard.api import get_bearer_token
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
@@ -39,6 +40,7 @@ def get_cluster(request: HttpRequest, name: str, *permissions: str, at: int | No
     if cluster is None:
         raise Http404(f"Cluster {name} not found.")
     require_permissions(request, *permissions)
+    record_cluster(request, cluster.pk)
     if at is not None and at > cluster.seq:
         raise Http404(f"Event {at} not found in {name}. The latest event is {cluster.seq}.")
     return correct_run_state(cluster) if at in (None, cluster.seq) else as_of(cluster, at or 0)

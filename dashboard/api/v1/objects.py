@@ -8,6 +8,7 @@ from django.http import Http404, HttpRequest
 from ninja import Field, Query, Router, Schema
 from ninja.params import functions
 
+from dashboard.access import mask_for_request
 from dashboard.api.v1.auth import get_cluster, require_permissions
 from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.parameters import NAME_PATTERN, ClusterName, ObjectName, Page, Paging, paginate
@@ -18,7 +19,7 @@ from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey, merge_pat
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.uniteddeployment_status import read_updated_revision
 from scheduler.models import Cluster, KubeObject
-from scheduler.services.access import WRITE, mask_for_user
+from scheduler.services.access import WRITE
 from scheduler.services.apply import apply_manifests, read_manifests
 from scheduler.services.commit import check_writable
 from scheduler.services.projection.tables import load_manifest, table_of
@@ -94,7 +95,7 @@ def _present_manifest(request: HttpRequest, manifest: Manifest) -> Manifest:
     """Mask a manifest. Clients also read a UnitedDeployment's revision where the CRD of v1alpha1 has no field."""
     if revision := _read_alpha_revision(manifest):
         manifest = merge_patch(manifest, {"status": {"updatedRevision": revision}})
-    return mask_for_user(request.user, manifest)
+    return mask_for_request(request, manifest)
 
 
 def _read_alpha_revision(manifest: Manifest) -> str:

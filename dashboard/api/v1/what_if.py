@@ -7,13 +7,14 @@ from django.http import Http404, HttpRequest
 from ninja import Field, Query, Router, Schema, Status
 from pydantic import create_model
 
+from dashboard.access import may_view_values
 from dashboard.api.v1.auth import get_cluster, require_permissions
 from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.imports import Progress
 from dashboard.api.v1.parameters import MAX_INTEGER, ClusterName, Input, Number, Page, Paging, paginate
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if
-from scheduler.services.access import REPLACE, WRITE, may_view_sensitive
+from scheduler.services.access import REPLACE, WRITE
 from scheduler.services.what_if_fields import OPTION_FIELDS
 from scheduler.services.withholding import screen_job
 from scheduler.what_if.question import Kind
@@ -57,7 +58,7 @@ def _summarize_job(job: WhatIfJob) -> dict[str, Any]:
 
 def _describe_job(request: HttpRequest, job: WhatIfJob) -> dict[str, Any]:
     job = screen_job(job, request.user)
-    described = what_if.describe_job(job, reveal=may_view_sensitive(request.user))
+    described = what_if.describe_job(job, reveal=may_view_values(request))
     return {**described, "title": job.title, "state": str(job.state)}
 
 

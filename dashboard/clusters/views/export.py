@@ -9,6 +9,7 @@ from typing import Any
 
 from django.http import HttpRequest, HttpResponse, StreamingHttpResponse
 
+from dashboard.access import mask_for_request
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.views import past_view, show
 from scheduler.manifests.list_writer import write_json, write_yaml
@@ -16,7 +17,6 @@ from scheduler.models import Cluster
 from scheduler.reports.chrome_trace import write_chrome_trace
 from scheduler.reports.event_log import write_event_log
 from scheduler.selectors.past import objects_of
-from scheduler.services.access import mask_for_user
 from scheduler.services.coverage import describe_left_out, load_record
 
 TABLES = (("pods-csv", "Pods"), ("cycles-csv", "Cycles"), ("moves-csv", "Moves"))
@@ -51,9 +51,9 @@ def trace_json(request: HttpRequest, cluster: Cluster) -> StreamingHttpResponse:
 @past_view
 def events_jsonl(request: HttpRequest, cluster: Cluster) -> StreamingHttpResponse:
     """Download the event log up to event `?at=SEQ` as JSON Lines."""
-    write = partial(write_event_log, cluster, cluster.seq, mask=partial(mask_for_user, request.user))
+    write = partial(write_event_log, cluster, cluster.seq, mask=partial(mask_for_request, request))
     return download(request, write, f"{file_stem(cluster)}-events.jsonl", "application/jsonl")
 
 
 def _list_objects(request: HttpRequest, cluster: Cluster) -> Iterator[dict[str, Any]]:
-    return (mask_for_user(request.user, manifest) for manifest in objects_of(cluster))
+    return (mask_for_request(request, manifest) for manifest in objects_of(cluster))

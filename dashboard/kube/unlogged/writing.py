@@ -25,6 +25,7 @@ from dashboard.kube.selection import dig, parse_selection
 from dashboard.kube.shaping import shape_manifest
 from dashboard.kube.unlogged import present_write
 from dashboard.kube.unlogged.leases import find_lease_errors, normalize_lease
+from dashboard.kube.unmasking import unmask
 from dashboard.kube.versions import Stage, read_version
 from dashboard.kube.write_options import DeleteOptions
 from scheduler.engine.clock import format_second
@@ -74,7 +75,7 @@ def update_unlogged(call: Call, address: Address, verb: str, edit: Callable[[Man
         seen = form.mask(current)
         wanted = writing.check_body(call, address, edit(seen), seen)
         check_update(address, verb, current["metadata"], wanted["metadata"], seq)
-        wanted = writing.unmask(wanted, replace(form, is_masked=False).mask(current), seen)
+        wanted = unmask(wanted, replace(form, is_masked=False).mask(current), seen)
         if verb == "update" and address.resource.api_version == NEWER_VERSION:
             wanted = _refresh_times(wanted, current)
         identity = {name: current["metadata"].get(name) for name in ("uid", "creationTimestamp", "resourceVersion")}

@@ -7,6 +7,7 @@ from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.views.decorators.http import require_http_methods
 
+from dashboard.access import mask_for_request
 from dashboard.common.actions import (
     apply_and_redirect,
     edits_past,
@@ -29,7 +30,6 @@ from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.models import Cluster, Node, Pod
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of, rows_of
-from scheduler.services.access import mask_for_user
 
 
 @edits_past
@@ -58,7 +58,7 @@ def _render_page(request: HttpRequest, cluster: Cluster, name: str) -> HttpRespo
         "drawn": drawn,
         "devices": devices,
         **_build_header(cluster, row),
-        **_get_manifest_context(mask_for_user(request.user, row.manifest)),
+        **_get_manifest_context(mask_for_request(request, row.manifest)),
         "pods": [build_pod_row(pod, cluster.now_us) | {"piece": pieces.get(pod.key)} for pod in pods],
         "paging": pods,
         "finished": rows_of(Pod, cluster).filter(node_name=name, phase__in=("Succeeded", "Failed")).count(),

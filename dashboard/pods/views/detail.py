@@ -10,6 +10,7 @@ from django.urls import reverse
 from django.utils.crypto import salted_hmac
 from django.utils.http import urlencode
 
+from dashboard.access import mask_for_request
 from dashboard.common.ages import format_before_start, render_age
 from dashboard.common.downloads import TYPES, download, file_stem, write_csv
 from dashboard.common.formatting import format_timestamp
@@ -47,7 +48,6 @@ from scheduler.models import Cluster, Event, Pod
 from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, cycle_records, find_finished_record
 from scheduler.selectors.past import is_past, rows_of
 from scheduler.selectors.problems import describe_absent_pod
-from scheduler.services.access import mask_for_user
 from scheduler.store.visibility import are_values_hidden
 
 ATTEMPTS = 50
@@ -91,7 +91,7 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         requests=summarize_requests(one.pod),
         request_of=break_down_requests(one.pod),
         constraints=list_constraints(one.pod),
-        manifest=yaml.safe_dump(mask_for_user(request.user, row.manifest), sort_keys=False, allow_unicode=True),
+        manifest=yaml.safe_dump(mask_for_request(request, row.manifest), sort_keys=False, allow_unicode=True),
         later=find_finished_record(cluster.pk, shown) if shown is not None and not shown.finished_seq else None,
         changed_since=shown is not None and _changed_since(cluster, row.key, shown),
     )

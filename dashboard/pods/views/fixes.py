@@ -4,6 +4,7 @@ from collections.abc import Hashable
 
 from django.http import HttpRequest, HttpResponse
 
+from dashboard.access import may_view_values
 from dashboard.common.branches import may_branch
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, refuse
 from dashboard.pods.presenters.fixes import fixes
@@ -11,7 +12,6 @@ from dashboard.pods.schemas import Fixes
 from scheduler import store
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.models import Cluster
-from scheduler.services.access import may_view_sensitive
 from scheduler.store.cache import LRUCache
 
 _batches: LRUCache[Hashable, Fixes] = LRUCache(128)
@@ -28,7 +28,7 @@ def fixes_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str
     options = {
         "is_now": seq == cluster.seq,
         "can_branch": may_branch(request),
-        "masked": not may_view_sensitive(request.user),
+        "masked": not may_view_values(request),
     }
 
     def try_fixes() -> Fixes:

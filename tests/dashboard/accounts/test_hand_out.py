@@ -29,7 +29,7 @@ def lab():
 def hand_out(*arguments, cluster="lab", group="class"):
     output = StringIO()
     call_command("hand_out", cluster, "--group", group, *arguments, stdout=output, stderr=output)
-    return output.getvalue()
+    return re.sub(r"(?m)^note: .*\n", "", output.getvalue())  # see test_copy_values.py
 
 
 def list_visible(username):

@@ -1,0 +1,51 @@
+"""Records who owns a handed-out copy, and finds what its owner may see of its sensitive values."""
+
+from django.contrib.auth.models import User
+from django.db.models import Exists, OuterRef
+
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.sensitive_values import may_need_masking
+from scheduler.manifests.sensitive import mask_values
+from scheduler.models import Cluster, Event
+from scheduler.models.access import Ownership
+from scheduler.models.edit import Edit
+
+_DATA_KINDS = ("ConfigMap", "Secret")
+"""Unlike a pod or a Job, these never get their values from another object."""
+
+
+def record_owner(copy: Cluster, user: User, shows_values: bool | None) -> None:
+    """With None, the copy stays as it is. Masking also reaches its existing branches.
+
+    Showing does not, since they may come from an earlier cluster of its name.
+    """
+    decision = {} if shows_values is None else {"shows_values": shows_values}
+    Ownership.objects.update_or_create(cluster=copy, defaults={"user": user, **decision})
+    if shows_values is False:
+        Ownership.objects.filter(cluster__ancestors__name=copy.name).update(shows_values=False)
+
+
+def inherit_owner(branch: Cluster, origin: Cluster) -> None:
+    if ownership := Ownership.objects.filter(cluster=origin).first():
+        Ownership.objects.create(cluster=branch, user_id=ownership.user_id, shows_values=ownership.shows_values)
+
+
+def has_values_to_mask(cluster: Cluster) -> bool:
+    """Return whether masking hides anything in the cluster's history. A mirror's is not all in its log."""
+    if hasattr(cluster, "mirror") or cluster.ancestors.filter(mirrored=True).exists():
+        return True
+    payloads = Event.objects.filter(cluster=cluster).values_list("payload", flat=True).iterator()
+    return any(may_need_masking(payload) and mask_values(payload) is not payload for payload in payloads)
+
+
+def is_own_data(cluster_id: int, username: str, key: ObjectKey) -> bool:
+    """Return whether this is a ConfigMap or a Secret that only this user's kubectl or Helm has ever written.
+
+    The actor alone does not tell: a user who steps is also the actor of somebody else's scenario.
+    """
+    if key[0] not in _DATA_KINDS:
+        return False
+    edits = Edit.objects.filter(cluster_id=cluster_id, first_seq__lte=OuterRef("seq"), last_seq__gte=OuterRef("seq"))
+    writes = Event.objects.filter(cluster_id=cluster_id, object_key="/".join(key)).exclude(kind="ObjectDeleted")
+    writers = writes.annotate(is_by_client=Exists(edits.exclude(session=""))).values_list("actor", "is_by_client")
+    return set(writers.order_by().distinct()) == {(username, True)}
