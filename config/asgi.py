@@ -3,12 +3,15 @@
 import os
 
 import django
+from django.conf import settings
 
 from config.handler import SingleThreadHandler
+from config.open_files import reserve_sockets
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "config.settings")
 os.environ.setdefault("_PODIUM_WEB", "true")  # read by config.env
 django.setup(set_prefix=False)
+reserve_sockets(settings.PODIUM_MAX_WATCHES)
 http = SingleThreadHandler()
 
 from channels.auth import AuthMiddlewareStack  # noqa: E402  (needs Django set up)

@@ -44,6 +44,7 @@ _SETTINGS = {
         "CSRF_TRUSTED_ORIGINS": "More origins to accept",
         "HTTPS_ONLY": "Send cookies over HTTPS only. On by default if `PODIUM_URL` has `https`",
         "PODIUM_MAX_UPLOAD_MIB": "The largest upload",
+        "PODIUM_MAX_WATCHES": "[Watches](../operate/deploy.md#capacity) that a web process keeps open",
         "PODIUM_EXPENSIVE_REQUESTS": "[Simulating requests](../operate/deploy.md#capacity) that a web process admits",
         "LOG_LEVEL": "A Python logging level, by default `WARNING`",
         "DEBUG": "Django's debug mode. Never set it on a shared server",

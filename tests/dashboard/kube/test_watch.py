@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 from asgiref.sync import async_to_sync
 
+from config.open_files import reserve_sockets
 from config.shutdown import announce_shutdown
 from dashboard.kube import following, watching
 from scheduler import services
@@ -294,14 +295,76 @@ def test_a_watch_ends_with_a_bookmark_when_the_server_stops(kube):
     assert run_watching(read_to_the_end) == ([("BOOKMARK", None)], None)
 
 
-def test_open_watches_are_limited_from_their_request_on(kube, monkeypatch):
-    monkeypatch.setattr(watching, "_MAX_WATCHES", 1)
+@pytest.mark.slow
+def test_no_cluster_or_user_takes_all_watches_and_a_refusal_names_the_limit(kube, settings, monkeypatch):
+    monkeypatch.setattr(watching, "_START_SECONDS", 600)
+    settings.PODIUM_MAX_WATCHES = 4
+    monkeypatch.setattr(watching, "_open_watches", set())
+    users = [create_user(name, "viewer") for name in "abcde"]
+    clusters = [a_cluster(1, 0, 0, name) for name in "abcde"]
+    *admitted, fifth = map(KubeClient, users, clusters)
+    refused = [KubeClient(users[4], clusters[0]), KubeClient(users[0], clusters[4]), fifth]
 
-    def ask_twice():
-        opened = Watch(kube, PODS)
-        refused = kube.send("GET", f"{PODS}?watch=1")
+    def ask_all():
+        watches = [Watch(client, PODS) for client in admitted]
+        answers = [client.send("GET", f"{PODS}?watch=1") for client in refused]
+        for opened in watches:
+            opened.read()
+            opened.close()
+        return answers
+
+    for answer, holder in zip(run_watching(ask_all), ("This cluster", "This user", "The server"), strict=True):
+        message = answer.json()["message"]
+        assert (answer.status_code, message.partition(" has ")[0]) == (429, holder)
+        assert "PODIUM_MAX_WATCHES" in message
+        assert message in answer["Warning"]
+    assert watch(fifth, PODS) == [[]]
+
+
+def test_a_watch_whose_stream_never_began_gives_up_its_place(kube, settings, monkeypatch):
+    settings.PODIUM_MAX_WATCHES = 4
+    monkeypatch.setattr(watching, "_open_watches", set())
+    monkeypatch.setattr(watching, "_START_SECONDS", 0)
+
+    def ask_thrice():
+        abandoned, opened = kube.send("GET", f"{PODS}?watch=1"), Watch(kube, PODS)
         opened.read()
+        refused = kube.send("GET", f"{PODS}?watch=1")
         opened.close()
-        return refused.status_code
+        return abandoned.status_code, refused.status_code
 
-    assert (run_watching(ask_twice), watch(kube, PODS)) == (429, [[]])
+    assert run_watching(ask_thrice) == (200, 429)
+
+
+@pytest.mark.parametrize(
+    ("limits", "raised"), [((256, 9000), [(1624, 9000)]), ((256, 512), [(512, 512)]), ((9000, 9000), [])]
+)
+def test_a_web_process_may_open_a_socket_for_each_watch(monkeypatch, limits, raised):
+    calls = []
+    monkeypatch.setattr("resource.getrlimit", lambda _: limits)
+    monkeypatch.setattr("resource.setrlimit", lambda _, new: calls.append(new))
+    reserve_sockets(600)
+    assert calls == raised
+
+
+def test_idle_watches_of_one_token_share_a_poll_that_found_nothing(kube, monkeypatch):
+    monkeypatch.setattr(watching, "_open_watches", set())
+
+    def count_skippers():
+        with monkeypatch.context() as patient:
+            patient.setattr(watching, "_POLL_SECONDS", 600)
+            return sum(state._can_skip_poll() for state in watching._open_watches)
+
+    def follow():
+        first, second = Watch(kube, PODS), Watch(kube, PODS)
+        first.read()
+        second.read()
+        before = count_skippers()
+        kube.create(PODS, build_pod("a"))
+        first.read()
+        after = count_skippers()
+        first.close()
+        second.close()
+        return before, after
+
+    assert run_watching(follow) == (2, 1)
