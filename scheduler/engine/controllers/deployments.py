@@ -89,10 +89,8 @@ def fail_overdue_rollouts(state: SimulationState) -> None:
         return
     for key in sorted(key for key, due_us in state.work.deadlines.dump() if due_us <= state.now_us):
         deployment = cast(Workload, state.cluster.get(*key))
-        conditions, current = (
-            read_conditions(deployment.status),
-            find_template_set(deployment, _replica_sets(state, key)),
-        )
+        conditions = read_conditions(deployment.status)
+        current = find_template_set(deployment, _replica_sets(state, key))
         set_reason(conditions, DEADLINE_EXCEEDED, deployment, current or "", state.now_us)
         patch(state, key[0], deployment, {"status": {"conditions": list(conditions.values())}})
 

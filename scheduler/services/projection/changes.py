@@ -120,9 +120,8 @@ class Changes:
             self.merges[key] = Merges((*before, happening.patch), event.seq)
         if key[0] == "Pod":
             self.pod(key[1:], event)
-            if "node" in self.patches.get(key[1:], ()) and (
-                phase := (happening.patch.get("status") or {}).get("phase")
-            ):
+            phase = (happening.patch.get("status") or {}).get("phase")
+            if phase and "node" in self.patches.get(key[1:], ()):
                 self.patch(key[1:], phase=phase)  # its binding is applied last
 
     @take.register
