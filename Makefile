@@ -4,6 +4,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 COMMANDS := $(BIN)/podium $(BIN)/kubectl-podium
 PIP_VERSION := 26.3.1
+TEST_QUICK ?= not slow
 KUBE_VERSION := 1.34.3
 KUBE := $(VENV)/kubernetes-$(KUBE_VERSION)
 # A process for each core, up to four. They take the tests in order and few at a time, so that all have work to the end.
@@ -24,7 +25,7 @@ setup: $(VENV)/.runtime ## only the set-up
 prepare: $(VENV)/.dev $(VENV)/.browser
 
 test: prepare ## set-up and the quick tests
-	$(PYTEST) -m "not slow"
+	$(PYTEST) -m "$(TEST_QUICK)"
 
 test-all: check test test-rest ## the checks, the quick tests and the slow ones
 
