@@ -77,7 +77,9 @@ def judge_edited(before: Simulation, after: Simulation, keys: Iterable[ObjectKey
                 yield Caveat.about("unknown-controller", key, _DEPENDENTS_UNKNOWN)
         elif new and key[0] == "HorizontalPodAutoscaler":
             yield Caveat.about("unknown-controller", key, "its metrics are not simulated.")
-        elif (not new and key[0] in ("NodePool", "NodeClaim")) or isinstance(new or old, Opaque):
+        elif key[0] == "NodePool":
+            yield Caveat.about("unknown-controller", key, "its effect on existing nodes is not simulated.")
+        elif (not new and key[0] == "NodeClaim") or isinstance(new or old, Opaque):
             yield Caveat.about("unknown-controller", key, "its controller is not simulated.")
         elif not new and (key[0] in _RELIED_ON or key[0].endswith("NodeClass")):
             yield Caveat.about("unknown-controller", key, _DEPENDENTS_UNKNOWN)
