@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from django.db.models import Q, QuerySet
 
 from dashboard.kube.completion import complete_objects
-from dashboard.kube.completion.pods import JOB_UID_LABELS, list_pod_labels
+from dashboard.kube.completion.pods import list_pod_labels
 from dashboard.kube.errors import StatusError
 from dashboard.kube.events import shift_times
 from dashboard.kube.moment import Moment
@@ -25,6 +25,7 @@ from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL, SYSTEM_PR
 from scheduler.engine.clock import format_second
 from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.base import SYSTEM_NAMESPACES, Manifest
+from scheduler.engine.objects.pods import JOB_UID_LABELS
 from scheduler.engine.state.service_addresses import API_SERVICE_IP
 from scheduler.models import Cluster
 

@@ -139,12 +139,12 @@ class Lives:
             self._note_goal(key)
         queues = {queued.key: queued.place for queued in (*state.queue.in_flight.pods.values(), *state.queue)}
         siblings: dict[tuple[int, int, str | None], Life] = {}
-        for key, pod in self._pods.items():
-            place = self._find_place(pod, _merge_backoff(queues.get(key, UNQUEUED)))
+        for name, pod in self._pods.items():
+            place = self._find_place(pod, _merge_backoff(queues.get(name, UNQUEUED)))
             ending = _name_ending(pod.annotations.get(DELETION_CAUSE, "")) if place == TERMINATING else ""
             metadata = pod.metadata
             shared = id(metadata.owner_references), id(metadata.labels), metadata.namespace  # see `intern_template`
-            life = self._begin_life(key, pod, place, "", ending, siblings.get(shared))
+            life = self._begin_life(name, pod, place, "", ending, siblings.get(shared))
             if life.owner[0] != "Pod":
                 siblings[shared] = life
             life.is_resting = True
