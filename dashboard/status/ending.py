@@ -34,6 +34,7 @@ class _Trouble(NamedTuple):
     verbs: tuple[str, str]
     shown_on: Literal["both", "problems", "neither"]
     sentence: str = ""
+    cause: str = ""
 
 
 class _Findings(NamedTuple):
@@ -128,7 +129,7 @@ def _choose_note(moment: Moment, end: RunEnd, findings: _Findings) -> str:
     if end.typeless_pool:
         return f"NodePool `{end.typeless_pool}` allows no known instance type. {SUPPLY_TYPES} on Profiles."
     if end.cause and end.pending and findings.problem.why_url == get_object_url(moment.cluster, end.pending[0]):
-        follows_other_pods = bool(end.losses.unreplaced or end.drains)
+        follows_other_pods = bool(end.losses.unreplaced or end.drains or end.overdue)
         return f"`{format_name(end.pending[0])}`: {end.cause}" if follows_other_pods else end.cause
     if end.timer_name:
         return f"In {moment.line.skip}: {end.timer_name}."
@@ -174,16 +175,35 @@ def _report_purpose(line: StatusLine, cluster: Cluster, edit: Edit) -> PurposeRe
 def _list_troubles(end: RunEnd, shortfall: str) -> list[_Trouble]:
     """Return the run's problems, the worst first."""
     pending = _Trouble(end.pending, "pod", ("is Pending", "are Pending"), "both")
-    short = _Trouble(end.short, "workload", ("is short of pods", "are short of pods"), "both", shortfall)
+    short = _Trouble(end.short, "workload", ("is short of pods", "are short of pods"), "both", shortfall, end.why_short)
     troubles = [
         *((short, pending) if shortfall else (pending, short)),
         _Trouble(end.refused, "object", ("was refused", "were refused"), "neither"),
         _Trouble(end.stranded, "pod", ("is on a down or missing node", "are on down or missing nodes"), "problems"),
-        _Trouble(end.unready, "workload", ("has pods that are not Ready", "have pods that are not Ready"), "both"),
+        _Trouble(
+            end.unready,
+            "workload",
+            ("has pods that are not Ready", "have pods that are not Ready"),
+            "both",
+            cause=end.why_unready,
+        ),
         _Trouble(end.evicted, "workload", ("keeps losing pods", "keep losing pods"), "neither"),
-        _Trouble(end.outdated, "workload", ("is not fully rolled out", "are not fully rolled out"), "neither"),
+        _Trouble(
+            end.outdated,
+            "workload",
+            ("is not fully rolled out", "are not fully rolled out"),
+            "neither",
+            cause=end.why_outdated,
+        ),
     ]
     return [trouble for trouble in troubles if trouble.keys]
+
+
+def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[ObjectKey, ...]) -> str:
+    if overdue[1:]:
+        return f"{count(len(overdue), 'rollout')} have exceeded their progress deadlines."
+    subject = "It" if overdue == just_named else f"`{format_name(overdue[0])}`"
+    return f"{subject} has exceeded its progress deadline."
 
 
 def _describe_problem(
@@ -193,7 +213,7 @@ def _describe_problem(
     problems_url = reverse("problems", args=(cluster.name,))
     drains = "" if page.path == problems_url else end.drains
     why_url = problems_url if drains else ""
-    for keys, noun, verbs, shown_on, sentence in troubles:
+    for keys, noun, verbs, shown_on, sentence, cause in troubles:
         own_url = get_object_url(cluster, keys[0]) if len(keys) == 1 and shown_on == "both" else ""
         url = "" if shown_on == "neither" else own_url or problems_url
         if url and page.path in (url, problems_url):
@@ -204,7 +224,9 @@ def _describe_problem(
         subject = count(len(keys), noun) if len(keys) > 1 else f"`{format_name(keys[0])}`"
         links = {subject: url} if url and page.kind != "lanes" else {}
         problem = sentence or f"{subject} {verbs[len(keys) > 1]}."
-        if len(keys) == 1 and (obstacle := end.obstacles.get(keys[0])):
-            problem = f"{subject} {verbs[0]}: {obstacle}."
+        if cause:
+            problem = f"{subject} {verbs[0]}: {cause}."
+        if end.overdue:
+            problem = join_sentences(problem, _describe_deadlines(end.overdue, keys))
         return Words(join_sentences(problem, drains), links=links, why_url=why_url)
     return Words(drains, why_url=why_url)

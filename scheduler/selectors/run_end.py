@@ -1,6 +1,6 @@
 """Says how things stand when a run has nothing left to step."""
 
-from collections.abc import Mapping
+from collections.abc import Callable
 from typing import NamedTuple
 
 from django.db.models import Q, TextField
@@ -14,19 +14,19 @@ from scheduler.analysis.lives.progress import describe_outcome, list_unfinished_
 from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
 from scheduler.analysis.own_schedulers import get_scheduler_name, list_unanswered_pods, name_schedulers
 from scheduler.analysis.preview import preview_filters
+from scheduler.analysis.reported import list_stalled_rollouts
+from scheduler.analysis.run_obstacles import explain_old_pods, explain_shortage, explain_unreadiness
 from scheduler.analysis.settling import End, Failures
 from scheduler.analysis.workloads import (
     WorkloadSummary,
-    find_obstacle,
     find_top_owner,
     list_pending_pods,
     list_short_workloads,
-    summarize_workload,
     summarize_workloads,
 )
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.formatting import count, format_name, join_sentences, list_objects
-from scheduler.engine.objects import ObjectKey, Pod, Workload
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
@@ -72,7 +72,10 @@ class RunEnd(NamedTuple):
     is_short_otherwise: bool = False  # whether a workload without a Pending pod is short
     remarks: str = ""  # `standing` without its count of pods
     losses: Losses = Losses()
-    obstacles: Mapping[ObjectKey, str] = {}  # what stops the only workload that is short, unready or outdated
+    why_short: str = ""  # each of these three is about the only such workload
+    why_unready: str = ""
+    why_outdated: str = ""
+    overdue: tuple[ObjectKey, ...] = ()  # past their progress deadline
     typeless_pool: str = ""  # the NodePool that lacks instance types for the first Pending pod
 
     @property
@@ -134,12 +137,21 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     )
     if end.is_out_of_time:
         return end._replace(remarks=end.standing)
-    named = (summaries.get(keys[0]) for keys in (end.short, end.unready, end.outdated) if len(keys) == 1)
-    obstacles = {summary.key: _describe_obstacle(state, summary) for summary in named if summary}
-    end = end._replace(losses=describe_losses(cluster, state), obstacles=obstacles)
+
+    def explain_only(keys: tuple[ObjectKey, ...], explain: Callable[[Simulation, WorkloadSummary], str]) -> str:
+        return explain(state, summaries[keys[0]]) if len(keys) == 1 and keys[0] in summaries else ""
+
+    end = end._replace(
+        losses=describe_losses(cluster, state),
+        why_short=explain_only(end.short, explain_shortage),
+        why_unready=explain_only(end.unready, explain_unreadiness),
+        why_outdated=explain_only(end.outdated, explain_old_pods),
+        overdue=tuple(sorted(key for key, summary in summaries.items() if list_stalled_rollouts(summary))),
+    )
+    causes = {end.outdated: end.why_outdated, end.short: end.why_short}
     remarks = join_sentences(
         outcome,
-        *(f"`{format_name(key)}`: {text}." for key, text in obstacles.items() if text),
+        *(f"`{format_name(keys[0])}`: {text}." for keys, text in causes.items() if text),
         _list_objects("Still Pending", end.pending),
         _list_objects("Short of pods", end.short),
         describe_absent_nodes(state, pods),
@@ -148,18 +160,6 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         end.standing,
     )
     return end._replace(standing=join_sentences(_count_placed_pods(state, pods), remarks), remarks=remarks)
-
-
-def _describe_obstacle(state: Simulation, summary: WorkloadSummary) -> str:
-    """Say what refuses a workload's pods. During a rollout, only its new controller lacks any."""
-    refused = [summarize_workload(state, key) for key in summary.members if key in state.work.failures]
-    for controller in (*refused, summary):
-        obstacle = find_obstacle(state, controller)
-        if obstacle and obstacle.code != "ordered":  # that is an effect of a pod's own problem
-            return obstacle.cause.removesuffix(".")
-    if any(isinstance(member, Workload) and member.spec.paused for member in summary.members.values()):
-        return "it is paused"
-    return ""
 
 
 def _name_flush(state: Simulation) -> str:

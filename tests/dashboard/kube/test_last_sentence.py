@@ -2,6 +2,8 @@
 
 import pytest
 
+from scheduler import services, store
+from scheduler.engine.clock import SECOND_US
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod, require_success
 from tests.dashboard.kube.own_scheduler import bind, build_own_deployment, list_waiting
 from tests.dashboard.status.status_line import read_note, read_sentence
@@ -50,6 +52,17 @@ def test_it_names_a_lost_pod_until_the_next_edit(kube, admin_client, request_lin
     assert read_ending(kube, admin_client)[0] == f"The run has ended.{loss}"
     kube.create(PODS, build_pod("next", "0"))
     assert "bare" not in read_ending(kube, admin_client)[0]
+
+
+def test_it_names_an_image_that_does_not_start_and_then_the_deadline(kube, admin_client):
+    kube.create(DEPLOYMENTS, build_deployment("web"))
+    kube.run()
+    require_success(kube.patch(NAMESPACE, {"metadata": {"annotations": {"podium.dev/failing-images": "app:2"}}}))
+    require_success(kube.patch(f"{DEPLOYMENTS}/web", NEW_IMAGE))
+    stuck = "The run has ended. default/web has pods that are not Ready: an image does not start."
+    assert read_ending(kube, admin_client)[0] == stuck
+    services.clock_advance(kube.cluster.pk, store.state_at(kube.cluster.pk).now_us + 700 * SECOND_US)
+    assert read_ending(kube, admin_client)[0] == f"{stuck} It has exceeded its progress deadline."
 
 
 def test_it_names_the_users_scheduler_and_its_victims_after_a_controllers_step(kube, mine, admin_client):
