@@ -187,6 +187,8 @@ class SeededRun:
 
     def _dump_object(self, key):
         manifest = shape_manifest(json.loads(json.dumps(read_manifest(self.state, key))))
+        if key[0] == "PodDisruptionBudget":  # its condition is dated from a stored log, which these runs lack
+            manifest["status"].setdefault("conditions", [])
         if key[0] in _COMPLETERS:
             _COMPLETERS[key[0]](manifest, SimpleNamespace(state=self.state, find_last_message=self.state.last_message))
         if get_kind(key[0]).is_workload and manifest.get("status"):
