@@ -45,7 +45,7 @@ def anonymise_given(given: Input, names: Names | None = None) -> Input:
         settings=settings,
         stored=None,
         context="",
-        load_placement_record=lambda owner: given.load_placement_record(owner)._replace(changes=(), total=0),
+        load_placement_records=lambda: given.load_placement_records()._replace(by_owner={}),
     )
 
 

@@ -142,7 +142,7 @@ class Explainer:
         self.simulation = simulation = given.load_simulation()
         pods = dict(simulation.pods)
         self.placement: WorkloadPlacement | None = None
-        self._load_record = given.load_placement_record
+        self._load_records = given.load_placement_records
         self.absent: AbsentPod | None = None
         self.workloads: list[dict[str, Any]] = []
         key = key if not key or "/" in key else f"default/{key}"
@@ -197,7 +197,7 @@ class Explainer:
         self.workloads = [one for one in self.workloads if (one["kind"], one["namespace"], one["name"]) == top]
         if not self.workloads and (summary := summarize_workloads(self.simulation).get(top)):
             self.workloads = complete_reports(self.simulation, [report_workload(self.simulation, summary)])[:1]
-        self.placement = explain_workload_placement(self.simulation, key, record=self._load_record(top))
+        self.placement = explain_workload_placement(self.simulation, key, record=self._load_records().get(top))
         if self.placement:
             self.workloads = [report | {"placement": self.placement.as_json()} for report in self.workloads]
 
@@ -265,7 +265,7 @@ class Explainer:
         is_healthy = diagnosis.outcome is Outcome.SCHEDULABLE or not (pod.node_name or diagnosis.reported)
         found, placement = None if is_healthy else diagnosis, explain_placement(state, pod)
         is_ours, wait = has_matching_profile(state, pod), describe_wait(self.finder.evidence, pod)
-        record = self._load_record(find_top_owner(state, get_key("Pod", pod)))
+        record = self._load_records().get(find_top_owner(state, get_key("Pod", pod)))
         return Explained(pod, state.cluster, None, None, is_ours, state, "", found, placement, wait, record=record)
 
 

@@ -12,7 +12,7 @@ import msgspec
 from scheduler.analysis.expansion import initialize_unapplied, list_unapplied
 from scheduler.analysis.ignored_fields import IgnoredFields
 from scheduler.analysis.message_reading import PodMessage
-from scheduler.analysis.placement.record import NO_RECORD, PlacementRecord
+from scheduler.analysis.placement.record import PlacementRecords
 from scheduler.analysis.provenance import Provenance
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.admission.new_pods import is_unapplied
@@ -113,7 +113,7 @@ class Input:
     observed_us: int = 0  # when a mirror last saw its cluster
     load_provenance: Callable[[], Provenance | None] = lambda: None  # of a stored cluster with edits
     load_edit_warnings: Callable[[], list[str]] = list
-    load_placement_record: Callable[[ObjectKey], PlacementRecord] = lambda owner: NO_RECORD
+    load_placement_records: Callable[[], PlacementRecords] = PlacementRecords
 
     @property
     def may_hide_pods(self) -> bool:
@@ -371,7 +371,7 @@ def read_stored(
     from scheduler.management.running import cluster_named
     from scheduler.manifests.export import cluster_objects
     from scheduler.selectors.edit_warnings import load_edit_warnings
-    from scheduler.selectors.placement_record import load_placement_record
+    from scheduler.selectors.placement_record import load_placement_records
     from scheduler.selectors.problems import get_observed_us, load_provenance
     from scheduler.services.coverage import complete_settings
     from scheduler.services.mirrors import get_context
@@ -415,7 +415,7 @@ def read_stored(
         observed_us=get_observed_us(cluster),
         load_provenance=lambda: load_provenance(cluster, stored),
         load_edit_warnings=lambda: load_edit_warnings(cluster),
-        load_placement_record=lambda owner: load_placement_record(cluster, owner),
+        load_placement_records=lambda: load_placement_records(cluster),
     )
 
 

@@ -2,13 +2,13 @@
 
 from collections import deque
 from collections.abc import Iterator, Mapping
+from heapq import nlargest
 from typing import NamedTuple
 
 from scheduler import store
 from scheduler.analysis.lives.departures import list_departures, list_family_lives
-from scheduler.analysis.lives.records import Family, Stretch
-from scheduler.analysis.placement.record import PlacementRecord, RecordedChange
-from scheduler.engine.objects import ObjectKey
+from scheduler.analysis.lives.records import UNSTARTED, Family, Stretch
+from scheduler.analysis.placement.record import PlacementRecord, PlacementRecords, RecordedChange
 from scheduler.engine.state.moves import BOUND
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.volumes.zones import get_zone
@@ -27,35 +27,41 @@ class _Change(NamedTuple):
     origin: Stretch | None = None
 
 
-def load_placement_record(cluster: Cluster, owner: ObjectKey) -> PlacementRecord:
-    """`owner` is a top-level workload. Some pod is always leaving a mirror, so only its own pods count there."""
+def load_placement_records(cluster: Cluster) -> PlacementRecords:
+    """Some pod is always leaving a mirror, so only a workload's own departures count there."""
     run = find_run(cluster, cluster.seq)
     with reading_lives(cluster, cluster.seq, run) as lives:
-        own = [lives.families[owner]] if owner in lives.families else []
-        changes = sorted(_iterate_changes(own, run.seq), key=lambda change: -change.stretch.seq)
-        has_departures = bool(list_departures(own if hasattr(cluster, "mirror") else lives.families.values(), run.seq))
+        changes = {owner: list(_iterate_changes(family, run.seq)) for owner, family in lives.families.items()}
+        departed = {life.owner for life, _ in list_departures(lives.families.values(), run.seq)}
+    others = PlacementRecord(has_departures=bool(departed) and not hasattr(cluster, "mirror"))
     log = load_edits(cluster.pk, cluster.seq)
     with store.reading(cluster.pk, cluster.seq) as state:
         zones = {node.name: get_zone(node) for node in list_nodes(state)}
-    described = tuple(_describe_change(change, log, zones) for change in changes[:_MAX_LISTED])
-    return PlacementRecord(described, len(changes), has_departures)
+    records = {}
+    for owner, own in changes.items():
+        latest = nlargest(_MAX_LISTED, own, key=lambda change: change.stretch.seq)
+        described = tuple(_describe_change(change, log, zones) for change in latest)
+        records[owner] = PlacementRecord(described, len(own), others.has_departures or owner in departed)
+    return PlacementRecords(records, others)
 
 
-def _iterate_changes(families: list[Family], seq: int) -> Iterator[_Change]:
+def _iterate_changes(family: Family, seq: int) -> Iterator[_Change]:
     """A new pod replaces the first one that was evicted or preempted before it, unless the replicas have changed."""
     displaced = deque[Stretch]()
-    for _, stretch in list_departures(families, seq):
+    for _, stretch in list_departures([family], seq):
         if stretch.ending == "deleted":
             yield _Change(stretch)
         else:
             displaced.append(stretch)
-    for life in sorted(list_family_lives(families), key=lambda life: life.stretches[0].seq):
+    for life in sorted(list_family_lives([family]), key=lambda life: life.stretches[0].seq):
         created_seq = life.stretches[0].seq
-        scaled_seq = families[0].replicas.find_change_seq(created_seq)
+        scaled_seq = family.replicas.find_change_seq(created_seq)
         while displaced and displaced[0].seq < scaled_seq:
             yield _Change(displaced.popleft())
         origin = displaced.popleft() if displaced and displaced[0].seq < created_seq else None
-        bindings = (stretch for stretch in life.list_stretches(seq) if stretch.place == BOUND and stretch.cycle)
+        bindings = (
+            stretch for stretch in life.list_stretches(seq) if stretch.place in (BOUND, UNSTARTED) and stretch.cycle
+        )
         if binding := next(bindings, None):
             yield _Change(binding, origin)
         elif origin:

@@ -34,7 +34,7 @@ from scheduler.selectors.edits import list_simulated_pods
 from scheduler.selectors.evictions import preview_evictions
 from scheduler.selectors.inventory import get_workloads
 from scheduler.selectors.past import is_past
-from scheduler.selectors.placement_record import load_placement_record
+from scheduler.selectors.placement_record import load_placement_records
 from scheduler.selectors.problems import get_quick_audit
 from scheduler.services.mirrors import get_context
 from scheduler.services.pods import get_pod_key
@@ -138,7 +138,7 @@ def show_eviction(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
 def show_placement(request: HttpRequest, cluster: Cluster, kind: str, namespace: str, name: str) -> HttpResponse:
     """Show the replay of the workload's replicas and, with `?fixes=1`, the changes that place them differently."""
     workload, context = get_workload(cluster, read_key(kind, namespace, name)), get_context(cluster.pk)
-    record = load_placement_record(cluster, workload.key)
+    record = load_placement_records(cluster).get(workload.key)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         placement = explain_workload_placement(simulation, workload.key, record=record)
         remedies = present_fixes(simulation, placement, context) if placement and request.GET.get("fixes") else None

@@ -1,8 +1,10 @@
 """What a stored cluster's log knows about a workload's placement, which a replay could only guess."""
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from scheduler.engine.formatting import count
+from scheduler.engine.objects import ObjectKey
 
 
 class RecordedChange(NamedTuple):
@@ -30,3 +32,13 @@ class PlacementRecord(NamedTuple):
 
 
 NO_RECORD = PlacementRecord()
+
+
+class PlacementRecords(NamedTuple):
+    """The records of the top-level owners whose pods have changed, and the one that all `others` share."""
+
+    by_owner: Mapping[ObjectKey, PlacementRecord] = {}
+    others: PlacementRecord = NO_RECORD
+
+    def get(self, owner: ObjectKey) -> PlacementRecord:
+        return self.by_owner.get(owner, self.others)

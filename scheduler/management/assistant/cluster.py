@@ -93,8 +93,13 @@ class ClusterSource:
             given = replace(anonymise_given(given, self.names), namespace="default")
         version = [] if given.settings.is_version_exact else [given.settings.describe_version()]
         provenance, warnings = given.load_provenance(), given.load_edit_warnings()
+        records = given.load_placement_records()
         return replace(
-            given, notes=[*notes, *version], load_provenance=lambda: provenance, load_edit_warnings=lambda: warnings
+            given,
+            notes=[*notes, *version],
+            load_provenance=lambda: provenance,
+            load_edit_warnings=lambda: warnings,
+            load_placement_records=lambda: records,
         )
 
 

@@ -7,7 +7,7 @@ from django.core.management import call_command
 
 from scheduler import services
 from scheduler.models import Node
-from scheduler.selectors.placement_record import load_placement_record
+from scheduler.selectors.placement_record import load_placement_records
 from scheduler.services.workloads import workloads_scale
 from tests.dashboard.edits.editing import WEB, import_objects
 from tests.dashboard.edits.forecasting import finish_run, import_production
@@ -38,7 +38,7 @@ def test_each_change_has_its_recorded_cause(tmp_path, edit, texts):
     cluster = import_objects(tmp_path, [*build.zoned_nodes()[:2], *build.running(build.deployment("web", 1), "a1")])
     edit(cluster)
     finish_run(cluster)
-    record = load_placement_record(cluster, WEB)
+    record = load_placement_records(cluster).get(WEB)
     assert (record.texts, record.has_departures) == (texts, edit in (drain, preempt))
     assert all(change.cycle for change in record.changes)
 
