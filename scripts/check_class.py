@@ -54,7 +54,8 @@ def main() -> int:
         server.calibrate()
         for home in homes:
             _connect_student(stack, server, home, scheduler)
-        print(f"Idle schedulers and watches take {server.measure_rate(10):.0%} of a core", flush=True)
+        idle_rate = min(server.measure_rate(6) for _ in range(3))  # at first, the last scheduler is still listing
+        print(f"Idle schedulers and watches take {idle_rate:.0%} of a core", flush=True)
         before, began = server.read_cpu(), time.monotonic()
         for home in homes:
             command = _build_command(home, "apply", "-f", str(_EXAMPLES / "web.yaml"))
