@@ -449,13 +449,22 @@ def test_a_daemons_pod_may_go_only_to_its_node():
     assert template == {"spec": {"tolerations": [{"key": "a"}]}}
 
 
-def test_every_term_of_a_daemons_affinity_is_narrowed():
+def test_a_daemons_node_replaces_the_terms_of_its_affinity():
     terms = [{"matchExpressions": [{"key": "x", "operator": "Exists"}]}, {"matchExpressions": []}]
     affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": terms}}}
     required = pod_template({"spec": {"affinity": affinity}}, "n7")["spec"]["affinity"]["nodeAffinity"]
-    narrowed = required["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"]
-    assert [one["matchFields"][0]["values"] for one in narrowed] == [["n7"], ["n7"]]
-    assert narrowed[0]["matchExpressions"] == terms[0]["matchExpressions"]
+    assert required["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"] == [
+        {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["n7"]}]}
+    ]
+
+
+def test_a_daemons_standard_toleration_replaces_its_templates_timed_one():
+    unreachable = {"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute"}
+    any_effect = {"key": "node.kubernetes.io/not-ready", "operator": "Exists"}
+    made = pod_template({"spec": {"tolerations": [unreachable | {"tolerationSeconds": 30}, any_effect]}}, "n7")
+    assert made["spec"]["tolerations"][:3] == [unreachable, any_effect, any_effect | {"effect": "NoExecute"}]
+    assert len(made["spec"]["tolerations"]) == 7
+    assert pod_template(made, "n7") == made
 
 
 @pytest.mark.parametrize(

@@ -25,17 +25,26 @@ def pod_template(template: dict[str, Any], node: str) -> dict[str, Any]:
     made = copy.deepcopy(template)
     spec = made.setdefault("spec", {})
     taints = [*_ALWAYS, *([_HOST_NETWORK] if spec.get("hostNetwork") else [])]
-    spec["tolerations"] = [
-        *(spec.get("tolerations") or []),
-        *({"key": key, "operator": "Exists", "effect": effect} for key, effect in taints),
-    ]
-    affinity = spec.setdefault("affinity", {}) if spec.get("affinity") is not None else {}
-    selector = (affinity.setdefault("nodeAffinity", {}) or {}).get(_REQUIRED) or {}
-    field = {"key": "metadata.name", "operator": "In", "values": [node]}
-    terms = [{**term, "matchFields": [field]} for term in selector.get("nodeSelectorTerms") or [{}]]
-    affinity["nodeAffinity"] = {**(affinity.get("nodeAffinity") or {}), _REQUIRED: {"nodeSelectorTerms": terms}}
+    spec["tolerations"] = _tolerate_forever(spec.get("tolerations") or [], taints)
+    affinity = spec.get("affinity") or {}
+    # It replaces the template's terms, by which the controller has already chosen the node.
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+    affinity["nodeAffinity"] = {**(affinity.get("nodeAffinity") or {}), _REQUIRED: {"nodeSelectorTerms": [term]}}
     spec["affinity"] = affinity
     return made
+
+
+def _tolerate_forever(stated: list[Any], taints: list[tuple[str, str]]) -> list[Any]:
+    """A standard toleration takes the place of a stated one that differs at most in its `tolerationSeconds`."""
+    tolerations = stated
+    for key, effect in taints:
+        standard = {"key": key, "operator": "Exists", "effect": effect}
+        tolerations = [
+            dict(standard) if isinstance(own, dict) and standard.items() <= own.items() else own for own in tolerations
+        ]
+        if standard not in tolerations:
+            tolerations.append(standard)
+    return tolerations
 
 
 def get_target_node(spec: dict[str, Any]) -> str:
