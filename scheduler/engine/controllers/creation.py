@@ -49,7 +49,12 @@ from scheduler.engine.volumes.claims import claim_name
 from scheduler.engine.workloads.actions import PodCreation
 from scheduler.engine.workloads.daemon_template import pod_template
 from scheduler.engine.workloads.indexes import INDEX_LABEL
-from scheduler.engine.workloads.pod_identity import REVISION_HASH, add_completion_index, list_controller_labels
+from scheduler.engine.workloads.pod_identity import (
+    REVISION_HASH,
+    add_completion_index,
+    build_host_fields,
+    list_controller_labels,
+)
 
 MAX_PODS = 150_000
 """The pod count at which controllers stop creating pods. Source: the Kubernetes docs' limit in cluster-large."""
@@ -215,6 +220,8 @@ def build_pod(
     if isinstance(controller, Workload):
         revision = labels[REVISION_HASH] if REVISION_HASH in labels else _guess_revision(state, owner, controller)
         labels = list_controller_labels(kind, controller, name, revision) | labels
+        if host_fields := build_host_fields(kind, controller, name):
+            template = merge_patch(template, {"spec": host_fields})
         if kind == "Job" and is_indexed(controller):
             template = add_completion_index(template, controller.name, labels.get(INDEX_LABEL, "0"))
     metadata, spec = template.get("metadata") or {}, msgspec.to_builtins(template.get("spec") or {})

@@ -168,4 +168,4 @@ def _create_and_mount_claims(
     spec = dict(template.get("spec") or {})
     others = [one for one in spec.get("volumes") or () if one.get("name") not in names]
     own = [{"name": name, "persistentVolumeClaim": {"claimName": f"{name}-{pod}"}} for name in names]
-    return {**template, "spec": {**spec, "volumes": [*others, *own]}}
+    return {**template, "spec": {**spec, "volumes": [*own, *others]}}

@@ -13,6 +13,7 @@ from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.pods import STAND_IN_LABEL
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.workloads.pod_identity import build_host_fields
 
 _OWNER_LEVELS = 4
 
@@ -93,6 +94,5 @@ def _add_unsimulated_fields(state: SimulationState, owner: ObjectKey | None, man
 
 def _guess_pod_fields(kind: str, controller: Workload, name: str) -> Manifest:
     """Return fields that only policies read. A label belongs in `build_pod`, where the scheduler sees it too."""
-    is_stateful = api_kind(kind) == "StatefulSet"
-    spec = {"hostname": name, "subdomain": controller.spec.service_name or ""} if is_stateful else {}
+    spec = build_host_fields(kind, controller, name)  # the engine's form of a pod lacks them
     return {"metadata": {"generateName": f"{controller.name}-", "labels": {}, "annotations": {}}, "spec": spec}

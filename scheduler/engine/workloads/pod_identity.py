@@ -1,4 +1,4 @@
-"""The labels that controllers add to a pod's template, and the other marks of an Indexed Job's pod."""
+"""The labels that controllers add to a pod's template, and the other marks of a stateful or an indexed pod."""
 
 import hashlib
 
@@ -41,6 +41,13 @@ def list_controller_labels(kind: str, workload: Workload, name: str, revision: s
         case "DaemonSet":
             return {REVISION_HASH: revision, TEMPLATE_GENERATION: str(read_template_generation(workload))}
     return {}
+
+
+def build_host_fields(kind: str, workload: Workload, name: str) -> dict[str, str]:
+    """Return the fields by which a StatefulSet's pod has its DNS name, whatever its template says."""
+    if kind not in ("StatefulSet", "AdvancedStatefulSet"):
+        return {}
+    return {"hostname": name, "subdomain": read_field(workload.spec.service_name, str, "")}
 
 
 def read_template_generation(daemon_set: Workload) -> int:

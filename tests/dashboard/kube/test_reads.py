@@ -116,3 +116,17 @@ def test_a_workload_without_a_status_counts_its_pods(db):
 def test_only_pages_log_a_missing_object(kube, admin_client, caplog):
     assert kube.send("GET", f"{PODS}/absent").status_code == admin_client.get("/c/absent/").status_code == 404
     assert [record.getMessage() for record in caplog.records] == ["Not Found: /c/absent/"]
+
+
+@pytest.mark.parametrize("service", ["peers", None])
+def test_a_stateful_pod_has_its_own_host_name_and_its_claims_first(kube, service):
+    workload = build_deployment("db", 1) | {"kind": "StatefulSet"}
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    workload["spec"]["volumeClaimTemplates"] = [{"metadata": {"name": "data"}, "spec": claim}]
+    workload["spec"]["serviceName"] = service
+    workload["spec"]["template"]["spec"] |= {"hostname": "a", "subdomain": "b", "volumes": [{"name": "scratch"}]}
+    kube.create("apis/apps/v1/namespaces/default/statefulsets", workload)
+    kube.run()
+    spec = kube.get(f"{PODS}/db-0")["spec"]
+    assert (spec["hostname"], spec.get("subdomain")) == ("db-0", service)
+    assert [volume["name"] for volume in spec["volumes"]] == ["data", "scratch"]
