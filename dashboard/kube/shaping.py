@@ -14,6 +14,7 @@ from scheduler.engine.values.quantity import string_form
 
 _DEFAULTS: dict[str, Manifest] = {
     "FlowSchemaSpec": {"matchingPrecedence": 1000},
+    "HostPathVolumeSource": {"type": ""},
     "IngressClassParametersReference": {"scope": "Cluster"},
     "LimitedPriorityLevelConfiguration": {"nominalConcurrencyShares": 30, "lendablePercent": 0},
     "NamespaceStatus": {"phase": "Active"},
@@ -42,6 +43,8 @@ def _shape_struct(value: Manifest, struct: Struct, field_name: str) -> Manifest:
     given.pop("completionMode", None)  # a CronJob's template does not get it, and a Job gets it with its other defaults
     given |= _DEFAULTS.get(struct.name, {})
     given |= {name: content for name, content in value.items() if content is not None}
+    if struct.name == "PodSpec" and (account := given.get("serviceAccountName") or given.get("serviceAccount")):
+        given |= {"serviceAccountName": account, "serviceAccount": account}
     shaped = {}
     for name, content in given.items():
         member = struct.by_name.get(name)

@@ -9,6 +9,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.object_quotas import count_quota_objects
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.service_addresses import derive_cluster_ip, derive_node_port
+from scheduler.engine.validation.services import is_external
 from scheduler.engine.validation.structs.storage import normalize_data_source
 from scheduler.engine.values.quantity import canonical, parse
 from scheduler.services.unlogged import select_leases
@@ -30,6 +31,10 @@ def complete_service(service: Manifest, moment: Moment) -> None:
     if spec["type"] != "ExternalName":
         spec.setdefault("clusterIPs", [spec.setdefault("clusterIP", derive_cluster_ip(uid))])
         spec |= {"ipFamilies": ["IPv4"], "ipFamilyPolicy": "SingleStack", "internalTrafficPolicy": "Cluster"} | spec
+    if is_external(spec):
+        spec.setdefault("externalTrafficPolicy", "Cluster")
+    if spec["type"] == "LoadBalancer":
+        spec.setdefault("allocateLoadBalancerNodePorts", True)
     for port in spec.get("ports", ()):
         if spec["type"] in ("NodePort", "LoadBalancer"):
             port.setdefault("nodePort", derive_node_port(uid, port["port"]))

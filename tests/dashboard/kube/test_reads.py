@@ -130,3 +130,28 @@ def test_a_stateful_pod_has_its_own_host_name_and_its_claims_first(kube, service
     spec = kube.get(f"{PODS}/db-0")["spec"]
     assert (spec["hostname"], spec.get("subdomain")) == ("db-0", service)
     assert [volume["name"] for volume in spec["volumes"]] == ["data", "scratch"]
+
+
+@pytest.mark.parametrize("field", ["serviceAccount", "serviceAccountName"])
+def test_a_template_has_both_names_of_its_account_and_writing_it_back_changes_nothing(kube, field):
+    workload = build_deployment("web")
+    workload["spec"]["template"]["spec"] |= {field: "robot", "volumes": [{"name": "root", "hostPath": {"path": "/"}}]}
+    served = kube.create(DEPLOYMENTS, workload)
+    spec = served["spec"]["template"]["spec"]
+    assert spec["serviceAccount"] == spec["serviceAccountName"] == "robot"
+    assert spec["volumes"][0]["hostPath"] == {"path": "/", "type": ""}
+    for body in (served, workload):
+        assert kube.send("PUT", f"{DEPLOYMENTS}/web", body).json()["metadata"]["generation"] == 1
+        assert kube.get(f"{DEPLOYMENTS}/web")["spec"] == served["spec"]
+    changed = kube.patch(f"{DEPLOYMENTS}/web", {"spec": {"template": {"spec": {"serviceAccountName": "other"}}}})
+    assert changed.json()["spec"]["template"]["spec"]["serviceAccount"] == "other"
+
+
+def test_a_services_defaults_follow_its_type(kube):
+    path = "api/v1/namespaces/default/services"
+    service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {"ports": [{"port": 80}]}}
+    kube.create(path, service)
+    defaults = {"LoadBalancer": ("Cluster", True), "NodePort": ("Cluster", None), "ClusterIP": (None, None)}
+    for service_type, expected in defaults.items():
+        spec = kube.patch(f"{path}/web", {"spec": {"type": service_type}}).json()["spec"]
+        assert (spec.get("externalTrafficPolicy"), spec.get("allocateLoadBalancerNodePorts")) == expected
