@@ -38,7 +38,7 @@ def add_ending(kind: str, manifest: Manifest) -> tuple[Manifest, list[str]]:
     if kind == "Pod" and not _can_end(manifest):
         return manifest, []
     outcome = _foresee_pod(spec)
-    is_awaited = kind != "Pod" or HELM_HOOK in dig(manifest, "metadata.annotations", {})
+    is_awaited = kind != "Pod" or _is_hook(manifest)
     if not (is_awaited or stated or outcome.exit_code or (outcome.is_certain and outcome.seconds < inf)):
         has_command = any(map(list_arguments, dig(spec, "containers", [])))
         return manifest, [_KEEPS_RUNNING] if has_command and outcome.seconds < inf else []
@@ -63,6 +63,10 @@ def keep_ending(kind: str, stored: Manifest, updated: Manifest) -> Manifest:
     if kind == "Pod" and new and not old and _can_end(updated):
         return add_derived(updated, {EXIT_CODE_ANNOTATION: "0"})
     return updated
+
+
+def _is_hook(manifest: Manifest) -> bool:
+    return HELM_HOOK in dig(manifest, "metadata.annotations", {})
 
 
 def _can_end(pod: Manifest) -> bool:
@@ -126,6 +130,8 @@ def _list_differences(kind: str, manifest: Manifest, ending: dict[str, str]) -> 
         yield "Podium restarts no containers: with restartPolicy OnFailure, a pod fails as it does with Never"
     if dig(pod_spec, "activeDeadlineSeconds"):
         yield "Podium ignores the activeDeadlineSeconds of a pod, though not that of a Job"
+    if kind == "Job" and "ttlSecondsAfterFinished" in job_spec and _is_hook(manifest):
+        yield "Podium ignores the ttlSecondsAfterFinished of a Helm hook: the Job stays until Helm or you delete it"
     if dig(job_spec, "successPolicy"):
         yield "Podium ignores successPolicy: the Job completes once all its indexes have succeeded"
     if dig(job_spec, "managedBy", JOB_CONTROLLER) != JOB_CONTROLLER:

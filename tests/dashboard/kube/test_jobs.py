@@ -223,7 +223,9 @@ def test_a_finished_job_expires_with_its_pods_and_each_end_is_one_action(kube):
 
 def test_a_finished_helm_hook_stays_for_helm_to_read(kube):
     hook = {"metadata": {"name": "sum", "annotations": {"helm.sh/hook": "pre-install"}}}
-    kube.create(JOBS, build_job("sleep 3", ttlSecondsAfterFinished=0) | hook)
+    job = build_job("sleep 3", ttlSecondsAfterFinished=0)
+    assert "ttlSecondsAfterFinished" not in kube.send("POST", f"{JOBS}?dryRun=All", job)["Warning"]
+    assert "ignores the ttlSecondsAfterFinished" in kube.send("POST", JOBS, job | hook)["Warning"]
     kube.run()
     assert ("Complete", "CompletionsReached") in list_conditions(kube)
 
