@@ -53,8 +53,9 @@ class Ownership:
 
 
 def claim_all_fields(live: Manifest) -> Ownership:
-    """Return the ownership of a tool that set everything, except the replicas and the time of the last restart."""
-    return Ownership(list_fields(live), [Manager("", list_fields({"spec": {"replicas": 0, **_RESTARTED}}))])
+    """Return the ownership of a tool that set everything, except the replicas, the deadline and the last restart."""
+    unclaimed = {"replicas": 0, "progressDeadlineSeconds": 0, **_RESTARTED}
+    return Ownership(list_fields(live), [Manager("", list_fields({"spec": unclaimed}))])
 
 
 def merge_workload(live: Manifest, new: Manifest, ownership: Ownership | None = None) -> Manifest:
