@@ -60,4 +60,4 @@ def test_new_nodes_that_use_up_a_limit_with_room_to_spare_are_doubted_everywhere
     ((code, doubt),) = ((found.code, found.text) for found in result.caveats if found.level == "unknown")
     assert code == "smaller-types"
     assert doubt == f"Deployment default/web: {review_scaling(run.before, run.after, run.list_placed(), left).doubt}"
-    assert doubt == f"Deployment default/web: {build_forecast(run.after).find_outlook(left).doubts[0]}"
+    assert doubt == f"Deployment default/web: {build_forecast(run.after).find_outlook(left).caveats[0].text}"

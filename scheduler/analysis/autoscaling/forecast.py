@@ -11,8 +11,8 @@ from scheduler.analysis.autoscaling.outlook import NODE_GROUP, Outlook, Prospect
 from scheduler.analysis.autoscaling.pool_answers import MAX_DOUBT_CHECKS, PoolAnswer, PoolForecast
 from scheduler.analysis.autoscaling.pool_rows import PoolRows
 from scheduler.analysis.autoscaling.refusals import list_label_conflicts
-from scheduler.analysis.autoscaling.review import assume_running, review_group, review_pool
-from scheduler.analysis.caveats import Caveat
+from scheduler.analysis.autoscaling.review import PASS_TYPES, assume_running, review_group, review_pool
+from scheduler.analysis.caveats import Caveat, format_parts
 from scheduler.engine.autoscalers.cluster_autoscaler.doubts import doubt_refusal
 from scheduler.engine.autoscalers.cluster_autoscaler.plan import plan_scale_up
 from scheduler.engine.autoscalers.cluster_autoscaler.verdicts import GroupPlan, GroupVerdict, PodVerdict
@@ -33,9 +33,8 @@ from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 MAX_PODS = 3_000
 LIMIT_CODES = ("limit", "max-size")
 _OUTCOMES: tuple[RowOutcome, ...] = ("on-its-way", "would-add", "could-add", "refused")
-_OBSERVED_TYPES = (
-    "Only the instance types of the cluster's nodes are known. "
-    "Supply all of them on the Profiles page, or to a command with --instance-types."
+_OBSERVED_TYPES = format_parts(
+    ["Only the instance types of the cluster's nodes are known. Supply all of them on Profiles, or ", PASS_TYPES, "."]
 )
 
 
