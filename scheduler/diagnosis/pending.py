@@ -259,8 +259,8 @@ def _trace_conflict(evidence: Evidence, pod: Pod, conflict: Conflict) -> RootCau
     origins, remedies = _describe_generated(evidence, evidence.find_owner(pod), conflict)
     return RootCause(
         join_sentences(conflict.text, origins),
-        remedies=remedies,
         code="conflict",
+        remedies=remedies,
         subject=subject,
         title=conflict.summary,
         source="simulated",
