@@ -98,7 +98,7 @@ DEMO = {
     ),
     "data/disk-benchmark": "The only `example.com/local-disk=nvme` node (`nvme-c-01`) is cordoned.",
     "shop/year-report": (
-        "It needs 48 cpu. The 52 matching nodes have at most 7.86 allocatable. Also, they have at most 60.5Gi"
+        "It needs 48 cpu. The 51 eligible nodes have at most 7.86 allocatable. Also, they have at most 60.5Gi"
         " of the requested 96Gi memory allocatable."
     ),
 }
