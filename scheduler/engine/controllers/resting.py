@@ -112,13 +112,11 @@ class RestingWorkloads:
 
 def list_resting_workloads(state: SimulationState) -> list[ObjectKey]:
     """Return those that are known to rest at any time, for as long as their family stays as it is."""
-    records = (family.recall(_start_records) or {} for family in get_families(state).by_owner.values())
-    return [
-        key
-        for by_key in records
-        for key, record in by_key.copy().items()
-        if key[0] in _SELF_CONTAINED and record == _ALWAYS
-    ]
+    resting: list[ObjectKey] = []
+    for family in get_families(state).by_owner.values():
+        if records := family.recall(_start_records):
+            resting += (key for key, record in list(records.items()) if record == _ALWAYS)
+    return [key for key in resting if key[0] in _SELF_CONTAINED]
 
 
 def note_resting_workloads(state: SimulationState, keys: Iterable[ObjectKey]) -> None:
