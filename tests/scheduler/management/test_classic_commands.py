@@ -14,6 +14,7 @@ from scheduler.manifests import locate
 from scheduler.manifests.anonymize import anonymise_cluster
 from tests.classic_inputs import POLICY, SPREAD, UNEVEN
 from tests.scheduler.builders import a_node, a_pod
+from tests.what_if import manifests
 
 OLD = ("--kube-version", "1.16")
 
@@ -89,14 +90,11 @@ def test_what_if_does_not_blame_the_version_for_ties(run):
 
 
 def test_advice_suggests_no_newer_field(run):
-    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "u", "controller": True}
-    deployment, pods = a_deployment(), [a_pod(f"web-{number}", nodeName="n1") for number in range(2)]
-    deployment["metadata"]["uid"] = "u"
-    for pod in pods:
-        pod["metadata"]["ownerReferences"] = [owner]
-    objects = [a_node("n1"), a_node("n2"), deployment, *pods]
-    assert "Add a topologySpreadConstraint" in run("diagnose", objects, "-o", "json")
-    assert "Add a pod anti-affinity" in run("diagnose", objects, "-o", "json", *OLD)
+    objects = [a_node("n1"), a_node("n2"), *manifests.running(manifests.deployment("web", 2), "n1", "n1")]
+    today, classic = (run("explain deployment/web", objects, "--fixes", *version) for version in ((), OLD))
+    assert "topologySpreadConstraints" in today
+    assert "topologySpreadConstraint" not in classic
+    assert "podAntiAffinity" in classic
 
 
 def test_a_reported_message_of_these_versions_confirms_the_diagnosis(run):
