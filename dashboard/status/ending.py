@@ -201,7 +201,7 @@ def _list_troubles(end: RunEnd, shortfall: str) -> list[_Trouble]:
 
 def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[ObjectKey, ...]) -> str:
     if overdue[1:]:
-        return f"{count(len(overdue), 'rollout')} have exceeded their progress deadlines."
+        return f"{count(len(overdue), 'rollout has', 'rollouts have')} exceeded their progress deadlines."
     subject = "It" if overdue == just_named else f"`{format_name(overdue[0])}`"
     return f"{subject} has exceeded its progress deadline."
 

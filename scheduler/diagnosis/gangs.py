@@ -52,7 +52,7 @@ def describe_shortfall(members: list[Pod], needed: int, room: Room | None, bound
         return fact, "Create the missing pods, or lower its minMember."
     if room is None or needed < 2 or (fitting := bound + len(room.placed)) >= needed:
         return None
-    fact = f"There is room for {fitting:,} of the {needed:,} pods that must start together (minMember)."
+    fact = f"There is room for {fitting:,} of the {count(needed, 'pod')} that must start together (minMember)."
     advice = f"Make room for {count(needed - fitting, 'more pod')}"
     advice += f", or lower its minMember to {fitting:,}." if fitting else "."
     return f"{fact} The next finds no node. {room.obstacle}", advice

@@ -239,5 +239,6 @@ def judge_gangs(run: Run) -> Iterator[Caveat]:
     for key, group in groups.items():
         bound, needed = sum(bool(pod.node_name) for pod in list_members(state, group)), read_min_members(group)
         if bound < needed:
-            text = f"only {bound:,} of the {needed:,} pods that it needs get a node, so its scheduler may start none."
+            share = f"{bound:,} of the {count(needed, 'pod')} that it needs"
+            text = f"there is a node for only {share}, so its scheduler may start none."
             yield Caveat.about("pod-group", key, text)

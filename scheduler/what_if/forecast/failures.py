@@ -85,7 +85,8 @@ def _describe_preemption(pair: RunPair, owners: list[ObjectKey], tense: Tense) -
     verb = "preempted"
     if tense is not Tense.PAST:
         verb = "preempt" if preemptors[1:] else "preempts"
-    return f", after {list_some(preemptors, 1)} {verb} {len(own):,} of {'their' if owners[1:] else 'its'} pods"
+    whose = "their" if owners[1:] else "its"
+    return f", after {list_some(preemptors, 1)} {verb} {len(own):,} of {whose} pods"
 
 
 def _describe_group(pair: RunPair, rows: list[WorkloadResult], tense: Tense) -> str:

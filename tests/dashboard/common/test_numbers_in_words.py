@@ -22,8 +22,8 @@ GUARDED = re.compile(r"[=!]= [12]\b|> 1\b")  # the line knows that it is not one
 # Constants and limits, which are far from one; names and the like, which are not numbers.
 FREE = re.compile(
     r"^[A-Z_]+\b|^(self\.)?limits\.|(most(_objects)?|max_attempts):,$|name$|^words"
-    r"|^(algorithm|cluster|names|owner|rule\.selects|verb|who)$"
-    r"|^(join_words|name_workloads|tense\.inflect)\(|^(count|plural)\(.*,.*,|counted:.*,"  # it brings its verb along
+    r"|^(algorithm|cluster|effects|names|owner|rule\.selects|verb|who|whose)$"
+    r"|^(format_key|join_words|name_workloads|tense\.inflect)\(|^(count|plural)\(.*,.*,|counted:.*,"  # with its verb
 )
 OTHERS_WORDS = (
     "0/{node_count} nodes are available",
