@@ -91,7 +91,15 @@ def find_damaged_checkpoints(cluster_id: int) -> list[int]:
 def repair_checkpoint(cluster_id: int, seq: int) -> None:
     """Rewrite a checkpoint from the log. It is not deleted, because the first one marks how far undo can go."""
     blob = codec.encode_checkpoint(load(cluster_id, seq))
-    Checkpoint.objects.filter(cluster_id=cluster_id, seq=seq).update(blob=blob)
+    Checkpoint.objects.filter(cluster_id=cluster_id, seq=seq).update(blob=blob, format=codec.CHECKPOINT_FORMAT)
+
+
+def upgrade_checkpoints(cluster_id: int) -> None:
+    """Rewrite the first and the last checkpoint if they have an older format: the start and the present need them."""
+    rows = Checkpoint.objects.filter(cluster_id=cluster_id).order_by("seq").values_list("seq", "format")
+    for seq, stored_format in sorted({row for row in (rows.first(), rows.last()) if row}):
+        if stored_format != codec.CHECKPOINT_FORMAT:
+            repair_checkpoint(cluster_id, seq)
 
 
 def catch_up(simulation: Simulation, cluster_id: int, seq: int) -> Simulation:

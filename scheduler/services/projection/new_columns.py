@@ -12,6 +12,7 @@ from django.db.migrations.recorder import MigrationRecorder
 from scheduler.models import Cluster
 from scheduler.services.projection.rebuild import rebuild
 from scheduler.services.projection.tables import PROJECTED
+from scheduler.store.replay import upgrade_checkpoints
 
 _log = logging.getLogger(__name__)
 
@@ -38,6 +39,7 @@ def fill_new_columns(plan: Iterable[tuple[Migration, bool]]) -> None:
     for cluster in Cluster.objects.filter(awaits_rebuild=True):
         print(f"Rebuilding the rows of {cluster}.", file=sys.stderr)
         try:
+            upgrade_checkpoints(cluster.pk)
             rebuild(cluster.pk)
         except Exception:  # one damaged log must not keep the other clusters outdated
             _log.exception("The rows of %s are out of date. Repair its log, then rebuild it.", cluster)

@@ -176,3 +176,13 @@ def test_a_migration_can_ask_for_a_rebuild_which_one_damaged_log_does_not_stop(c
     emit_post_migrate_signal(0, False, "default", plan=[(migration, False)])
     assert Node.objects.get(cluster=sound).zone == "zone-0"
     assert "The rows of a are out of date" in caplog.text
+
+
+def test_an_upgrade_rewrites_the_checkpoint_of_an_older_format():
+    cluster = a_cluster(nodes=1, pods=1, bound=0)
+    stored = list(cluster.checkpoints.values_list("seq", "format"))
+    cluster.checkpoints.update(format=4, blob=b"old")
+    Cluster.objects.update(awaits_rebuild=True)
+    emit_post_migrate_signal(0, False, "default", plan=[])
+    assert list(cluster.checkpoints.values_list("seq", "format")) == stored
+    assert store.find_damaged_checkpoints(cluster.pk) == []
