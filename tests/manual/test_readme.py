@@ -136,6 +136,7 @@ def read_section(page, heading):
     [
         ("README.md", "The code"),
         ("docs/develop/architecture.md", "One Step"),
+        ("docs/develop/architecture.md", "One kubectl write"),
         ("CONTRIBUTING.md", "Add a page"),
         ("CONTRIBUTING.md", "Add a column to the board"),
     ],
