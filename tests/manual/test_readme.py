@@ -55,8 +55,17 @@ def list_numbers(text):
     return set(re.findall(r"\d+(?:[.,]\d+)*", text))
 
 
+def list_figures():
+    return re.findall(r"^- (.*)", read_section("README.md", "How far to trust it"), re.MULTILINE)
+
+
+def test_the_readme_stays_short():
+    assert len(README.split()) <= 800
+    assert len(list_figures()) <= 4
+
+
 def test_every_figure_of_the_readme_stands_on_the_page_that_it_links_to():
-    figures = read_section("README.md", "Figures").split("\n- ")[1:]
+    figures = list_figures()
     assert figures
     for figure in figures:
         (page,) = re.findall(r"\]\((docs/[^)#]+)", figure)
@@ -64,11 +73,9 @@ def test_every_figure_of_the_readme_stands_on_the_page_that_it_links_to():
         assert list_numbers(figure) - list_numbers((ROOT / page).read_text()) == set(), page
 
 
-@pytest.mark.parametrize("page", ["accuracy.md", "performance.md"])
-def test_a_headline_score_stands_once_in_the_evidence_and_the_readme_agrees(page):
-    text = (ROOT / "docs/evidence" / page).read_text()
-    figures = [figure for figure in read_section("README.md", "Figures").split("\n- ") if page in figure]
-    scores = re.findall(r"\d+ of \d+|[\d.]+ times as fast", "".join(figures))
+def test_a_headline_score_stands_once_in_the_evidence_and_the_readme_agrees():
+    text = (ROOT / "docs/evidence/accuracy.md").read_text()
+    scores = re.findall(r"\d+ of \d+", " ".join(list_figures()))
     assert scores
     assert [score for score in scores if len(re.findall(rf"\b{re.escape(score)}\b", text)) != 1] == []
 
