@@ -15,7 +15,7 @@ from scheduler.analysis.workloads import Obstacle, list_owners
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.admission.value_reads import may_read_values
 from scheduler.engine.controllers.volumes import get_volume
-from scheduler.engine.formatting import join_words, list_some, strip_markup
+from scheduler.engine.formatting import count, join_words, list_some, strip_markup
 from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
 from scheduler.engine.objects import (
     CSIDriver,
