@@ -177,7 +177,8 @@ class History:
             if isinstance(change, CycleStarted | PhaseReached):
                 phase = change.phase if isinstance(change, PhaseReached) else "Pop"
                 paused_seq = entry.seq
-                if self._by_phase and phase in MAIN_PHASES:
+                is_unqueued = isinstance(change, CycleStarted) and not change.source  # another scheduler's pod
+                if self._by_phase and phase in MAIN_PHASES and not is_unqueued:
                     yield Step(Position(entry.seq), events)
                     events = []
             elif isinstance(change, CycleFinished):
@@ -206,8 +207,12 @@ def _begins_step(entry: Event | store.EventRange, previous: Event, is_complete: 
 
 def _list_later_phases(cycle: CycleFinished, reached: str) -> list[str]:
     """Return the main phases that a cycle passed through between `reached` and its end."""
+    if cycle.observation and cycle.observation.scheduler is not None:  # a client's phases are not known
+        return []
     feasible = cycle.decision.get("feasible", 0)
     names = [name for name in MAIN_PHASES[:-1] if PHASES.index(name) > PHASES.index(reached)]
+    if cycle.observation:  # Podium's Select could pick another node than the real scheduler's did
+        names = [name for name in names if name != "Select"]
     if feasible == 0:
         return [name for name in names if name == "Filter"]
     if feasible == 1:

@@ -293,7 +293,7 @@ def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
 
 
 def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> Outlook:
-    action = f"{'Pop' if by_phase else 'Schedule'} `{pod}`"
+    action = f"{'Pop' if by_phase and state.queued(pod) else 'Schedule'} `{pod}`"
     head = state.queue.head()
     if head is None or head.key != pod:  # a real scheduler's choice
         return Outlook(f"{action}.", brief=f"`{pod}`.")

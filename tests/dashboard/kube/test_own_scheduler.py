@@ -462,3 +462,12 @@ def test_a_scheduler_that_gets_its_pods_all_at_once_may_have_seen_another_state(
     bind(eager, "a", "node-0")
     assert list_cycles(cluster)[0].payload["observation"]["reasons"] == ["concurrent"]
     assert "may have seen another state" in read_status(admin_client, cluster)
+
+
+def test_its_cycle_has_none_of_podiums_phases(cluster, kube, mine):
+    kube.create(PODS, build_own_pod("a"))
+    before = Position(read_seq(cluster))
+    bind(mine, "a", "node-1")
+    cluster.refresh_from_db()
+    steps = History(cluster, before, by_phase=True).iterate_next_steps()
+    assert [step.end for step in steps] == [Position(cluster.seq)]
