@@ -11,7 +11,7 @@ from dashboard.kube.completion.conditions import find_condition
 from dashboard.kube.following import Change
 from dashboard.kube.reading import Place, get_place
 from dashboard.kube.selection import dig
-from dashboard.kube.versions import Version, read_version
+from dashboard.kube.versions import Stage, Version, read_version
 from scheduler import store
 from scheduler.analysis.own_schedulers import TURN_SECONDS
 from scheduler.engine.objects.base import Manifest
@@ -64,7 +64,7 @@ class Turns:
             elif _is_untried(change.manifest):
                 self._held[place] = change.manifest
             else:
-                sent.append(change._replace(type="ADDED"))
+                sent += _announce_answered(self._held[place], change)
                 self._forget(place)
         return sent
 
@@ -103,6 +103,17 @@ class Turns:
     def _find_lane(self, pod: Manifest) -> str:
         scheduler = _get_scheduler(pod)
         return scheduler if scheduler in self._silent else _SHARED_LANE
+
+
+def _announce_answered(held: Manifest, change: Change) -> list[Change]:
+    """Send a failure as an update: kube-scheduler-simulator's wrapper has a second watch that acts only on those.
+
+    A bound pod has another update when it starts.
+    """
+    has_earlier_version = change.version.is_whole
+    if dig(change.manifest, "spec.nodeName") or not has_earlier_version:
+        return [change._replace(type="ADDED")]
+    return [Change(change.version._replace(stage=Stage.DELETED), "ADDED", held), change._replace(type="MODIFIED")]
 
 
 def _get_scheduler(pod: Manifest) -> str:

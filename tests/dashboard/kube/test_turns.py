@@ -52,6 +52,14 @@ def test_the_next_pod_follows_a_binding_or_a_failure_by_priority(kube, mine, lis
     assert versions == sorted(set(versions))
 
 
+def test_a_watch_that_still_holds_a_pod_gets_its_failure_as_an_update(kube, mine):
+    for name in "ab":
+        kube.create(PODS, build_own_pod(name))
+    events = watch(mine, PODS, "", partial(fail, mine, "b", "no"))[1]
+    assert summarize(events)[:2] == [("ADDED", "b"), ("MODIFIED", "b")]
+    assert int(get_version(events[0]["object"])) < int(get_version(events[1]["object"]))
+
+
 def test_a_scheduler_that_lets_a_turn_pass_delays_only_its_own_pods(kube, mine, monkeypatch):
     clock = [0]
     monkeypatch.setattr(turns, "monotonic", lambda: clock[0])
