@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from scheduler.analysis.preview import preview_filters
+from scheduler.analysis.scheduler_results import Results
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.score_errors import ScoreErrors
@@ -29,13 +30,14 @@ class Attempt:
     """A recomputed scheduling cycle with its log record and scores, for display.
 
     `cycle` has run up to phase `reached`, an index into `PHASES`. `report` describes how it
-    was executed ({} if unknown).
+    was executed ({} if unknown). `results` are those that the user's own scheduler has reported.
     """
 
     cycle: Cycle
     record: CycleRecord
     reached: int
     report: dict[str, Any] = field(default_factory=dict)
+    results: Results | None = None
 
     def shows(self, phase: str) -> bool:
         return PHASES.index(phase) <= self.reached

@@ -15,6 +15,7 @@ from scheduler.engine.events import Observation
 from scheduler.engine.state.tally import TallyData
 from scheduler.models import Event
 from scheduler.selectors.cycle_numbers import load_cycle_numbers
+from scheduler.store.results import find_result_seqs
 
 Outcome = Literal["open", "bound", "unschedulable", "error"]
 
@@ -55,6 +56,13 @@ class CycleRecord:
 def cycle_record(cluster_id: int, number: int, up_to: int) -> CycleRecord | None:
     """Return the record of cycle `number` as of event `up_to`, or None if it had not started."""
     return _build_records(cluster_id, store.events_of_cycle(cluster_id, number, up_to)).get(number)
+
+
+def list_result_seqs(cluster_id: int, record: CycleRecord) -> tuple[int, ...]:
+    """Return the events with which a client has reported the results of its cycle. More can follow at any time."""
+    if record.finished_seq is None or record.observation is None or record.observation.scheduler is None:
+        return ()
+    return find_result_seqs(cluster_id, record.pod, record.finished_seq)
 
 
 def find_finished_record(cluster_id: int, record: CycleRecord) -> CycleRecord | None:

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from scheduler import store
 from scheduler.engine.events import read_termination
+from scheduler.engine.objects.result_annotations import is_report
 from scheduler.models import Event
 from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import SETTING_EVENTS
@@ -42,6 +43,8 @@ class ActorFinder:
         if cause == "completed" or row.payload.get("has_stopped"):
             return _SIMULATION
         if row.payload.get("observation") or (cause == "preempted" and row.actor.endswith(SCHEDULER_SUFFIX)):
+            return row.actor
+        if is_report(row.payload.get("patch", {})):
             return row.actor
         if cause == "preempted" or row.kind == "CycleFinished":
             return _SCHEDULER

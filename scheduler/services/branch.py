@@ -31,6 +31,7 @@ from scheduler.services.projection.prepare import build_manifest
 from scheduler.services.projection.rebuild import read_changes
 from scheduler.services.restrictions import inherit_restrictions
 from scheduler.services.retention import summarize_for_branch
+from scheduler.services.scheduler_results import annotate_pods, load_late_results
 from scheduler.services.sql import columns_of
 
 NAME_LENGTH = 63
@@ -79,10 +80,11 @@ def cluster_branch(
     coverage = None
     if list_unlogged_omissions(origin, simulation.settings):
         coverage = complete_settings(origin, simulation.settings).get_coverage()
+    late_results = load_late_results(cluster_id, simulation)
     events: Sequence[LoggedEvent] = ()
     if edit is not None:
         branch.description, branch.applied_fix = f"{branch.description}: {edit.title}", edit.label
-        events = _decide_edit(load_settled_state(cluster_id, seq), changes, coverage, edit)
+        events = _decide_edit(load_settled_state(cluster_id, seq), changes, coverage, late_results, edit)
     with transaction.atomic():
         Cluster.objects.lock().only("pk").get(pk=cluster_id)  # not deleted or pruned meanwhile
         store.check_retained(cluster_id, summary.seq if summary else seq)
@@ -99,6 +101,9 @@ def cluster_branch(
             write(branch.pk, partial(_emit_coverage, coverage))
             branch.refresh_from_db()
         copy_marks(origin, branch)
+        if late_results:
+            write(branch.pk, partial(annotate_pods, late_results), is_step=True)
+            branch.refresh_from_db()
         if events:
             write(branch.pk, partial(apply_events, events), actor)
     transaction.on_commit(lambda: publish(branch.pk, seq))
@@ -112,7 +117,11 @@ def _emit_coverage(coverage: Coverage, state: Simulation) -> list[LoggedEvent]:
 
 
 def _decide_edit(
-    state: Simulation, changes: Changes, coverage: Coverage | None, edit: BranchEdit
+    state: Simulation,
+    changes: Changes,
+    coverage: Coverage | None,
+    late_results: dict[str, dict[str, str]],
+    edit: BranchEdit,
 ) -> Sequence[LoggedEvent]:
     """Return the edit's events before the branch exists, so that no other writer waits for a simulation."""
 
@@ -121,6 +130,7 @@ def _decide_edit(
 
     if coverage is not None:
         _emit_coverage(coverage, state)
+    annotate_pods(late_results, state)
     with state.use_manifests(load_manifest):
         return edit.decide(state)
 

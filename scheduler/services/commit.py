@@ -18,9 +18,10 @@ from scheduler import store
 from scheduler.engine.commands import AdvanceClock, Command
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.events import ObjectUpdated
+from scheduler.engine.events import ObjectPatched, ObjectUpdated
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.placeholders import has_placeholders
+from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
@@ -248,7 +249,7 @@ def _append(
     head = build_head_columns(simulation)
     if not by_run:
         head["wanted_reason"] = ""  # the reason why the last run ended no longer applies
-        if not is_step and any(event.kind in CONTENT_EVENTS for event in events):
+        if not is_step and any(map(_has_users_text, events)):
             head["is_demo"] = False
     with transaction.atomic():
         if any(event.kind == "Reset" for event in events):
@@ -260,6 +261,11 @@ def _append(
         rows.write()
         for save in extras:
             save()
+
+
+def _has_users_text(event: Happened) -> bool:
+    change = event.happening
+    return event.kind in CONTENT_EVENTS or (isinstance(change, ObjectPatched) and is_report(change.patch))
 
 
 def _prepare_rows(cluster_id: int, simulation: Simulation, events: Sequence[Happened]) -> Rows:

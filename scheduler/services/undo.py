@@ -11,6 +11,7 @@ from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY, NODE_REA
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import read_final_phase, read_termination
 from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER
+from scheduler.engine.objects.result_annotations import get_annotations, is_report
 from scheduler.engine.scenario import DRAIN
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.models import Checkpoint, Cluster, Event
@@ -218,14 +219,13 @@ def _is_side_effect(row: Event) -> bool:
             kind in (*BINDING, "ControllerRevision") and not metadata.get("creationTimestamp")
         )
     if row.kind == "ObjectPatched" and kind == "Pod":
-        if LEFT_TO_CONTROLLER in ((row.payload["patch"].get("metadata") or {}).get("annotations") or {}):
+        if LEFT_TO_CONTROLLER in get_annotations(row.payload["patch"]) or is_report(row.payload["patch"]):
             return True
         status = row.payload["patch"].get("status") or {}
         reasons = {condition.get("reason") for condition in status.get("conditions") or ()}
         return not CLAIM_STATUSES.isdisjoint(status) or not reasons.isdisjoint((NODE_NOT_READY, NODE_READY))
     if row.kind == "ObjectPatched" and kind == "Job":
-        annotations = (row.payload["patch"].get("metadata") or {}).get("annotations") or {}
-        return bool(annotations.get(JOB_BACKOFF))
+        return bool(get_annotations(row.payload["patch"]).get(JOB_BACKOFF))
     dependent_kinds = (*BINDING, "Node", "PodDisruptionBudget", "ResourceClaim", "ControllerRevision")
     return row.kind == "ObjectPatched" and kind in dependent_kinds
 

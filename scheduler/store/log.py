@@ -189,6 +189,12 @@ def events_of_cycle(cluster_id: int, number: int, last: int) -> list[EventRow]:
     return _query_events("cycle = %s AND seq <= %s ORDER BY seq", cluster_id, number, last)
 
 
+def list_later_kinds(cluster_id: int, object_key: str, after: int, patch_text: str) -> list[tuple[Any, ...]]:
+    """Return the number and kind of an object's later events, without the patches that lack `patch_text`."""
+    which = "object_key = %s AND seq > %s AND (kind <> 'ObjectPatched' OR payload LIKE %s) ORDER BY seq"
+    return _rows(f"SELECT seq, kind {_LOG} AND {which}", cluster_id, object_key, after, f"%{patch_text}%")
+
+
 def kinds_between(cluster_id: int, after: int, last: int) -> set[str]:
     """Return the kinds of the events with after < seq ≤ last. This reads every row, so use it for short ranges."""
     return {kind for (kind,) in _rows(f"SELECT kind {_LOG} AND {_WITHIN} ORDER BY seq", cluster_id, after, last)}
