@@ -355,6 +355,37 @@ class NextCycle(TypedDict):
     empty_scores: MapReduceView | None  # None if it will score no node
 
 
+class ReportedColumn(TypedDict):
+    name: str
+    title: str
+    normalizes: bool  # whether it has raw scores that differ from the final ones
+
+
+class ReportedScores(TypedDict):
+    """The scores of the listed nodes, best first, as [column][row]. None was not reported."""
+
+    columns: list[ReportedColumn]
+    names: list[str]
+    raw: list[list[int | None]]
+    final: list[list[int | None]]
+    totals: list[int | None]
+    range: list[int]  # of the heatmap's colours
+    count: int  # of all scored nodes
+
+
+class ReportedRows(TypedDict):
+    """What the user's own scheduler has reported of its cycle. `rows` is None if that is about no node."""
+
+    scheduler: str
+    problems: list[str]  # plain text
+    has_filters: bool
+    verdicts: dict[str, str]  # of all reported nodes: the plugin that rejected it, or "" if it passed
+    totals: dict[str, int]  # of all nodes that have one
+    passed: int
+    rows: "RowsView | None"
+    scores: ReportedScores | None
+
+
 class RowsView(TypedDict):
     """The board's rows. A cycle has `attempt`, another step has `changes`, and the start has neither."""
 
@@ -373,6 +404,7 @@ class RowsView(TypedDict):
     empty_scores: NotRequired[MapReduceView | None]  # of a run's first cycle, until it has `scores`
     scores: NotRequired[MapReduceView]  # of the listed nodes
     preemption: NotRequired[RowsPreemption]
+    reported: NotRequired[ReportedRows]
     differing_nodes: NotRequired[int]  # only in a forecast
     changed_nodes: NotRequired[int]
     changes: NotRequired[list[Change]]

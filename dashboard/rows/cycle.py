@@ -1,6 +1,7 @@
 """The rows of a cycle: the nodes as its pod found them, and what each phase so far made of them."""
 
-from functools import partial
+from collections.abc import Callable
+from functools import cache, partial
 
 import numpy as np
 
@@ -23,6 +24,7 @@ from dashboard.rows.nodes import (
     sort_by_zone,
 )
 from dashboard.rows.preemption import find_preemption, present_preemption, present_victims, rank_nodes
+from dashboard.rows.reported import build_reported_rows
 from dashboard.rows.samples import list_differing_places
 from dashboard.rows.scale import compute_scale
 from dashboard.rows.schemas import NodeRow, PodState
@@ -45,7 +47,8 @@ def build_cycle_rows(
     nodes = cycle.snapshot.infos
     selection = select_rows(nodes, query, partial(_select_leading, attempt, query))
     scale = compute_scale(cycle.snapshot.columns[("allocatable", resource)] for resource in resources)
-    build_row = partial(_build_row, attempt, resources, styles, scale)
+    start_row = cache(partial(_start_row, attempt, resources, styles, scale))
+    build_row = partial(_build_row, attempt, resources, start_row)
     view = assemble_view(nodes, selection, query, resources, cycle.profile.behavior, build_row)
     rows = view["nodes"] + [row for group in view["groups"] for row in group["nodes"]]
     places = [row["place"] for row in rows if "place" in row]
@@ -55,6 +58,8 @@ def build_cycle_rows(
         view["scores"] = scores
     if record := find_preemption(attempt):
         view["preemption"] = present_preemption(attempt, record)
+    if attempt.results:
+        view["reported"] = build_reported_rows(attempt, attempt.results, query, resources, start_row)
     view["attempt"] = {
         "number": attempt.record.number,
         "run_number": attempt.record.run_number,
@@ -128,7 +133,7 @@ def _select_nearest(attempt: Attempt) -> Selection:
     return Selection(count(len(rows), "candidate"), rows[:LEADING_ROWS], [rest])
 
 
-def _build_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, scale: list[int], index: int) -> NodeRow:
+def _start_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, scale: list[int], index: int) -> NodeRow:
     cycle, record = attempt.cycle, find_preemption(attempt)
     node = cycle.snapshot.infos[index]
     nominated = list_nominated_infos(cycle, node.name)
@@ -137,12 +142,16 @@ def _build_row(attempt: Attempt, resources: Resources, styles: OwnerStyles, scal
         for pod in record.candidates[node.name].pods:
             states[pod.key] = "victim" if node.name == record.nominated else "candidate"
     bar = build_pod_bar(node.patched(nominated, ()), resources, styles, states, scale)
-    row = present_node(node, bar, cycle.pod.pod, is_classic=cycle.profile.behavior.is_classic)
+    return present_node(node, bar, cycle.pod.pod, is_classic=cycle.profile.behavior.is_classic)
+
+
+def _build_row(attempt: Attempt, resources: Resources, start_row: Callable[[int], NodeRow], index: int) -> NodeRow:
+    cycle, record, row = attempt.cycle, find_preemption(attempt), start_row(index).copy()
     if has_verdicts(attempt):
         places = np.flatnonzero(cycle.feasible == index).tolist()
         row["verdict"] = judge_node(attempt, index, is_feasible=bool(places))
         if places:
             row["place"] = places[0]
     if record:
-        row["preemption"] = present_victims(attempt, record, node.name, resources[0])
+        row["preemption"] = present_victims(attempt, record, row["name"], resources[0])
     return row

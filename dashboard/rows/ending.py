@@ -4,6 +4,7 @@ from dashboard.cycles.schemas import RowsView
 from scheduler import store
 from scheduler.analysis.settling import Ending
 from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, read_final_phase
+from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.edit import Edit
 
@@ -41,4 +42,4 @@ def _may_change_row(event: Event) -> bool:
         return bool((change.manifest.get("spec") or {}).get("nodeName"))
     if isinstance(change, ObjectPatched) and change.patch.keys() == {"status"}:
         return bool(read_final_phase(change.patch))
-    return True
+    return not (isinstance(change, ObjectPatched) and is_report(change.patch))

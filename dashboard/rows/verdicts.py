@@ -19,7 +19,7 @@ from scheduler.engine.values.requests import PODS, is_extended_resource
 from scheduler.engine.values.taints import HARD_EFFECTS, first_untolerated
 from scheduler.selectors.attempts import Attempt
 
-_MAX_REASONS = 5
+MAX_REASONS = 5
 
 
 def has_verdicts(attempt: Attempt) -> bool:
@@ -125,7 +125,7 @@ def group_rejected(attempt: Attempt) -> list[Group]:
         for row in rows.tolist():
             by_reason.setdefault(_describe_rejection(attempt.cycle, row, status), (status, []))[1].append(row)
     reasons = sorted(by_reason.values(), key=lambda reason: -len(reason[1]))
-    listed = len(reasons) if len(reasons) <= _MAX_REASONS else _MAX_REASONS - 1
+    listed = len(reasons) if len(reasons) <= MAX_REASONS else MAX_REASONS - 1
     groups = [_build_group(attempt, status, rows) for status, rows in reasons[:listed]]
     others = [row for _, rows in reasons[listed:] for row in rows]
     return [*groups, Group("other", "rejected", others, f"for {count(len(reasons) - listed, 'other reason')}")]

@@ -41,9 +41,13 @@ export function judgeGuess(state, cycle) {
 }
 
 /** A cycle lists only some of its nodes, but the map marks all. @param {string} guess @param {any} cycle @param {any} map */
-function chooseVerdict(guess, { outcome, node_rows: { attempt, preemption } }, map) {
+function chooseVerdict(guess, { outcome, node_rows: { attempt, preemption, reported } }, map) {
   const answer = preemption?.nominated || (outcome === 'bound' ? attempt.winner : '');
   if (guess === answer) return 'is right';
+  if (reported?.rows) {
+    const isTied = Object.hasOwn(reported.totals, guess) && reported.totals[guess] === reported.totals[answer];
+    return isTied ? 'is right: it tied' : 'is wrong';
+  }
   if (preemption?.nominated) {
     if (preemption.tied.includes(guess)) return 'is right: it tied';
     return `is wrong: the pod is nominated for \`${answer}\``;

@@ -51,6 +51,7 @@ export function describeProfileChange(cycle, saved) {
 export function suggestWeight(cycle) {
   const { names, totals, normalized } = cycle.rows;
   const invitation = 'Edit a weight to see its effect.';
+  if (cycle.node_rows?.reported) return invitation; // the rows say whose they are
   if (cycle.is_own) return "The scores and weights are Podium's.";
   const isWinnerFirst = totals?.[names.indexOf(cycle.winner)] === Math.max(...(totals ?? [])); // on a mirror it may not be
   if (names.length < cycle.feasible || !isWinnerFirst) return invitation;

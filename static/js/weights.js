@@ -7,7 +7,7 @@
  * @typedef {(number[] | null)[]} Layer
  * @typedef {{names: string[], zones: string[], bins: number[], raw: Layer, normalized: Layer, totals: number[] | null}} Rows
  * @typedef {{number: number, pod: string, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows,
- *   node_rows?: {is_grouped: boolean, version?: string}, is_own?: boolean}} Cycle
+ *   node_rows?: {is_grouped: boolean, version?: string, reported?: object}, is_own?: boolean}} Cycle
  * @typedef {{key: string, texts: Record<string, string>}} Draft what was typed for the cycle with this key
  * @typedef {{cycle: Cycle | null, past?: boolean, draft?: Draft | null, allScores?: {key: string, rows: Rows | null},
  *   cluster: {seq: number, wanted: string, weights?: Record<string, Weights>, latest_weights?: Record<string, Weights> | null}}} State

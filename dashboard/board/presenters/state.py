@@ -77,7 +77,7 @@ def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: 
     with reveal_values():
         key = _build_key(cluster, seq)
         if not phase and (found := _cache.get(key) or _past.get(key)):
-            return found
+            return _refresh_own_cycle(cluster, found) if is_past else found
         cycle = load_latest_cycle(cluster, seq, phase)  # first: replaying forward is cheap, going back is not
         step_rows = None if phase and cycle else load_step_rows(cluster, seq, cycle.view if cycle else None)
         with store.reading(cluster.pk, seq) as simulation:
@@ -87,6 +87,12 @@ def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: 
         if phase:
             return found
         return (_past if is_past else _cache).put(key, found)
+
+
+def _refresh_own_cycle(cluster: Cluster, snapshot: BoardSnapshot) -> BoardSnapshot:
+    """The user's scheduler may have reported its scores since."""
+    cycle = load_latest_cycle(cluster, snapshot.seq) if snapshot.cycle and snapshot.cycle.get("is_own") else None
+    return snapshot._replace(cycle=cycle.view) if cycle else snapshot
 
 
 def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:

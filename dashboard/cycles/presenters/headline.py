@@ -1,6 +1,8 @@
 """The board's sentence on a cycle: what happened and why. It tells nothing of a phase that is still to come."""
 
 from dashboard.cycles.presenters.filters import get_winner
+from scheduler.analysis.agreement import name_observed_scheduler
+from scheduler.analysis.scheduler_results import Results
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.placement import compare_scores, find_runners_up, format_signed
 from scheduler.engine.explain.plugin_names import describe_plugin
@@ -13,9 +15,11 @@ from scheduler.selectors.attempts import Attempt
 def write_headline(attempt: Attempt, goes_to: str = "goes to") -> str:
     """Return a sentence with names in backticks, or "" if the cycle's summary says it better.
 
-    That is so for a rejection, an error, a real scheduler's decision and a result that is in doubt.
+    That is so for a rejection, an error, a real scheduler's decision without its scores, and a result in doubt.
     """
     pod, decision, cycle = f"`{attempt.record.pod}`", attempt.record.decision, attempt.cycle
+    if attempt.results and attempt.results.totals:
+        return _describe_reported(attempt, attempt.results)
     if attempt.record.observation or cycle.error or cycle.unsupported_feature or uses_described(cycle):
         return ""
     if decision is None:
@@ -28,6 +32,22 @@ def write_headline(attempt: Attempt, goes_to: str = "goes to") -> str:
     if decision.node != get_winner(attempt):
         return f"{pod} {goes_to} `{decision.node}`. Computing the cycle again gives another result."
     return f"{pod} {goes_to} `{decision.node}`{_explain_choice(attempt)}."
+
+
+def _describe_reported(attempt: Attempt, results: Results) -> str:
+    decision, observation = attempt.record.decision, attempt.record.observation
+    if not decision or not observation or observation.rejection or observation.verdict in ("failed", "rejected"):
+        return ""
+    binding = f"{name_observed_scheduler(observation)} bound `{attempt.record.pod}` to `{decision.node}`"
+    total = results.totals.get(decision.node)
+    rival = next((node for node in results.rank_nodes(decision.node) if node != decision.node), None)
+    if total is None or rival is None or results.problems:
+        return f"{binding}."
+    lead = total - (results.totals[rival] or 0)
+    if lead:
+        return f"{binding}, which it scored {count(abs(lead), 'point')} {'above' if lead > 0 else 'below'} `{rival}`."
+    tied = list(results.totals.values()).count(total)
+    return f"{binding}, one of {count(tied, 'node')} with its highest score, {total:,}."
 
 
 def _describe_phase(attempt: Attempt, pod: str) -> str:

@@ -17,11 +17,13 @@ from dashboard.nodes.presenters.tiles import Marks
 from dashboard.rows.cycle import build_cycle_rows
 from dashboard.rows.first_cycle import FRAME_PHASE, build_empty_scores
 from scheduler import execution, store
+from scheduler.analysis.scheduler_results import read_results
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import Attempt, recompute_attempt
-from scheduler.selectors.cycles import CycleRecord, cycle_record, last_cycle, list_evictions
+from scheduler.selectors.cycles import CycleRecord, cycle_record, last_cycle, list_evictions, list_result_seqs
 from scheduler.store.cache import LRUCache
+from scheduler.store.results import load_results
 
 CACHE_SIZE = 16
 _OBJECTS_PER_NODE = 40  # its row has its pods and its scores
@@ -68,6 +70,7 @@ def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
         record.popped_seq,
         record.phase,
         record.finished_seq,
+        list_result_seqs(cluster.pk, record),
     )
     if found := _cache.get(key):
         return found
@@ -98,4 +101,7 @@ def _build_attempt(simulation: Simulation, cluster_id: int, record: CycleRecord)
     if simulation.open_cycle is None:
         raise FaultyCycle(f"Cycle {record.number} is of a pod that was in no queue. Run `{PROGRAM} rebuild --check`.")
     report = execution.find_report(cluster_id, record.number)
-    return recompute_attempt(simulation.cycle_for_open(), record, dict(report) if report else None)
+    attempt = recompute_attempt(simulation.cycle_for_open(), record, dict(report) if report else None)
+    if seqs := list_result_seqs(cluster_id, record):
+        attempt.results = read_results(load_results(cluster_id, seqs), attempt.cycle.snapshot.row_of)
+    return attempt

@@ -27,7 +27,7 @@ from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import Attempt, preview_attempt
-from scheduler.selectors.cycles import CycleRecord
+from scheduler.selectors.cycles import CycleRecord, list_result_seqs
 from scheduler.store.cache import LRUCache
 
 SINGLE = 12
@@ -66,7 +66,8 @@ _cache: LRUCache[tuple[Any, ...], Evidence] = LRUCache(CACHE_SIZE)
 
 def load_evidence(cluster: Cluster, record: CycleRecord) -> Evidence:
     """Return the details of a scheduling attempt. The result is cached and shared, so do not modify it."""
-    key = (cluster.pk, cluster.created, record.popped_seq, record.phase, record.finished_seq)
+    result_seqs = list_result_seqs(cluster.pk, record)
+    key = (cluster.pk, cluster.created, record.popped_seq, record.phase, record.finished_seq, result_seqs)
     if found := _cache.get(key):
         return found
     with open_attempt(cluster, record) as made:

@@ -45,7 +45,13 @@ from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.objects import decode
 from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster, Event, Pod
-from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, cycle_records, find_finished_record
+from scheduler.selectors.cycles import (
+    CycleRecord,
+    build_lineage_filter,
+    cycle_records,
+    find_finished_record,
+    list_result_seqs,
+)
 from scheduler.selectors.past import is_past, rows_of
 from scheduler.selectors.problems import describe_absent_pod
 from scheduler.store.visibility import are_values_hidden
@@ -121,9 +127,11 @@ def _build_attempt_context(
     context = {"namespace": namespace, "name": name, "number": number, "attempt_url": address}
     if shown is None:
         return context | {"rows_key": cluster.seq}
+    result_seq = max(list_result_seqs(cluster.pk, shown), default=0)
     return context | {
         "attempt": shown,
-        "rows_key": f"{shown.popped_seq}-{shown.phase}-{shown.finished_seq}",
+        "has_results": bool(result_seq),
+        "rows_key": f"{shown.popped_seq}-{shown.phase}-{shown.finished_seq}-{result_seq}",
         "position": locate_attempt(cluster, records, shown),
         "frame": lane and place_attempt(cluster, lane, shown),
     }

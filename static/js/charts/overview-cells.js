@@ -12,8 +12,24 @@ const CLOSED = { cordoned: ['off', 'cordoned'], not_ready: ['down', 'not ready']
 /** @param {Tile[]} tiles @param {{names: string[], totals: number[] | null, bins: number[]}} rows @returns {Picture} */
 export function describeResults(tiles, { names, totals, bins }) {
   const known = new Map((totals ?? []).flatMap((total, row) => (bins[row] === 1 ? [[names[row], total]] : [])));
+  return describeTotals(tiles, known, Boolean(totals), 'not examined');
+}
+
+/** The results of the user's own scheduler. @param {Tile[]} tiles @param {import('../rows/types.js').Reported} reported */
+export function describeReported(tiles, reported) {
+  const verdicts = new Map(Object.entries(reported.verdicts));
+  const judged = tiles.map((tile) => ({ ...tile, verdict: verdicts.get(tile.name) }));
+  return describeTotals(judged, new Map(Object.entries(reported.totals)), false, 'not reported');
+}
+
+/**
+ * @param {Tile[]} tiles @param {Map<string, number>} known totals by node
+ * @param {boolean} isRanked whether a feasible node without a total ranks below those
+ * @param {string} unexamined the words for a node without a verdict @returns {Picture}
+ */
+function describeTotals(tiles, known, isRanked, unexamined) {
   const [lowest, highest] = [Math.min(...known.values()), Math.max(...known.values())];
-  const passed = totals ? 'ranks lower' : 'passes';
+  const passed = isRanked ? 'ranks lower' : 'passes';
   const cells = tiles.map(({ name, verdict }) => {
     const total = known.get(name);
     if (total !== undefined) {
@@ -27,19 +43,11 @@ export function describeResults(tiles, { names, totals, bins }) {
     }
     if (verdict) return { name, look: 'rejected', marks: [], text: `rejected (${verdict})` };
     if (verdict === '') return { name, look: 'passed', marks: [], text: passed };
-    return { name, look: 'unexamined', marks: [], text: 'not examined' };
+    return { name, look: 'unexamined', marks: [], text: unexamined };
   });
   const legend = known.size ? [['total', `total ${count(lowest)} to ${count(highest)}`]] : [];
-  return {
-    cells,
-    legend: [
-      ...legend,
-      ...countLooks(cells, [['passed', totals ? 'ranked lower' : 'passed'], ['rejected', 'rejected'], [
-        'unexamined',
-        'not examined',
-      ]]),
-    ],
-  };
+  const looks = { passed: isRanked ? 'ranked lower' : 'passed', rejected: 'rejected', unexamined };
+  return { cells, legend: [...legend, ...countLooks(cells, Object.entries(looks))] };
 }
 
 /** @param {Cell[]} cells @param {string[][]} looks each with its words */

@@ -1,7 +1,7 @@
 // @ts-check
 // Every node of a cluster that is too large for a row each. Selecting a node shows its row, as Find a node does, and guesses it if the board asks.
 import { isSaved } from '../address.js';
-import { describeResults, describeUsage, markWorkload } from '../charts/overview-cells.js';
+import { describeReported, describeResults, describeUsage, markWorkload } from '../charts/overview-cells.js';
 import { h, setText } from '../dom.js';
 import { percent, plural } from '../format.js';
 import { getAskingRows } from '../guess.js';
@@ -31,6 +31,15 @@ function buildZone({ name, cpu, tiles }) {
   const note = h('span', { class: 'map-note' }, `${plural(tiles.length, 'node')} · cpu ${percent(cpu)}`);
   const squares = h('div', { class: 'cluster-map-cell', 'data-squares': tiles.length });
   return h('tr', {}, h('th', { scope: 'row', title: name }, name || 'no zone', ' ', note), h('td', {}, squares));
+}
+
+/**
+ * Return the results of the user's own scheduler, if the rows show them.
+ * @param {any} state @param {any} cycle @returns {import('../rows/types.js').Reported | null}
+ */
+function findReported({ ui }, cycle) {
+  const reported = cycle?.node_rows.reported;
+  return reported?.rows && !ui.showsPodium ? reported : null;
 }
 
 class ClusterOverview extends HTMLElement {
@@ -66,11 +75,12 @@ class ClusterOverview extends HTMLElement {
     const isBeingScored = state.progress && state.cycle?.outcome === 'open';
     if (isBeingScored && !isRunning && this.field.picture) return; // the tiles may still be those of an earlier step
     const shown = isRunning || state.ui.picked ? null : getShownCycle(state);
-    const cycle = shown?.evaluated ? shown : null;
+    const cycle = shown?.evaluated || findReported(state, shown) ? shown : null;
     const inputs = [
       cycle?.number,
       cycle?.rows.totals,
       cycle?.winner,
+      findReported(state, cycle),
       state.map,
       state.ui.find,
       !cycle && state.progress_line,
@@ -102,7 +112,9 @@ class ClusterOverview extends HTMLElement {
     const tiles = groups.flatMap((zone) => zone.tiles);
     /** @type {Zone[]} */
     const zones = groups.length > MAX_ZONES ? [{ name: 'all zones', cpu: map.cpu, tiles }] : groups;
-    const picture = cycle ? describeResults(tiles, cycle.rows) : describeUsage(tiles);
+    const reported = findReported(this.store.state, cycle);
+    let picture = reported && describeReported(tiles, reported);
+    picture ??= cycle ? describeResults(tiles, cycle.rows) : describeUsage(tiles);
     const { cells, legend } = picture;
     if (workload) markWorkload(picture, workload);
     if (cycle?.winner) legend.push(['chosen', 'chosen']);

@@ -18,6 +18,7 @@ import { listLeading, listNodes, overlayDisabled, overlayPreview, overlayProgres
 import { getTaskKey, listParts, WINNER } from '../rows/parts.js';
 import { RowsPicture } from '../rows/picture.js';
 import { Replay } from '../rows/replay.js';
+import { overlayReported } from '../rows/reported.js';
 import { canFlip, getFlipKey, getShownCycle, hasFirstFrame, showsPicture, wantsPicture } from '../shown-cycle.js';
 import { getDisplayedCycle, getPreview } from '../weights.js';
 import { buildFixedWeight, setDraft, WeightFields } from './weight-fields.js';
@@ -92,8 +93,13 @@ export class NodeRows extends HTMLElement {
 
   /** @param {string} find part of a node's name */
   find(find) {
-    if (this.store) this.store.dispatch({ type: 'ui', ui: { find } });
-    else this.update({ ...this.state, ui: { find } });
+    this.changeUi({ find });
+  }
+
+  /** @param {object} ui */
+  changeUi(ui) {
+    if (this.store) this.store.dispatch({ type: 'ui', ui });
+    else this.update({ ...this.state, ui: { ...this.state.ui, ...ui } });
   }
 
   /** @param {any} state */
@@ -107,6 +113,7 @@ export class NodeRows extends HTMLElement {
       progress,
       ui.find,
       ui.picked,
+      ui.showsPodium,
       getShownCycle(state),
       state.isReplaying,
       showsPicture(state) && state.picture,
@@ -230,8 +237,9 @@ export class NodeRows extends HTMLElement {
 
   renderRows() {
     const { cycle, cluster, progress, ui, isReplaying } = this.state;
-    let view = this.loadView();
-    const isOwn = Boolean(this.store && cycle) && view.attempt?.number === cycle.number && !this.opened.isToday;
+    let view = ui.showsPodium ? this.loadView() : overlayReported(this.loadView());
+    const isComputed = !this.opened.isToday && !view.scheduler;
+    const isOwn = Boolean(this.store && cycle) && view.attempt?.number === cycle.number && isComputed;
     const preview = isOwn && getPreview(this.state);
     const isScoring = isOwn && progress?.cycle === cycle.number && cycle.outcome === 'open';
     if (preview) view = overlayPreview(view, preview, view.is_grouped && !ui.find);
@@ -246,8 +254,8 @@ export class NodeRows extends HTMLElement {
       hidesAnswers: this.state.hidesAnswers,
       guess: getGuess(this.state, view.question ?? view.attempt),
       buildWeight: (column) => (isOwn && this.fields ? this.fields.build(column) : buildFixedWeight(column)),
-      getAllScores: isOwn && this.opened.group === 'passed'
-        ? () => /** @type {any} */ (getDisplayedCycle(this.state))
+      getAllScores: (isOwn || view.scheduler) && this.opened.group === 'passed'
+        ? () => /** @type {any} */ (isOwn ? getDisplayedCycle(this.state) : view.scores)
         : null,
     });
     this.dock.markCell();
@@ -260,8 +268,23 @@ export class NodeRows extends HTMLElement {
       'data-weights': hasWeights,
       'data-loading': this.loader.isLoading || wantsPicture(this.state),
     });
-    morph(this.notes, ...this.buildNotes(this.scene));
+    morph(this.notes, ...this.buildSwitch(view), ...this.buildNotes(this.scene));
     this.dispatchEvent(new Event('redrawn', { bubbles: true }));
+  }
+
+  /** Say whose results the rows have, if the user's scheduler has reported any. @param {RowsView} view */
+  buildSwitch({ reported, scheduler }) {
+    if (!reported) return [];
+    const whose = scheduler ? 'As the scheduler reported it. ' : 'As Podium computes it. ';
+    if (!reported.rows) return [whose];
+    const text = scheduler ? "Show Podium's results" : "Show the scheduler's results";
+    return [whose, buildLink(text, () => this.switchResults()), '. '];
+  }
+
+  switchResults() {
+    this.open(CLOSED);
+    if (this.store) setDraft(this.store, null);
+    this.changeUi({ showsPodium: !this.state.ui.showsPodium });
   }
 
   /** @param {import('../rows/types.js').Scene} scene */
@@ -281,6 +304,7 @@ export class NodeRows extends HTMLElement {
     if (hasFirstFrame(this.state)) return toCluster;
     if (!cycle || !view.attempt) return [...limits, ...this.buildFlip()];
     const notes = stepRows ? [`The nodes as cycle ${count(cycle.run_number)} found them. `, ...toCluster] : toCluster;
+    if (view.scheduler) return [...limits, ...notes];
     if (
       view.attempt.passed === 0 && !cycle.is_own && !view.preemption?.nominated && this.store && !isSaved &&
       !this.state.hidesAnswers

@@ -54,6 +54,7 @@ class PodAttempt extends HTMLElement {
   /** Follow a link with `?vs=`, whose node may have no row. @param {string} rival */
   compareWith(rival) {
     setQuery({ vs: '' });
+    if (this.rows.scene?.view.scheduler) this.rows.switchResults(); // the comparison is Podium's
     const { scene, dock } = this.rows;
     if (!scene?.chosen) return;
     const hasTotal = (/** @type {string} */ name) => scene.view.scores?.rows.names.includes(name);

@@ -19,6 +19,8 @@ function findColumn({ columns }, key) {
 
 /** The key of the column after Filter: that of Map's tasks or, on a pod's page, the first score. @param {Layout} layout */
 export const getAfterFilter = (layout) => layout.columns[findColumn(layout, 'filter') + 1].key;
+/** @param {Layout} layout */
+export const getBeforeScores = (layout) => (hasColumn(layout, 'map') ? 'map' : 'filter');
 /** @param {Layout} layout @param {string} key */
 export const hasColumn = ({ columns }, key) => columns.some((column) => column.key === key);
 /** @param {Layout} layout @param {string} key */

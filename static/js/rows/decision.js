@@ -29,7 +29,8 @@ export function findDecision(scores, isShown, winner) {
     ...column,
     values: normalized[column.at] ?? (column.normalizes ? null : raw[column.at]) ?? [],
   }));
-  const rows = isShown && totals ? listContenders(totals, names.indexOf(scores.old_winner ?? '')) : [];
+  const oldWinner = names.indexOf(scores.old_winner ?? '');
+  const rows = isShown && totals?.every(Number.isFinite) ? listContenders(totals, oldWinner) : [];
   const contenders = rows.map((row) => names[row]);
   const margin = totals && rows.length > 1 ? totals[rows[0]] - totals[rows[1]] : 0;
   const isBestChosen = !winner || totals?.[names.indexOf(winner)] === totals?.[rows[0]]; // a real scheduler's choice may rank anywhere

@@ -3,7 +3,7 @@
 import { h } from '../dom.js';
 import { count } from '../format.js';
 import { buildCell } from './cells.js';
-import { getScoreKey, hasColumn, span, sum } from './columns.js';
+import { getBeforeScores, getScoreKey, span, sum } from './columns.js';
 
 /** @param {number} points */
 const formatSigned = (points) => (points ? `${points > 0 ? '+' : '−'}${count(Math.abs(points))}` : '0');
@@ -14,8 +14,8 @@ export function buildDifferenceCells({ view, layout, decision: { contenders, dif
   const shorten = (/** @type {string} */ name) => view.nodes.find((node) => node.name === name)?.short ?? name;
   const [best, next] = contenders.map((name) => h('span', { class: 'mono', title: name }, shorten(name)));
   const label = buildCell(
-    { role: 'rowheader', ...span(layout, 'name', hasColumn(layout, 'map') ? 'map' : 'filter') },
-    h('span', { class: 'push clip' }, best, ' − ', next, ', weighted'),
+    { role: 'rowheader', ...span(layout, 'name', getBeforeScores(layout)) },
+    h('span', { class: 'push clip' }, best, ' − ', next, !view.scheduler && ', weighted'),
   );
   const cells = layout.plugins.map((column, at) => {
     const isSame = !differences[at] && column.weight > 0;

@@ -12,10 +12,10 @@ import { computeShade, hasTask, readScore } from './score-cells.js';
 const RAMPS = ['--heat-quiet-low', '--heat-quiet-high', '--heat-low', '--heat-high'];
 const [TEAL, TOP] = [200, 300];
 
-/** A cell's place on that scale, or null if it has no fill. @param {number | null | undefined} score @param {number} most @param {string} tone */
-function locateScore(score, most, tone) {
+/** A cell's place on that scale, or null if it has no fill. @param {number | null | undefined} score @param {import('./types.js').Scores} scores @param {string} tone */
+function locateScore(score, scores, tone) {
   if (score === null || score === undefined || tone === 'equal') return null;
-  return computeShade(score, most) + (tone === 'quiet' ? 0 : TEAL);
+  return computeShade(score, scores) + (tone === 'quiet' ? 0 : TEAL);
 }
 
 /** Return the edges of consecutive bricks, and the span of each: null for a gap. @template {Span} Item @param {Item[]} spans */
@@ -60,7 +60,7 @@ export function buildRowsFigure({ view: { scores }, layout, parts, decision }, l
       line && span &&
       locateScore(
         readScore(scores, parts, line.node, span.column).score,
-        scores.max_score,
+        scores,
         decision.tones[span.column.name],
       )
     )
@@ -83,7 +83,7 @@ export function buildAllScoresFigure({ view: { scores }, layout, decision }, { a
     (_, row) => line.top + (line.height * row) / rows.names.length,
   );
   const z = rows.names.map((_, row) =>
-    layers.map((layer, at) => locateScore(layer?.[row], scores.max_score, decision.tones[plugins[at]]))
+    layers.map((layer, at) => locateScore(layer?.[row], scores, decision.tones[plugins[at]]))
   );
   return buildFigure({ x: x.edges, y, z, ygap: 0 }, look);
 }

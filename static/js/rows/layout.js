@@ -3,6 +3,7 @@
 import { findSharedPreemption } from './agreement.js';
 import { getScoreKey, sum } from './columns.js';
 import { listColumns } from './parts.js';
+import { showsTasks } from './reported.js';
 
 /** @typedef {import('./types.js').RowsView} RowsView */
 /** @typedef {import('./types.js').Content} Content */
@@ -66,11 +67,23 @@ function computeWidths(view, mode, plugins, width) {
   if (mode === 'step') return { name, bar, ...divideStep(view, rest) };
   if (mode === 'unscored') return { name, bar, filter: FILTER, map: rest - FILTER - TOTAL, total: TOTAL };
   if (mode === 'no-fit') return { name, bar, ...divideNoFit(view, rest) };
-  const tasks = view.is_pod_page ? null : { map: MAP };
-  const least = plugins.map((plugin) => (plugin.normalizes ? 74 : plugin.whole_list || plugin.weight > 99 ? 66 : 54));
-  const stretch = Math.max(LEAST_STRETCH, (rest - FILTER - (tasks?.map ?? 0) - TOTAL) / sum(least));
+  const tasks = showsTasks(view) ? { map: MAP } : null;
+  const least = plugins.map((plugin) => measureColumn(view, plugin));
+  const total = Math.max(TOTAL, 1.4 * measureFigures(view.scores?.rows.totals)); // with commas
+  const stretch = Math.max(LEAST_STRETCH, (rest - FILTER - (tasks?.map ?? 0) - total) / sum(least));
   const scored = Object.fromEntries(plugins.map((plugin, at) => [getScoreKey(plugin), least[at] * stretch]));
-  return { name, bar, filter: FILTER, ...tasks, ...scored, total: TOTAL };
+  return { name, bar, filter: FILTER, ...tasks, ...scored, total };
+}
+
+/** @param {number[] | null | undefined} figures */
+const measureFigures = (figures) => LETTER * (2 + Math.max(0, ...(figures ?? []).map((n) => `${n ?? ''}`.length)));
+
+/** A user's scheduler can give scores of any size. @param {RowsView} view @param {import('./types.js').Column} plugin */
+function measureColumn({ scheduler, scores }, { normalizes, whole_list: isWholeList, weight, at }) {
+  const usual = normalizes ? 74 : isWholeList || weight > 99 ? 66 : 54;
+  if (!scheduler || !scores) return usual;
+  const [raw, final] = [scores.rows.raw[at], scores.rows.normalized[at]].map(measureFigures);
+  return Math.max(usual, ...(normalizes ? [(raw - LETTER) / RAW_SHARE, final / (1 - RAW_SHARE)] : [final]));
 }
 
 /** What is free, and then the step's change or the guess. @param {RowsView} view @param {number} width */
@@ -94,12 +107,8 @@ function divideNoFit(view, width) {
 }
 
 /** @param {RowsView} view @param {Mode} mode @param {number} rowHeight @param {{hasAllScores: boolean, hasDifference: boolean}} options */
-function listLines(
-  { nodes, groups, question, scores, is_grouped: isGrouped, is_pod_page: isPodPage },
-  mode,
-  rowHeight,
-  { hasAllScores, hasDifference },
-) {
+function listLines(view, mode, rowHeight, { hasAllScores, hasDifference }) {
+  const { nodes, groups, question, scores, is_grouped: isGrouped } = view;
   /** @type {Line[]} */ const lines = [];
   let top = 0;
   const add = (/** @type {Content} */ content, /** @type {number} */ height) => {
@@ -109,7 +118,7 @@ function listLines(
   nodes.forEach((node, at) =>
     add({ kind: 'node', node, startsZone: !isGrouped && at > 0 && nodes[at - 1].zone !== node.zone }, rowHeight)
   );
-  if (mode === 'scores' && !isPodPage && groups[0]?.state !== 'passed') add({ kind: 'reduce' }, REDUCE_ROW);
+  if (mode === 'scores' && showsTasks(view) && groups[0]?.state !== 'passed') add({ kind: 'reduce' }, REDUCE_ROW);
   for (const group of groups) {
     const isScored = mode === 'scores' && group.state === 'passed';
     add({ kind: 'group', group }, isScored || mode === 'compact' ? REDUCE_ROW : GROUP_ROW);

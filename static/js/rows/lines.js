@@ -5,13 +5,14 @@ import { h, icon, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
 import { findSharedPreemption, findSharedRejection } from './agreement.js';
 import { buildCell, buildHiddenText, offerNode } from './cells.js';
-import { getAfterFilter, getWidth, hasColumn, LAST, span } from './columns.js';
+import { getAfterFilter, getBeforeScores, getWidth, hasColumn, LAST, span } from './columns.js';
 import { buildDifferenceCells } from './difference.js';
 import { toRem } from './layout.js';
 import { describeReduce } from './parts.js';
 import { isFrame } from './overlays.js';
 import { buildPodBar } from './pod-bar.js';
 import { buildPreemptionCells } from './preemption.js';
+import { showsTasks } from './reported.js';
 import { buildReduceCells, buildScoreCells, buildTotal } from './score-cells.js';
 
 /** @typedef {import('./types.js').Scene} Scene */
@@ -66,7 +67,8 @@ export function buildLine(scene, line) {
   if (line.kind === 'group') return h('div', { ...props, 'data-verdict': group.state }, buildGroupCells(scene, group));
   if (line.kind === 'heatmap') {
     const about = `All ${plural(scores?.feasible ?? 0, 'scored node')}, from the best down to the worst →`;
-    return h('div', props, buildCell(span(layout, 'name', 'map'), h('small', { class: 'push' }, about)));
+    const label = buildCell(span(layout, 'name', getBeforeScores(layout)), h('small', { class: 'push' }, about));
+    return h('div', props, label);
   }
   const [rest, canGrow] = [group.count - group.nodes.length, group.nodes.length < MAX_ROWS];
   const text = canGrow ? `Show more (${count(rest)} left)` : `Find a node to see any of the other ${count(rest)}.`;
@@ -82,7 +84,7 @@ export function buildLine(scene, line) {
 
 /** @param {Scene} scene @param {Group} group */
 function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) {
-  const { view: { scores, is_pod_page: isPodPage }, layout } = scene;
+  const { view: { scores }, layout } = scene;
   const { mode } = layout;
   const toggle = !isSaved && { 'data-action': 'group', 'aria-expanded': String(nodes.length > 0) };
   const props = {
@@ -103,7 +105,7 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
     buildCell({ class: 'rows-text', ...span(layout, first, LAST) }, h('span', { class: 'clip' }, sentence(note)));
   if (mode === 'no-fit') return [label, buildNote('filter')];
   const sign = buildCell({ class: 'rows-verdict', 'aria-label': state, ...span(layout, 'filter') }, SIGNS[state]);
-  if (state === 'passed' && scores && !isPodPage) {
+  if (state === 'passed' && scores && showsTasks(scene.view)) {
     return [label, sign, buildCell({}), ...buildReduceCells(scene, scores)];
   }
   return [label, sign, buildNote(getAfterFilter(layout))];
@@ -210,7 +212,7 @@ function buildResults(scene, node) {
   }
   const isPassed = verdict.state === 'passed';
   const opens = {
-    'data-action': (attempt.number > 0 || isPodPage) && 'filters',
+    'data-action': (attempt.number > 0 || isPodPage) && !scene.view.scheduler && 'filters',
     title: [verdict.filter, verdict.text, verdict.note].filter(Boolean).join(': '),
   };
   const reason = buildCell({ class: 'rows-text rows-reason', ...opens }, h('span', {}, verdict.text));

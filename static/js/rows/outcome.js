@@ -5,7 +5,11 @@ import { buildTieBreak } from './draws.js';
 import { buildNomination } from './preemption.js';
 
 /** @param {import('./types.js').Scene} scene */
-export function buildOutcome({ view: { attempt, scores, preemption }, parts }) {
+export function buildOutcome({ view: { attempt, scores, preemption, reported }, parts }) {
+  if (reported?.problems.length) {
+    const problems = `In the pod's annotations: ${reported.problems.join(' ')}`;
+    return [problems, attempt?.error].filter(Boolean).map((text) => h('p', { class: 'rows-error' }, text));
+  }
   if (attempt?.error) return [h('p', { class: 'rows-error' }, sentence(attempt.error))];
   if (preemption) return buildNomination(preemption);
   return scores ? buildTieBreak(scores, parts) : [];

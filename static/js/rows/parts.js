@@ -13,7 +13,8 @@ import { count, plural } from '../format.js';
  * @typedef {{draws_at_each_tie: boolean, nodes: TiedNode[], ordinals: number[], earlier_draws: number,
  *   has_equal_chances: boolean}} TieBreak
  * @typedef {{number: number, phase: string, version: string, is_classic: boolean, has_functions: boolean,
- *   max_score: number, algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string, map_heading: string, skipped: string[],
+ *   min_score?: number, max_score: number,
+ *   algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string, map_heading: string, skipped: string[],
  *   tasks: Task[], winner: string, leaders?: string[], old_winner?: string, tie: {count: number, seed: number, nodes: string[], overruled?: string} | null, is_choosable?: boolean,
  *   tie_break: TieBreak | null, today: {version: string, sentence: string, has_scores: boolean} | null}} View
  */
@@ -79,7 +80,7 @@ export function describeReduce({ algorithms, tasks, is_classic: isClassic }) {
 
 /** @param {View} view */
 export function describeTotals({ rows: { totals }, tie }) {
-  if (!totals) return '';
+  if (!totals?.every(Number.isFinite)) return '';
   const [best, next] = totals.toSorted((a, b) => b - a);
   if (best !== next) return 'no tie';
   return tie ? `${count(tie.count)} tie` : 'a tie';

@@ -5,6 +5,7 @@ import { count, milliseconds } from '../format.js';
 import { buildCell, buildHiddenText, buildOrdinal } from './cells.js';
 import { getScoreKey, span } from './columns.js';
 import { getListKey, getRangeKey, getReduceKey, getTaskKey, TOTALS, WINNER } from './parts.js';
+import { showsTasks } from './reported.js';
 
 /** @typedef {import('./types.js').Scene} Scene */
 /** @typedef {import('./types.js').Scores} Scores */
@@ -15,8 +16,9 @@ const WIDE_TOTAL = 10_000; // leaves no room for a word beside it
 
 /** @param {Column} column */
 export const hasTask = (column) => column.normalizes || column.whole_list;
-/** A score's place on its ramp, from 0 to 100. @param {number} score @param {number} most */
-export const computeShade = (score, most) => Math.round((Math.min(most, Math.max(0, score)) * 100) / most);
+/** A score's place on its ramp, from 0 to 100. @param {number} score @param {Scores} scores */
+export const computeShade = (score, { min_score: least = 0, max_score: most }) =>
+  Math.round(((Math.min(most, Math.max(least, score)) - least) * 100) / (most - least));
 /** @param {Scores} scores @param {NodeRow} node */
 const findRange = ({ ranges }, { place = -1 }) => ranges.findIndex(({ first, last }) => first <= place && place < last);
 
@@ -37,7 +39,7 @@ export function readScore(scores, parts, node, column) {
 export function buildScoreCells(scene, scores, node) {
   const { view, parts, layout: { plugins } } = scene;
   const cells = [...plugins.map((column) => buildScore(scene, scores, node, column)), buildTotal(scene, scores, node)];
-  if (view.is_pod_page) return cells;
+  if (!showsTasks(view)) return cells;
   const index = view.empty_scores ? 0 : findRange(scores, node); // before Filter, any waiting task will do
   const hasMap = index >= 0 && plugins.some((column) => !column.whole_list);
   const task = hasMap && buildTask(scores, parts, getRangeKey(scores.ranges[index]), 'map');
@@ -45,7 +47,7 @@ export function buildScoreCells(scene, scores, node) {
 }
 
 /** @param {Scene} scene @param {Scores} scores @param {NodeRow} node @param {Column} column */
-function buildScore({ parts, decision }, scores, node, column) {
+function buildScore({ view: { scheduler }, parts, decision }, scores, node, column) {
   if (column.state === 'off') {
     return buildCell({ class: 'rows-cell' }, h('span', { class: 'rows-score', 'data-tone': 'equal' }, 'off'));
   }
@@ -54,19 +56,20 @@ function buildScore({ parts, decision }, scores, node, column) {
   const isCompared = tone === 'decides' && decision.contenders.includes(node.name);
   const look = score === null
     ? {}
-    : { 'data-tone': tone, 'data-compared': isCompared, style: `--shade: ${computeShade(score, scores.max_score)}%;` };
+    : { 'data-tone': tone, 'data-compared': isCompared, style: `--shade: ${computeShade(score, scores)}%;` };
+  const [layer, absent] = scheduler ? ['final ', 'not reported'] : ['reduced ', 'no score yet'];
   const words = [
     column.normalizes && raw !== null && `raw ${raw}`,
-    score !== null && `${column.normalizes ? 'reduced ' : ''}${score}`,
+    score !== null && `${column.normalizes ? layer : ''}${score}`,
     failure && `failed: ${failure}`,
   ].filter(Boolean);
-  const label = `${node.name}, ${column.name}: ${words.join(', ') || 'no score yet'}`;
+  const label = `${node.name}, ${column.name}: ${words.join(', ') || absent}`;
   return buildCell(
     {
       class: 'rows-cell',
       'data-framed': hasTask(column),
       'data-plugin': column.name,
-      'data-action': words.length > 0 && 'score',
+      'data-action': words.length > 0 && !scheduler && 'score',
       'aria-label': label,
       title: failure || null,
     },
@@ -76,19 +79,24 @@ function buildScore({ parts, decision }, scores, node, column) {
 }
 
 /** @param {Scene} scene @param {Scores} scores @param {NodeRow} node */
-export function buildTotal({ parts, chosen }, { rows, leaders, tie_break: tieBreak }, { name }) {
+export function buildTotal({ view: { scheduler }, parts, chosen }, { rows, leaders, tie_break: tieBreak }, { name }) {
   const row = rows.names.indexOf(name);
   const total = parts.has(TOTALS) ? rows.totals?.[row] : undefined;
+  if (scheduler && !Number.isFinite(total)) {
+    return buildCell({ class: 'rows-total' }, h('small', {}, name === chosen ? 'chosen; no total' : 'no total'));
+  }
   if (total === undefined) {
     return buildCell({ class: 'rows-total' }, buildHiddenText('no total yet'), h('i', { class: 'rows-total-bar' }));
   }
-  const best = Math.max(...(rows.totals ?? []));
+  const best = Math.max(...(rows.totals ?? []).filter(Number.isFinite));
   const behind = best - total;
   const ordinal = parts.has(WINNER) && tieBreak?.ordinals[row];
   const lead = leaders?.includes(name) && (leaders.length > 1 ? 'would tie' : 'would win');
-  const remark = best < WIDE_TOTAL && (name === chosen ? 'chosen' : lead || (behind > 0 && `−${count(behind)}`));
+  const hasRoom = Math.max(best, behind, -total) < WIDE_TOTAL;
+  const remark = hasRoom && (name === chosen ? 'chosen' : lead || (behind > 0 && `−${count(behind)}`));
   const label = `${name}, total: ${count(total)}${name === chosen ? ', chosen' : ''}${ordinal ? ', tied' : ''}`;
-  const props = { class: 'rows-total', 'data-action': 'score', 'data-best': !behind, 'aria-label': label };
+  const action = !scheduler && 'score';
+  const props = { class: 'rows-total', 'data-action': action, 'data-best': !behind, 'aria-label': label };
   const share = total > 0 ? total / best : 0;
   return buildCell(
     props,

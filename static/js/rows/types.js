@@ -16,7 +16,14 @@
  * @typedef {import('./parts.js').Column & {at: number}} Column
  * @typedef {{title: string, is_grouped: boolean, resources: string[], version: string, is_classic: boolean,
  *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, is_pod_page?: boolean,
- *   changes?: {subject: string, text: string}[], next_cycle?: NextCycle, empty_scores?: Scores | null}} RowsView
+ *   changes?: {subject: string, text: string}[], next_cycle?: NextCycle, empty_scores?: Scores | null,
+ *   reported?: Reported, scheduler?: string}} RowsView
+ *   `scheduler` is set if the verdicts and scores are those that it has `reported`
+ * @typedef {{scheduler: string, problems: string[], has_filters: boolean, passed: number, rows: RowsView | null,
+ *   verdicts: Record<string, string>, totals: Record<string, number>, scores: ReportedScores | null}} Reported
+ * @typedef {{columns: {name: string, title: string, normalizes: boolean}[], names: string[], raw: number[][],
+ *   final: number[][], totals: number[], range: number[], count: number}} ReportedScores
+ *   a score that was not reported is null, as is its node's total
  * @typedef {{pod: BarPod, resources: string[], nodes: NodeRow[], empty_scores: Scores | null}} NextCycle
  * @typedef {{tones: Record<string, string>, contenders: string[], differences: number[] | null}} Decision
  *   each column's tone ('decides', 'quiet', 'varies' or 'equal'), the nodes that were compared, and the lead of the first in each column
