@@ -1,9 +1,12 @@
 """A scheduler that binds each pod to the node with the most free CPU: `python most_free_cpu.py KUBECONFIG`."""
 
+import json
 import sys
 from decimal import Decimal
 
 from kubernetes import client, config, utils, watch
+
+SCORES = "kube-scheduler-simulator.sigs.k8s.io/finalscore-result"
 
 config.load_kube_config(sys.argv[1])
 api = client.CoreV1Api()
@@ -23,7 +26,9 @@ def schedule_pod(pod: client.V1Pod) -> None:
             free[other.spec.node_name] -= sum_cpu(other)
     if fitting := [node for node in free if free[node] >= sum_cpu(pod)]:
         target = {"kind": "Node", "name": max(fitting, key=lambda node: free[node])}
-        api.create_namespaced_binding(namespace, {"metadata": {"name": name}, "target": target}, _preload_content=False)
+        scores = {node: {"FreeMilliCPU": str(int(free[node] * 1000))} for node in fitting}
+        metadata = {"name": name, "annotations": {SCORES: json.dumps(scores)}}
+        api.create_namespaced_binding(namespace, {"metadata": metadata, "target": target}, _preload_content=False)
     else:
         failure = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "too little CPU"}
         api.patch_namespaced_pod_status(name, namespace, {"status": {"conditions": [failure]}})

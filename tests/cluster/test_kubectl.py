@@ -94,9 +94,12 @@ def test_an_own_scheduler_works_as_its_guide_says(server, binaries, tmp_path, pr
     assert not printed[-1].startswith("[exit"), printed
     assert (tmp_path / "lab.html").stat().st_size
     agreed, compared = re.search(r"best nodes for (\d+) of (\d+)", Board(server, name).get("profiles/").text).groups()
+    cycle = Board(server, name).get("cycles/1.json").json()
+    reported = cycle["node_rows"]["reported"]["totals"]
     if program == "python":
-        assert compared == "6"
+        assert (compared, reported["node-1"]) == ("6", 8000)
     else:
+        assert reported == dict(zip(cycle["rows"]["names"], cycle["rows"]["totals"], strict=True))
         assert int(compared) >= 9
         assert int(agreed) >= int(compared) - 2  # on a slow machine a turn can pass while the scheduler starts
         assert any("Preempted by pod" in line for line in printed)
