@@ -5,6 +5,7 @@ Source: the layouts of Troubleshoot's cluster resources collector, of OpenShift'
 """
 
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from pathlib import PurePosixPath
@@ -16,7 +17,7 @@ from scheduler.engine.objects.inert_kinds import INERT_KINDS
 from scheduler.engine.objects.kinds import LISTED_KINDS, Kind
 from scheduler.manifests import kinds
 from scheduler.manifests.describe import is_describe
-from scheduler.manifests.sources import HEAD_BYTES, Data
+from scheduler.manifests.sources import HEAD_BYTES, MANIFEST_SUFFIXES, Data
 
 CLUSTER_INFO = (
     "This is the output of kubectl cluster-info dump. It has no budgets, StatefulSets, claims or quotas, and by "
@@ -24,6 +25,7 @@ CLUSTER_INFO = (
 )
 LIST_FAILED = "The bundle records that some lists could not be read, so objects may be missing."
 _BUNDLE_FOLDER = "cluster-resources"
+_DUMPED_LISTS = {"daemonsets", "deployments", "events", "pods", "replicasets", "services"}
 _SHORT = ("pv", "pvc", "pdb")
 _BY_FILE_NAME = {
     name: kind
@@ -185,6 +187,17 @@ def is_cluster_info(name: str, data: Data) -> bool:
         data[:11] == b"apiVersion:"
         and data.find(b"\nkind: ReplicationControllerList") > data.find(b"\nkind: NodeList") >= 0
     )
+
+
+def find_trimmed_dumps(files: Iterable[str]) -> list[str]:
+    """Return the directories of `kubectl cluster-info dump` that lack the file by which `is_cluster_info` knows one."""
+    lists: defaultdict[PurePosixPath, set[str]] = defaultdict(set)
+    for name in files:
+        if name.removesuffix(".gz").endswith(MANIFEST_SUFFIXES):
+            *folders, file = _split_path(name)
+            lists[PurePosixPath(*folders)].add(file)
+    roots = {folder.parent for folder, names in lists.items() if names == _DUMPED_LISTS}
+    return sorted(str(root) for root in roots if lists[root] == {"nodes"})
 
 
 def find_missing_namespaces(files: Iterable[str], namespaces: Iterable[str]) -> Iterator[Notice]:

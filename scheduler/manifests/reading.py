@@ -175,6 +175,8 @@ class Reader:
             self.report.files.append(source.name)
             self._read_source(source)
         self._add_described()
+        for folder in bundles.find_trimmed_dumps(self._read_files):
+            self.warnings.add(bundles.CLUSTER_INFO, folder, "partial-dump", is_omission=True)
         namespaces = (name for kind, _, name in self.entries if kind == "Namespace")
         self.coverage = self.coverage.add_notices(bundles.find_missing_namespaces(self._read_files, namespaces))
 

@@ -35,6 +35,10 @@ CLUSTER_INFO = [
     build_list("ReplicationController"),
     build_list("Pod", SYSTEM_POD),
 ]
+TRIMMED_DUMP = {"nodes.json": CLUSTER_INFO[0], "kube-system/pods.json": CLUSTER_INFO[2]} | {
+    f"kube-system/{kind.lower()}s.json": build_list(kind)
+    for kind in ("DaemonSet", "Deployment", "Event", "ReplicaSet", "Service")
+}
 
 
 def write_files(folder, files):
@@ -55,6 +59,8 @@ def write_files(folder, files):
         (BUNDLE | {"cluster-resources/namespaces.json": [{"metadata": {"name": "shop"}}]}, False),
         ({"dump.json": "\n".join(map(json.dumps, CLUSTER_INFO))}, False),
         (dict(zip(("nodes.json", "a/replication-controllers.json", "a/pods.json"), CLUSTER_INFO, strict=True)), False),
+        (TRIMMED_DUMP, False),
+        (TRIMMED_DUMP | {"kube-system/statefulsets.json": build_list("StatefulSet")}, True),
     ],
 )
 def test_only_a_complete_dump_gives_ok_or_an_all_clear(capsys, tmp_path, files, is_complete):
