@@ -58,7 +58,7 @@ from scheduler.manifests.reading import Progress, Reader
 from scheduler.manifests.sources import Budget, Source, opened, sources_of
 from scheduler.manifests.starter import StarterNodes, add_starter_nodes
 from scheduler.manifests.text import as_utf8
-from scheduler.manifests.warnings import NO_NODES, notices
+from scheduler.manifests.warnings import NO_NODES, drop_unfounded_notices, notices
 
 _SKIPPED = re.compile(r"skipped: [\d,]+ (\w+): ")
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
@@ -298,7 +298,7 @@ def read(
         *(Notice(text, code="invalid-object") for text in invalid),
         *reader.list_notices(),
         *reader.unknown.list_notices(),
-        *notices(manifests, profiles.by_name, settings.behavior, configuration),
+        *drop_unfounded_notices(notices(manifests, profiles.by_name, settings.behavior, configuration), reader.report),
     ]
     warnings = list(dict.fromkeys((*found, *warnings)))
     if NO_NODES in warnings and not isinstance(filenames, Context) and not any(map(_is_live_pod, manifests)):

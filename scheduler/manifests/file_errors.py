@@ -18,10 +18,13 @@ class InputProblem:
     object: str = ""
 
     @property
+    def place(self) -> str:
+        return f"{self.file}:{self.line}" if self.line else self.file
+
+    @property
     def text(self) -> str:
         """The location, object and message as one line, without the `error:` prefix."""
-        place = f"{self.file}:{self.line}" if self.line else self.file
-        return f"{place}: {self.object + ': ' if self.object else ''}{self.message}"
+        return f"{self.place}: {self.object + ': ' if self.object else ''}{self.message}"
 
     def __str__(self) -> str:
         return f"error: {self.text}"

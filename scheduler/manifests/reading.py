@@ -90,6 +90,7 @@ UPDATE_NOT_SIMULATED = (
 )
 _MAX_KEPT_TEXT = 16 * MIB
 _UNRENDERED = "a kustomization must be rendered first: pipe the output of kubectl kustomize DIRECTORY instead"
+_STOPPED = "An error stopped the reading of a file or pasted block. Any objects left in it are not counted or used."
 _UNRELATED = "not a Kubernetes manifest"
 _UNPARSED = "cannot be parsed, and shows no sign of objects that affect scheduling"
 _NAME_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
@@ -175,6 +176,9 @@ class Reader:
             self.report.files.append(source.name)
             self._read_source(source)
         self._add_described()
+        if self.entries:  # otherwise there is nothing to mistake for the whole input
+            for place in self.report.stopped_at:
+                self.warnings.add(_STOPPED, place, "unread-text")
         for folder in bundles.find_trimmed_dumps(self._read_files):
             self.warnings.add(bundles.CLUSTER_INFO, folder, "partial-dump", is_omission=True)
         namespaces = (name for kind, _, name in self.entries if kind == "Namespace")
@@ -333,7 +337,11 @@ class Reader:
         except _SkippedFileError as reason:
             self.report.ignored[source.name, str(reason)] += 1
         except FileError as error:
-            self.report.faults.add(error.fault)
+            self._add_stopping_error(error.fault)
+
+    def _add_stopping_error(self, problem: InputProblem) -> None:
+        self.report.faults.add(problem)
+        self.report.stopped_at.append(problem.place)
 
     def _read(self, source: Source) -> None:
         def inspect_head(head: bytes, size: int) -> None:
@@ -411,7 +419,7 @@ class Reader:
                 for item in self._items(name, section):
                     yield _shift_lines(item, offset)
             except FileError as error:
-                self.report.faults.add(replace(error.fault, line=error.fault.line + offset))
+                self._add_stopping_error(replace(error.fault, line=error.fault.line + offset))
 
     def report_progress(self, name: str) -> None:
         self.progress(f"Reading {name}", self.items, self.expected if self.sources == 1 else 0)

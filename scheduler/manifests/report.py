@@ -48,6 +48,7 @@ class Report:
     ignored: Counter[tuple[str, str]] = field(default_factory=Counter)  # (kind or file, why)
     warnings: list[Notice] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)  # what was changed because it was asked for
+    stopped_at: list[str] = field(default_factory=list)  # the places of errors after which text was left unread
 
     def of(self, kind: str) -> Count:
         return self.kinds.setdefault(kind, Count())

@@ -14,12 +14,16 @@ from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
 from scheduler.engine.state.node_conditions import UNREADY_TAINTS
 from scheduler.engine.values.requests import is_extended_resource
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
+from scheduler.manifests.report import Report
 from scheduler.manifests.sensitive import is_masked
 
 HOSTNAME = "kubernetes.io/hostname"
 ZONE = "topology.kubernetes.io/zone"
 OLD_ZONE = "failure-domain.beta.kubernetes.io/zone"
 NO_NODES = Notice("The input has no nodes, so no pod is scheduled.")
+_NO_SYSTEM_PODS = Notice(
+    "No pods found in namespace kube-system. System pods use resources on every node, so results may differ."
+)
 SHOWN = 3
 FINISHED = ("Succeeded", "Failed")
 CREATED_BY_ITSELF = frozenset(SYSTEM_NAMESPACES)
@@ -55,6 +59,12 @@ def notices(
     for manifest in manifests:
         seen.see(manifest)
     return seen.list_notices()
+
+
+def drop_unfounded_notices(found: Iterable[Notice], report: Report) -> list[Notice]:
+    """Drop the warnings that the input lacks nodes or system pods, if those may be in a part that was not read."""
+    unfounded = (NO_NODES, _NO_SYSTEM_PODS) if report.stopped_at else ()
+    return [notice for notice in found if notice not in unfounded]
 
 
 class Notices:
@@ -225,10 +235,7 @@ class _Pods:
 
     def list_notices(self, nodes: set[str]) -> Iterator[Notice]:
         if nodes and not self.any_of_system:
-            yield Notice(
-                "No pods found in namespace kube-system. System pods use resources on every node, so "
-                "results may differ."
-            )
+            yield _NO_SYSTEM_PODS
         yield from self._on_missing(nodes).notice(
             "Pods bound to a missing node", "Their requests are not counted on any node."
         )

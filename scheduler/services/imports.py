@@ -64,7 +64,7 @@ from scheduler.manifests.report import Report
 from scheduler.manifests.reschedule import reschedule_pods
 from scheduler.manifests.sources import Source
 from scheduler.manifests.starter import StarterNodes, add_starter_nodes
-from scheduler.manifests.warnings import NO_NODES, ImportNotices, Names, Notices, overfull
+from scheduler.manifests.warnings import NO_NODES, ImportNotices, Names, Notices, drop_unfounded_notices, overfull
 from scheduler.models import Cluster
 from scheduler.services import resuming
 from scheduler.services.clusters import BeforeCommit, cluster_create, validate_cluster
@@ -217,8 +217,11 @@ def _import(
     for step in run.scenario if run else ():
         seen.see_values(step.manifest or {}, f"{step.object} in the scenario")
 
+    def list_warnings() -> list[Notice]:
+        return reader.unknown.list_notices() + drop_unfounded_notices(seen.list_notices(), report)
+
     def whole(stored: Cluster, simulation: Simulation) -> None:
-        report.warnings += reader.unknown.list_notices() + seen.list_notices() + _list_overcommit_warnings(simulation)
+        report.warnings += list_warnings() + _list_overcommit_warnings(simulation)
         report.warnings += _initialize_unapplied(stored, simulation, supply.unapplied, actor)
         if not is_rescheduled:  # otherwise the reports are about another placement
             _repeat_failures(stored, simulation, actor, run)
@@ -246,7 +249,7 @@ def _import(
         )
     else:
         supply.collect_notices(reader.progress)
-        report.warnings += reader.unknown.list_notices() + seen.list_notices()
+        report.warnings += list_warnings()
     return Imported(report, cluster)
 
 

@@ -162,7 +162,7 @@ def outcome(imported: Imported) -> str:
     if imported.cluster is not None:
         left_out = f" Skipped {count(report.total.wrong, 'invalid object')}."
         taken = f'Cluster "{imported.cluster.name}" imported ({count(report.total.taken, "object")}).'
-        return taken + (left_out if report.faults else "")
+        return taken + (left_out if report.total.wrong else "")
     if report.faults and report.total.taken:
         return f"Nothing was stored. To import the {count(report.total.taken, 'valid object')}, add --skip-invalid."
     return "Nothing was stored: no valid objects found."

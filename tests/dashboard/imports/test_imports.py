@@ -189,6 +189,19 @@ def test_the_valid_rest_is_imported_by_choice(browser, home):
     assert not any((home / "uploads").iterdir())
 
 
+def test_an_unread_rest_is_named_and_not_said_to_lack_anything(browser):
+    job, _ = post(browser, file=a_file(BAD.replace("containers: []", "containers: ]")))
+    job_run(job.pk)
+    offer = browser.get(f"/import/{job.pk}/").text
+    address = browser.post(f"/import/{job.pk}/rest/")["location"]
+    job_run(Job.objects.latest("pk").pk)
+    assert Node.objects.count() == 1
+    for text in (offer, browser.get(address).text):
+        assert "An error stopped the reading" in text
+        assert "No pods found" not in text
+        assert "0 invalid objects" not in text
+
+
 def test_short_text_may_be_mended_in_place(browser):
     job, _ = post(browser, file=a_file(BAD), name="mended")
     job_run(job.pk)
