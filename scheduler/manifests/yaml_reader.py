@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from scheduler.engine.parsing.yaml_parser import NO_BREAK_SPACE, Mark, Parser, UnsupportedYamlError
+from scheduler.engine.parsing.yaml_parser import NO_BREAK_SPACE, NON_STRING_KEY, Mark, Parser, UnsupportedYamlError
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import DuplicateKey, Item, TakeRecord
 from scheduler.manifests.limits import Limits
@@ -59,7 +59,9 @@ def read_yaml(
             message = "no objects found, expected Kubernetes objects as YAML or JSON"
             raise FileError(InputProblem(name, 0, f"is empty, {expected}" if expected else message))
     except UnsupportedYamlError as broken:
-        raise FileError(InputProblem(name, broken.line, broken.message)) from None
+        is_template = broken.message == NON_STRING_KEY and "{{" in lines.lines[broken.line - 1]
+        advice = "; render any {{ templates }} first" if is_template else ""
+        raise FileError(InputProblem(name, broken.line, broken.message + advice)) from None
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         detail = ", ".join(part for part in (error.context, error.problem) if part)

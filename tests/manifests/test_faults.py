@@ -136,7 +136,9 @@ def as_list(*pods):
         ),
         pytest.param(POD + "---\na: *b\n", "14: the alias *b has no anchor, expected &b before it", id="no anchor"),
         pytest.param("a: &b [*b]", "1: the alias *b refers to itself", id="an alias of itself"),
-        pytest.param("? [a]\n: b", "1: mapping keys must be strings; render any {{ templates }} first",
+        pytest.param("a: {{ b }}", "1: mapping keys must be strings; render any {{ templates }} first", id="template"),
+        pytest.param('{\n  {"kind": "NodeList"}\n}', "2: mapping keys must be strings", id="stray brace"),
+        pytest.param("? [a]\n: b", "1: mapping keys must be strings",
             id="a list as a key"),
         pytest.param(
             "a: !!python/object:os.system x",

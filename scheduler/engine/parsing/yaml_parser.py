@@ -32,6 +32,7 @@ UNQUOTED = "Unquoted values such as yes, on or 1e3 were read as strings. kubectl
 TOO_DEEP = "nested too deeply, expected at most {} levels"
 TOO_MANY_VALUES = "too many values, expected at most {:,}"
 NO_BREAK_SPACE = "found a no-break space (U+00A0); replace it with a regular space"
+NON_STRING_KEY = "mapping keys must be strings"
 CORE = "tag:yaml.org,2002:"
 Mark = tuple[int, int]
 
@@ -209,9 +210,7 @@ class Parser:
 
     def key(self, event: Any) -> str:
         if not isinstance(event, ScalarEvent):
-            raise UnsupportedYamlError(
-                event.start_mark, "mapping keys must be strings; render any {{ templates }} first"
-            )
+            raise UnsupportedYamlError(event.start_mark, NON_STRING_KEY)
         if event.anchor is not None:
             self.anchors[event.anchor] = event.value, 1, len(event.value.encode())
         if event.implicit[0] and event.value.startswith("\xa0"):
