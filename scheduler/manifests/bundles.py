@@ -23,6 +23,10 @@ CLUSTER_INFO = (
     "This is the output of kubectl cluster-info dump. It has no budgets, StatefulSets, claims or quotas, and by "
     "default only two namespaces. Use podium dump."
 )
+INTERNAL_FORMAT = (
+    "Lists in the internal format of an old kubectl, with Items and no kind, cannot be read. "
+    "Use podium dump, or kubectl get -o json."
+)
 LIST_FAILED = "The bundle records that some lists could not be read, so objects may be missing."
 _BUNDLE_FOLDER = "cluster-resources"
 _DUMPED_LISTS = {"daemonsets", "deployments", "events", "pods", "replicasets", "services"}
@@ -42,6 +46,7 @@ _SCHEDULING_FIELDS = {
     "allocatable", "capacity",
 }  # fmt: skip
 _NODE_LIST = re.compile(rb'\s*\{\s*"kind":\s*"NodeList"')
+_INTERNAL_LIST = re.compile(rb'\s*\{\s*"selfLink":\s*"/api[^{}\[]*"Items":\s*\[\s*\{')
 _KEY = rb"[^\w\s:]{0,3}+[ \t]*+:[^\w\n]{0,12}+"  # what lies between a field's name and its value
 _KIND = re.compile(rb"kind(?<![\w.-]kind)%b(\w++)" % _KEY)
 _API_VERSION = re.compile(rb"apiVersion%b(?!v2\s)" % _KEY)  # v2 is that of Chart.yaml
@@ -175,6 +180,11 @@ def is_failure_record(name: str) -> bool:
     *folders, file = _split_path(name)
     kind = _find_kind(file.removesuffix("-errors")) if file.endswith("-errors") and _BUNDLE_FOLDER in folders else None
     return kind is not None and not kind.is_supplementary and kind.name != "Event"
+
+
+def is_internal_list(head: bytes) -> bool:
+    """Return whether a file begins with objects as old versions of `kubectl cluster-info dump` wrote them."""
+    return bool(_INTERNAL_LIST.match(head))
 
 
 def is_cluster_info(name: str, data: Data) -> bool:

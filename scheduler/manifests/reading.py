@@ -167,6 +167,7 @@ class Reader:
         self.helm_outputs: list[HelmOutput] = []
         self.message_texts: dict[str, bytes] = {}  # the first short files that may hold messages of the scheduler
         self._read_files: list[str] = []
+        self._internal_files: set[str] = set()
         self.restart_policy_errors = InputProblems(limits.faults)  # of the policies that were dropped
 
     def read(self, sources: Iterable[Source]) -> None:
@@ -346,6 +347,9 @@ class Reader:
     def _read(self, source: Source) -> None:
         def inspect_head(head: bytes, size: int) -> None:
             self.report_progress(source.name)
+            if source.name not in self._internal_files and bundles.is_internal_list(decode_head(head)):
+                self._internal_files.add(source.name)  # a stream's head is inspected once for each block
+                self.warnings.add(bundles.INTERNAL_FORMAT, source.name, "partial-dump", is_omission=True)
             if source.discovered and not _is_kustomization_file(source.name):
                 _check_discovered(source.name, head)
             if not is_archive(head) and begins_as(head) == "yaml":

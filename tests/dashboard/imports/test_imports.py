@@ -2,6 +2,8 @@
 
 import gzip
 import html
+import io
+import zipfile
 
 import pytest
 from django.contrib.auth.models import Permission, User
@@ -200,6 +202,18 @@ def test_an_unread_rest_is_named_and_not_said_to_lack_anything(browser):
         assert "An error stopped the reading" in text
         assert "No pods found" not in text
         assert "0 invalid objects" not in text
+
+
+def test_an_archive_without_objects_names_its_files_and_their_format(browser):
+    content = io.BytesIO()
+    with zipfile.ZipFile(content, "w") as archive:
+        archive.writestr("nodes.json", '{"selfLink": "/api/v1/nodes", "Items": [{"name": "a", "Spec": {}}]}')
+        archive.writestr("notes.md", "text")
+    job, _ = post(browser, file=a_file(content.getvalue(), "old.zip"))
+    job_run(job.pk)
+    text = " ".join(strip_tags(browser.get(f"/import/{job.pk}/").text).split())
+    assert "old.zip/notes.md skipped: not a YAML or JSON file" in text
+    assert "old.zip/nodes.json Lists in the internal format of an old kubectl" in text
 
 
 def test_short_text_may_be_mended_in_place(browser):
