@@ -52,6 +52,7 @@ else:
     ModelForm = forms.ModelForm
 
 _NAME = ("metadata", "name")
+_STATUS = ("status",)
 _UID = ("metadata", "uid")
 DAMAGED = "The submitted form is incomplete. Reload the page and repeat your change."
 OTHER_NAME = "Kind, namespace and name cannot be changed; add a new object instead."
@@ -248,7 +249,9 @@ class ManifestForm(ModelForm):
 
     def _review_result(self) -> None:
         """Draw the fields and the YAML from the result, and validate it."""
-        if self.before != self.visible:
+        if self._is_only_status_stale():
+            put(self.result, _STATUS, copy.deepcopy(found(self.visible, _STATUS)))
+        elif self.before != self.visible:
             self._check_identity()
             self._merge_concurrent_edit()
             return
@@ -264,6 +267,14 @@ class ManifestForm(ModelForm):
             self._check_replicas(self.chosen_cluster)
         if not self.errors:
             self._plan_save()
+
+    def _is_only_status_stale(self) -> bool:
+        """Return whether only the status has changed, in parts that no field shows, and this user left it alone."""
+        base = self.before or {}
+        paths = merge.changed_paths(base, self.visible)
+        if not paths or found(self.result, _STATUS) != found(base, _STATUS):
+            return False
+        return all(form_errors.is_below(path, "status") and self.field_of(path) == "manifest" for path in paths)
 
     def _drop_taken_uids(self, new_objects: Iterable[Manifest]) -> None:
         """Give each pasted copy of a stored object its own UID, as the API server would."""

@@ -117,6 +117,20 @@ def test_the_second_of_two_editors_is_told_and_saves_both_changes(cluster, admin
     assert node.manifest["spec"]["taints"] == [{"key": "mine", "effect": "NoSchedule"}]
 
 
+@pytest.mark.parametrize(
+    ("status", "is_saved"), [({"phase": "Running"}, True), ({"allocatable": {"cpu": "1", "pods": "9"}}, False)]
+)
+def test_a_new_status_is_kept_and_needs_a_review_only_if_a_field_shows_it(cluster, admin_client, status, is_saved):
+    node = Node.objects.get(cluster=cluster)
+    url = page(Node, "change", node.pk)
+    mine = edited(opened(admin_client, url), Node, labels=[("team", "mine")])
+    newer = node.manifest["status"] | status
+    objects_apply(cluster.pk, [node.manifest | {"status": newer}])
+    admin_client.post(url, mine)
+    node.refresh_from_db()
+    assert ("team" in node.manifest["metadata"]["labels"], node.manifest["status"]) == (is_saved, newer)
+
+
 def test_a_field_that_both_editors_changed_is_named(cluster, admin_client):
     node = Node.objects.get(cluster=cluster)
     url = page(Node, "change", node.pk)
