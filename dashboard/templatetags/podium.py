@@ -18,6 +18,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.placement import format_signed as in_points
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.simulation.batch import START_US
 from scheduler.models import Cluster
 from scheduler.reports.charts.chart import Chart
 from scheduler.reports.tables import Name
@@ -87,7 +88,7 @@ def describe_snapshot_time(cluster: Cluster) -> str:
 
 
 def _get_snapshot_time(cluster: Cluster) -> datetime | None:
-    if cluster.start_us < text.WALL_CLOCK_US:
+    if cluster.start_us < text.WALL_CLOCK_US or cluster.start_us == START_US:  # the input had no dates
         return None
     is_branch = cluster.parent_seq and cluster.snapshot_seq  # that of a mirror is newer than its log's start
     at_us = as_of(cluster, cluster.snapshot_seq or 0).now_us if is_branch else cluster.start_us

@@ -11,6 +11,7 @@ from django.test import Client
 from django.utils.html import escape, strip_tags
 
 from dashboard.imports.forms import free_name
+from dashboard.templatetags.podium import describe_snapshot
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.models import Cluster, Job, Node, Pod
 from scheduler.services import import_jobs
@@ -162,6 +163,16 @@ def test_replacing_takes_the_place(browser, user):
     job, _ = post(browser, file=a_file(), name="mine", replace="on")
     job_run(job.pk)
     assert Cluster.objects.get(name="mine").pk != before
+
+
+@pytest.mark.parametrize(
+    ("created", "label"), [("null", "Snapshot"), ("'2024-03-05T10:00:00Z'", "Snapshot of 5 Mar 2024")]
+)
+def test_a_snapshot_has_a_date_only_if_its_file_has_one(browser, created, label):
+    text = f"apiVersion: v1\nkind: Node\nmetadata: {{name: a, creationTimestamp: {created}}}"
+    job, _ = post(browser, file=a_file(text))
+    job_run(job.pk)
+    assert describe_snapshot(Cluster.objects.get()) == label
 
 
 # --- what is wrong ----------------------------------------------------------------------------------------------------
