@@ -29,7 +29,10 @@ class AddObject(_Command, tag="add", frozen=True):
 
 
 class CreateObject(_Command, tag="create", frozen=True):
-    """Adds an object to a running cluster. Unlike after `AddObject`, node conditions and NoExecute taints act on it."""
+    """Adds an object to a running cluster, from an admitted manifest (with defaults, priority and uid).
+
+    Unlike after `AddObject`, node conditions and NoExecute taints act on it.
+    """
 
     kind: str
     manifest: dict[str, Any]
