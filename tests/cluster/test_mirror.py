@@ -1,5 +1,6 @@
 """A small version of scripts/check_mirror.py, and kubectl's habits against a real API server."""
 
+import gc
 import os
 
 import pytest
@@ -28,8 +29,11 @@ def test_explain_reads_the_current_context(control_plane, monkeypatch, capsys):
     assert (ran.status, "shop/web" in ran.out) == (0, True), ran.err
 
 
+# The ssl module of Python 3.11.2 does not close a socket that is reset just before its handshake.
+@pytest.mark.filterwarnings("ignore:unclosed <ssl.SSLSocket:ResourceWarning")
 def test_after_faults_the_mirror_equals_a_fresh_list(control_plane, environment):
     control_plane.start_scheduler()
     problems, figures = check_faults(control_plane, environment, changes=100)
+    gc.collect()
     assert problems == []
     assert figures["gaps"]
