@@ -177,7 +177,7 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     elsewhere(run, running.pk, 200)
     expect(page.locator("#u-facts")).to_contain_text("5 of 8 pods updated")
     expect(page.locator("#u-sentence")).to_contain_text("8 of 8 replicas ready")
-    old = page.locator(".ud-lanes [data-state=old]")
+    old = page.locator(".ud-lanes .pod-bar > :first-child [data-state=old]")
     expect(old).to_have_count(3)
     page.get_by_label("Partition of default-pool", exact=True).fill("")
     click_and_load(page.get_by_role("button", name="Try", exact=True))
