@@ -39,7 +39,7 @@ def switch_and_return(page):
 
 
 def test_late_scores_replace_podiums_until_the_user_switches(visit, writer, tmp_path):
-    cluster = elsewhere(lambda: a_cluster(nodes=16, pods=0, bound=0, name="lab"))
+    cluster = elsewhere(lambda: a_cluster(nodes=26, pods=0, bound=0, name="lab"))
     scheduler = Requester(cluster.pk, "ada", is_scheduler=True)
     elsewhere(services.object_create, cluster.pk, build_own_pod("a"))
     elsewhere(bind_pod, scheduler, POD, "node-12")
@@ -59,6 +59,5 @@ def test_late_scores_replace_podiums_until_the_user_switches(visit, writer, tmp_
     elsewhere(save_run, cluster, tmp_path / "run.html")
     page = visit(offline=True, reduced_motion="reduce").page
     page.goto((tmp_path / "run.html").as_uri())
-    for _ in range(2):
-        page.get_by_role("button", name="Step", exact=True).first.click()
+    page.get_by_role("button", name="Step", exact=True).first.click()
     switch_and_return(page)

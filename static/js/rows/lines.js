@@ -23,6 +23,9 @@ export const [PAGE_ROWS, MAX_ROWS] = [24, 200]; // of an open group, as in dashb
 /** @type {Record<string, string>} */
 const SIGNS = { passed: '✓', rejected: '✕', unexamined: '–' };
 
+/** @param {Scene} scene @param {string} state of a verdict */
+const nameState = ({ view }, state) => (view.scheduler && state === 'unexamined' ? 'not reported' : state);
+
 /** @param {Scene} scene @param {import('./types.js').Line} line */
 export function buildLine(scene, line) {
   const { view: { scores }, layout, chosen, guess } = scene;
@@ -104,7 +107,8 @@ function buildGroupCells(scene, { key, state, count: size, text, note, nodes }) 
   const buildNote = (/** @type {string} */ first) =>
     buildCell({ class: 'rows-text', ...span(layout, first, LAST) }, h('span', { class: 'clip' }, sentence(note)));
   if (mode === 'no-fit') return [label, buildNote('filter')];
-  const sign = buildCell({ class: 'rows-verdict', 'aria-label': state, ...span(layout, 'filter') }, SIGNS[state]);
+  const said = nameState(scene, state);
+  const sign = buildCell({ class: 'rows-verdict', 'aria-label': said, ...span(layout, 'filter') }, SIGNS[state]);
   if (state === 'passed' && scores && showsTasks(scene.view)) {
     return [label, sign, buildCell({}), ...buildReduceCells(scene, scores)];
   }
@@ -227,7 +231,7 @@ function buildResults(scene, node) {
     ];
   }
   const sign = buildCell(
-    { class: 'rows-verdict', 'aria-label': `${name}, Filter: ${verdict.state}`, ...opens },
+    { class: 'rows-verdict', 'aria-label': `${name}, Filter: ${nameState(scene, verdict.state)}`, ...opens },
     SIGNS[verdict.state],
   );
   if (!isPassed) {
