@@ -21,7 +21,7 @@ from scheduler.engine.objects.result_annotations import (
     RESULT_PREFIX,
 )
 
-MAX_COLUMNS = 24  # more than twice kube-scheduler's own score plugins
+_MAX_COLUMNS = 24  # more than twice kube-scheduler's own score plugins
 _SCORE = re.compile(r"-?[0-9]{1,12}")  # so that a browser's numbers hold thousands of them added up
 _MAX_TEXT = 200  # characters of a name or a reason
 _URL_START = re.compile(r"^\w+://(?:.*@)?")  # with its credentials
@@ -30,7 +30,7 @@ _Column = dict[str, int]
 """The scores of one plugin, by node."""
 
 
-class Rejection(NamedTuple):
+class _Rejection(NamedTuple):
     plugin: str
     reason: str
 
@@ -42,7 +42,7 @@ class Results:
     columns: dict[str, _Column] = field(default_factory=dict)
     raw: dict[str, _Column] = field(default_factory=dict)
     totals: dict[str, int | None] = field(default_factory=dict)
-    verdicts: dict[str, Rejection | None] = field(default_factory=dict)
+    verdicts: dict[str, _Rejection | None] = field(default_factory=dict)
     has_filters: bool = False
     problems: list[str] = field(default_factory=list)
 
@@ -65,10 +65,10 @@ def read_results(annotations: Mapping[str, str], nodes: Collection[str]) -> Resu
     if raw and not plugins and FINAL_SCORES not in annotations:
         problems.append("finalscore-result is missing.")
     columns = plugins | extenders
-    if len(columns) > MAX_COLUMNS:
-        problems.append(f"{MAX_COLUMNS} of {count(len(columns), 'column')} are shown. The totals have them all.")
+    if len(columns) > _MAX_COLUMNS:
+        problems.append(f"The rows show {_MAX_COLUMNS} of {count(len(columns), 'column')}. The totals have them all.")
         varying_first = sorted(columns, key=lambda name: len(set(columns[name].values())) < 2)
-        columns = {name: columns[name] for name in varying_first[:MAX_COLUMNS]}
+        columns = {name: columns[name] for name in varying_first[:_MAX_COLUMNS]}
     return Results(columns, raw, totals, verdicts | dict.fromkeys(totals), bool(verdicts), problems)
 
 
@@ -155,8 +155,8 @@ def _compute_totals(plugins: dict[str, _Column], extenders: dict[str, _Column]) 
     return {node: total if node in complete else None for node, total in sums.items()}
 
 
-def _read_filters(reader: _Reader) -> dict[str, Rejection | None]:
-    verdicts: dict[str, Rejection | None] = {}
+def _read_filters(reader: _Reader) -> dict[str, _Rejection | None]:
+    verdicts: dict[str, _Rejection | None] = {}
     for node, cells in reader.read_table(FILTERS).items():
         if not all(isinstance(text, str) for text in cells.values()):
             reader.complain(FILTERS, "has a verdict that is not text")
@@ -166,7 +166,7 @@ def _read_filters(reader: _Reader) -> dict[str, Rejection | None]:
     return verdicts
 
 
-def _add_extender_filters(reader: _Reader, verdicts: dict[str, Rejection | None]) -> None:
+def _add_extender_filters(reader: _Reader, verdicts: dict[str, _Rejection | None]) -> None:
     """An extender returns the nodes that it keeps, and may give reasons for the others."""
     answers = reader.decode(EXTENDER_FILTERS, dict[str, Any], "extender → its answer")
     kept_sets = []
@@ -183,7 +183,7 @@ def _add_extender_filters(reader: _Reader, verdicts: dict[str, Rejection | None]
     kept = set.intersection(*kept_sets)
     for node, rejection in verdicts.items():
         if rejection is None and node not in kept:
-            verdicts[node] = Rejection("", "not among the nodes that the extenders kept")
+            verdicts[node] = _Rejection("", "not among the nodes that the extenders kept")
     for node in filter(reader.check_node, sorted(kept)):
         verdicts.setdefault(node, None)
 
@@ -194,8 +194,8 @@ def _list_kept_nodes(answer: dict[str, Any]) -> set[str]:
     return {*read_field(answer.get("nodenames"), list[str], []), *(name for name in names if isinstance(name, str))}
 
 
-def _reject(plugin: str, reason: str) -> Rejection:
-    return Rejection(shorten_text(plugin), shorten_text(reason) or "rejected")
+def _reject(plugin: str, reason: str) -> _Rejection:
+    return _Rejection(shorten_text(plugin), shorten_text(reason) or "rejected")
 
 
 def _fold_keys(fields: dict[str, Any]) -> dict[str, Any]:

@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from scheduler.analysis.scheduler_results import MAX_COLUMNS, read_results
+from scheduler.analysis.scheduler_results import read_results
 from scheduler.engine.objects.result_annotations import (
     EXTENDER_FILTERS,
     EXTENDER_SCORES,
@@ -64,9 +64,9 @@ def test_what_cannot_be_read_is_named_and_gives_no_total(text, totals, problem):
 def test_beyond_the_limit_the_varying_columns_stay_and_totals_count_all():
     equal = {f"Plugin{number}": "1" for number in range(100)}
     results = read({FINAL_SCORES: {"a": equal | {"Own": "1"}, "b": equal | {"Own": "5"}}})
-    assert (len(results.columns), results.columns["Own"]) == (MAX_COLUMNS, {"a": 1, "b": 5})
+    assert (len(results.columns), results.columns["Own"]) == (24, {"a": 1, "b": 5})
     assert results.totals == {"a": 101, "b": 105}
-    assert results.problems == ["24 of 101 columns are shown. The totals have them all."]
+    assert results.problems == ["The rows show 24 of 101 columns. The totals have them all."]
 
 
 def test_any_json_gives_results_about_known_nodes_only():
