@@ -14,6 +14,7 @@ from scheduler.services.imports import DEMOS
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, too_wide, violations, violations_in_both
 from tests.browser.pages import press_and_wait
+from tests.browser.rows import FIND_OVERFULL_LINES, READ_DIFFERENCE, open_board
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 CHOSEN = ".rows-line[data-state=win] .rows-name"
@@ -32,26 +33,11 @@ READ_ROWS = """(host) => {
     weights: Object.fromEntries(read(host, '[data-weight]').map((field) => [field.dataset.weight, +field.value])),
   };
 }"""
-READ_DIFFERENCE = """(host) => [...host.querySelectorAll('.rows-lead, .rows-margin')]
-  .map((cell) => Number(cell.textContent.replace('same', '0').replace('−', '-').replace(/[=,]/g, '')))"""
 FIND_SCROLLING = """() => [...document.querySelectorAll('html, .rows-scroll, .rows-plugin, #queues, #queues *')]
   .filter((part) => part.matches('html, .rows-plugin') || getComputedStyle(part).overflowY === 'auto')
   .filter((part) => part.scrollHeight > part.clientHeight + 1 || part.scrollWidth > part.clientWidth + 1)
   .map((part) => `${part.localName}.${part.className}`)"""
-# A cell without room adds a column or a row to its line's grid.
-FIND_OVERFULL_LINES = """(host) => [...host.querySelectorAll('.rows-line')].filter((line) => {
-  const { gridTemplateColumns: columns, gridTemplateRows: rows } = getComputedStyle(line);
-  return columns.split(' ').length !== host.scene.layout.columns.length || rows.includes(' ');
-}).map((line) => line.innerText)"""
 VERDICTS = {"feasible": "passed", "refused": "rejected", "not_reached": "unexamined"}
-
-
-def open_board(visit, name):
-    visitor = visit(reduced_motion="reduce").log_in()
-    visitor.page.set_viewport_size({"width": 1280, "height": 720})
-    page = visitor.open(f"/c/{name}/")
-    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
-    return page
 
 
 def explain_cycle(cluster, number):

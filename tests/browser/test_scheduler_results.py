@@ -10,7 +10,7 @@ from scheduler.engine.objects.result_annotations import FILTERS, FINAL_SCORES
 from scheduler.services.api_requests import Requester, bind_pod, update_object
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import violations
-from tests.browser.test_rows import FIND_OVERFULL_LINES, READ_DIFFERENCE, open_board
+from tests.browser.rows import FIND_OVERFULL_LINES, READ_DIFFERENCE, open_board
 from tests.dashboard.kube.own_scheduler import build_own_pod
 from tests.saved_runs import save_run
 from tests.scheduler.builders import a_cluster
