@@ -21,7 +21,7 @@ from scheduler.analysis.reported import (
     list_waiting_containers,
 )
 from scheduler.analysis.signatures import match_signature
-from scheduler.diagnosis.exits import find_crash, list_exits, list_statuses, trace_exit
+from scheduler.diagnosis.exits import Exit, estimate_loop_start, find_crash, list_exits, list_statuses, trace_exit
 from scheduler.diagnosis.messages import describe_report, trace_message
 from scheduler.diagnosis.nodes import trace_health, trace_missing_node
 from scheduler.diagnosis.volumes import trace_attachments, trace_claims
@@ -89,7 +89,7 @@ def _trace_containers(evidence: Evidence, pod: Pod, events: list[Report]) -> Roo
             event for event in events if event.reason in ("Failed", "InspectFailed", "FailedToRetrieveImagePullSecret")
         ]
         if report.reason == "CrashLoopBackOff" and not any(match_signature(event.message) for event in details):
-            return trace_exit(evidence, pod, exits.get(report.container), events, report)
+            return _trace_crash(evidence, pod, exits.get(report.container), events, report)
         if known.meaning is not Meaning.PROGRESS:
             cause = trace_message(evidence, pod, report, known, *details)
             return (
@@ -99,7 +99,17 @@ def _trace_containers(evidence: Evidence, pod: Pod, events: list[Report]) -> Roo
             )
     failing = (found for found in exits.values() if evidence.is_recent(found.at_us, STARTUP_US) or not found.restarts)
     found = find_crash(evidence, pod) or next(failing, None)
-    return trace_exit(evidence, pod, found, events) if found else None
+    return _trace_crash(evidence, pod, found, events) if found else None
+
+
+def _trace_crash(
+    evidence: Evidence, pod: Pod, last: Exit | None, events: list[Report], backoff: Report | None = None
+) -> RootCause:
+    """Trace an exit, and date its loop. Readiness alone cannot, because each restart can make the pod ready."""
+    cause = trace_exit(evidence, pod, last, events, backoff)
+    loop_us = estimate_loop_start(evidence, pod, last, is_backed_off=backoff is not None) if last else None
+    failure_us = _date_failure(pod)
+    return replace(cause, since_us=min(loop_us, failure_us)) if loop_us and failure_us else cause
 
 
 def _trace_events(evidence: Evidence, pod: Pod, events: list[Report], since_us: int | None) -> RootCause | None:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from scheduler.analysis.causes import Link, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import (
     MINUTE_US,
+    OPERATION_US,
     STARTUP_US,
     Evidence,
     find_start_us,
@@ -25,6 +26,8 @@ from scheduler.fixes.remedies import format_log_command
 
 CRASH_LOOP_RESTARTS = 3
 _RARE_INTERVAL_US = 60 * MINUTE_US  # in a loop, the kubelet waits five minutes at most
+_MAX_BACKOFF_US = 5 * MINUTE_US
+_QUICK_RESTARTS = 6  # one at once, and five after a backoff that doubles from 10 s
 
 
 class Exit(NamedTuple):
@@ -56,9 +59,29 @@ def list_exits(pod: Pod) -> Iterator[Exit]:
 
 
 def find_crash(evidence: Evidence, pod: Pod) -> Exit | None:
-    """Return the exit of a container that is running now, but was restarted several times, and once just now."""
+    """Return the exit of a container that is running now, but was restarted several times, and has not settled."""
     repeated = (found for found in list_exits(pod) if found.restarts >= CRASH_LOOP_RESTARTS)
-    return next((found for found in repeated if evidence.is_recent(found.at_us, STARTUP_US)), None)
+    return next((found for found in repeated if not _has_settled(evidence, pod, found)), None)
+
+
+def _has_settled(evidence: Evidence, pod: Pod, last: Exit) -> bool:
+    """Return whether a container has run long enough since its exit. A slow loop has to miss two of its turns."""
+    if evidence.is_recent(last.at_us, STARTUP_US):
+        return False
+    start_us = find_start_us(pod)
+    if not (last.at_us and start_us) or _is_rare(evidence, pod, last):
+        return True
+    interval_us = (last.at_us - start_us) // last.restarts
+    return not evidence.is_recent(last.at_us, min(2 * interval_us, OPERATION_US))
+
+
+def estimate_loop_start(evidence: Evidence, pod: Pod, last: Exit, *, is_backed_off: bool) -> int | None:
+    """Return when a crash loop began, going by the backoff of its restarts, or None if they show no long loop."""
+    start_us, slow_restarts = find_start_us(pod), last.restarts - _QUICK_RESTARTS
+    is_loop = is_backed_off or not _is_rare(evidence, pod, last)
+    if not (is_loop and last.at_us and start_us and slow_restarts > 0):
+        return None
+    return max(start_us, last.at_us - slow_restarts * _MAX_BACKOFF_US)
 
 
 def _is_rare(evidence: Evidence, pod: Pod, last: Exit) -> bool:

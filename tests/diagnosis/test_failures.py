@@ -15,11 +15,29 @@ UNREADY = [condition("Ready", "False", age=600)]
         (assigned(age=OLD, container=exited(137, "OOMKilled", age=240)), "runs out of memory", 240),
         (assigned(age=600, container=exited(1)), "keeps crashing", 30),
         (waiting("CrashLoopBackOff", age=OLD, container=exited(1), more=UNREADY), "keeps crashing", 600),
+        (assigned(age=OLD, container=exited(1, restarts=18)), "has crashed", 30),
     ],
 )
 def test_a_crash_is_not_as_old_as_its_pod(diagnose, failing, title, seconds):
     (finding,) = diagnose([node(), failing])[1]["findings"]
     assert (finding["title"], finding["age_seconds"]) == (f"Pod default/web {title}", seconds)
+
+
+@pytest.mark.parametrize(("restarts", "seconds"), [(7, 600), (18, HOUR + 30), (3000, OLD)])
+def test_a_crash_loop_is_as_old_as_its_restarts_show(diagnose, restarts, seconds):
+    looping = waiting("CrashLoopBackOff", age=OLD, container=exited(1, restarts=restarts), more=UNREADY)
+    (finding,) = diagnose([node(), looping])[1]["findings"]
+    assert finding["age_seconds"] == seconds
+
+
+@pytest.mark.parametrize(
+    ("pod_age", "restarts", "exit_age", "codes"),
+    [(OLD, 600, 540, ["crash"]), (OLD, 600, HOUR, []), (OLD, 5, 540, []), (720, 5, 540, [])],
+    ids=["slow loop", "recovered", "rare", "only while starting"],
+)
+def test_a_ready_pod_is_a_problem_while_its_next_crash_is_due(diagnose, pod_age, restarts, exit_age, codes):
+    ready = assigned(age=pod_age, container=exited(137, restarts=restarts, age=exit_age))
+    assert [finding["code"] for finding in diagnose([node(), ready])[1]["findings"]] == codes
 
 
 CRON_JOB = build(
