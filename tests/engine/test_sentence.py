@@ -99,6 +99,14 @@ def edge(name, **more):
     return a_node(name, labels={"pool": "edge"}, **more)
 
 
+@pytest.mark.parametrize(("others", "is_blamed"), [(1, True), (2, False), (5, False)])
+def test_a_workload_is_blamed_for_a_full_node_only_if_it_requests_more_than_the_rest(others, is_blamed):
+    small = [a_pod(f"small-{at}", node="n1", cpu="100m") for at in range(others)]
+    wanted = a_pod(cpu=f"{900 - 100 * others}m")
+    told = why(wanted, a_node(cpu="1"), a_pod("dns", node="n1", cpu="200m"), *small)
+    assert told.endswith("free, because of Pod `default/dns`." if is_blamed else "free.")
+
+
 def test_the_nodes_that_got_furthest_lead_however_few_they_are():
     port = [{"hostPort": 443, "containerPort": 443, "protocol": "TCP"}]
     taint = [{"key": "gpu", "value": "yes", "effect": "NoSchedule"}]

@@ -109,16 +109,18 @@ def explain_shortage(cycle: CycleContext, query: CauseQuery) -> Statement:
     if is_fragmented:
         supply += f" each ({together} in total)"
         figures.append(Figure("total-free", resource, total))
-    elif len(holders) == 1 == query.rows.sum() and not _has_equal(cycle, holders[0], resource):
+    elif len(holders) == 1 == query.rows.sum() and _is_to_blame(cycle, holders[0], resource):
         supply += f", because of {name_object(holders[0].key)}"
     origin = next((one.text for one in query.constraint.parties if one.role == "source" and one.key[0] != "Node"), "")
     return Statement(join_sentences(f"It needs {asked} {resource}.", f"{supply}.", origin), tuple(figures))
 
 
-def _has_equal(cycle: CycleContext, holder: Party, resource: str) -> bool:
-    """Return whether another workload on the holder's node requests just as much, so that neither is to blame."""
+def _is_to_blame(cycle: CycleContext, holder: Party, resource: str) -> bool:
+    """Return whether the holder is about to leave, or requests more than the rest of its node's pods together."""
+    if holder.pods[0].is_terminating:
+        return True
     snapshot = cycle.snapshot
     pods = snapshot.infos[snapshot.row_of[holder.pods[0].node_name]].pods
     groups = group_pods(snapshot, ((info.pod, info.requests.get(resource, 0)) for info in pods))
     amounts = {group.key: group.amount for group in groups}
-    return holder.key == groups[0].key and amounts.pop(holder.key) in amounts.values()
+    return amounts.pop(holder.key, 0) > sum(amounts.values())
