@@ -10,7 +10,7 @@ from scheduler.engine.formatting import format_amount, join_words
 from scheduler.engine.framework import BoolArray, CycleContext, Int64Array
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Put, node_patch, pod_patch
 from scheduler.engine.framework.fixes.combining import combine_fixes
-from scheduler.engine.framework.fixes.requests import lowered
+from scheduler.engine.framework.fixes.requests import get_request, list_containers, lowered
 from scheduler.engine.objects import Pod
 from scheduler.engine.plugins.node_resources_fit.explanation import short_name
 from scheduler.engine.values.requests import CPU, PODS, is_extended_resource
@@ -54,10 +54,7 @@ def suggest_requests(cycle: CycleContext, targets: Mapping[str, int], share: flo
     if found is None:
         return
     puts, asks = found
-    changes = [
-        f"{'CPU' if name == CPU else short_name(name)} request to **{format_amount(name, amount)}**"
-        for name, amount in asks.items()
-    ]
+    changes = [_describe_cut(cycle, name, amount) for name, amount in asks.items()]
     shares = {name: 1 - amount / cycle.pod.requests[name] for name, amount in asks.items()}
     is_minor = all(
         cut <= (MAX_MINOR_REDUCTION if name == CPU else MAX_MINOR_MEMORY_REDUCTION) for name, cut in shares.items()
@@ -80,6 +77,15 @@ def suggest_requests(cycle: CycleContext, targets: Mapping[str, int], share: flo
         aim=Aim.LAST_RESORT if is_drastic else Aim.REMEDY,
         short_title=f"{title}, or use a larger type of machine" if is_too_large else "",
     )
+
+
+def _describe_cut(cycle: CycleContext, resource: str, amount: int) -> str:
+    """Name the pod's new request. A sum is called one, or it would be taken for the value to give a container."""
+    name, before = "CPU" if resource == CPU else short_name(resource), cycle.pod.requests[resource]
+    target = f"to **{format_amount(resource, amount)}**"
+    if any(get_request(container, resource) == before for _, container in list_containers(cycle.pod.pod)):
+        return f"{name} request {target}"
+    return f"total {name} request from {format_amount(resource, before)} {target}"
 
 
 def _describe_containers(pod: Pod, puts: tuple[Put, ...]) -> str:
