@@ -147,7 +147,8 @@ def _check_spread(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node
         if not counts or max(counts.values()) <= allowed:
             continue
         if measure_skew(counts, _count_domains(evidence, pod, label, nodes)) > allowed:
-            text = f"One value of `{label}` has {max(counts.values())} of its {count(len(summary.pods), 'pod')}."
+            fullest = max(sorted(counts), key=counts.__getitem__)
+            text = f"It has {counts[fullest]:,} of its {count(len(summary.pods), 'pod')} on `{label}={fullest}`."
             return build_note("uneven", key, "is spread less than it asks", text, _advise_trial(pod))
     return None
 

@@ -19,6 +19,7 @@ from scheduler.selectors.problems import get_audit, get_remedies
 from scheduler.services.commit import execute
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.dashboard.what_if.pages import read_heading
+from tests.diagnosis.finding_cases import QUIET
 from tests.diagnosis.subset_cases import build_node, build_united
 from tests.fixes import fix_cases
 from tests.scheduler.builders import a_pod
@@ -239,3 +240,12 @@ def test_the_fix_of_one_subset_partly_fixes_its_workload(browser):
     finding = get_audit(cluster).findings[0]
     query = {"finding": finding.id, "remedy": get_remedies(cluster, finding)[0].id, "event": cluster.seq}
     assert read_heading(browser.get("/c/c/what-if/fix/", query)).startswith("Partly fixed 2 of 4 replicas")
+
+
+@pytest.mark.slow
+def test_a_note_is_not_called_a_root_cause(browser):
+    services.cluster_create("c", QUIET["bunched"][0])
+    page = browser.get("/c/c/problems/").text
+    assert "It has 2 of its 2 pods on " in page
+    assert '"cause-kind">Note<' in page
+    assert "Root cause" not in page
