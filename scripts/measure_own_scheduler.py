@@ -105,6 +105,8 @@ def _measure_cluster(
         for number in range(_DEPLOYMENTS):
             http.post(deployments, json=build_deployment(number, pods // _DEPLOYMENTS)).raise_for_status()
         wait_until(lambda: log.read_text().count("Successfully bound pod") >= pods, 0.5)
+        if reports_scores:
+            wait_until(lambda: '"reported"' in server.request("GET", f"/c/{name}/cycles/{pods}.json").text, 1)
         seconds = time.monotonic() - began
         time.sleep(_SETTLE_SECONDS)
         cpu_seconds = server.read_cpu() - before

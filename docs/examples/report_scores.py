@@ -8,9 +8,9 @@ import re
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 from kubernetes import client, config
-from urllib3.exceptions import HTTPError
 
 PREFIX = "kube-scheduler-simulator.sigs.k8s.io/"
 LINE = re.compile(r'schedule_one\.go:\d+\] "([^"]*)"(.*)')
@@ -41,15 +41,19 @@ def read_bindings(log: Iterable[str]) -> Iterator[tuple[str, str, dict[str, dict
             extended.discard(pod)
 
 
+def annotate_pod(api: client.CoreV1Api, pod: str, node: str, scores: dict[str, dict[str, str]]) -> None:
+    """The log has no UID. With `nodeName`, a namesake that is not on this node refuses the patch."""
+    namespace, name = pod.split("/")
+    metadata = {"annotations": {PREFIX + "finalscore-result": json.dumps(scores, separators=(",", ":"))}}
+    try:
+        api.patch_namespaced_pod(name, namespace, {"metadata": metadata, "spec": {"nodeName": node}})
+    except Exception as error:  # the thread would hide it
+        print(f"No scores for {pod}: {error}", file=sys.stderr)
+
+
 if __name__ == "__main__":
     config.load_kube_config(sys.argv[1])
     api = client.CoreV1Api()
-    for pod, node, scores in read_bindings(sys.stdin):
-        namespace, name = pod.split("/")
-        annotations = {PREFIX + "finalscore-result": json.dumps(scores, separators=(",", ":"))}
-        try:  # the log has no UID. With `nodeName`, a namesake that is not on this node refuses the patch.
-            api.patch_namespaced_pod(
-                name, namespace, {"metadata": {"annotations": annotations}, "spec": {"nodeName": node}}
-            )
-        except (client.ApiException, HTTPError) as error:
-            print(f"No scores for {pod}: {error}", file=sys.stderr)
+    with ThreadPoolExecutor(1) as writer:  # kube-scheduler waits while its log is not read
+        for binding in read_bindings(sys.stdin):
+            writer.submit(annotate_pod, api, *binding)
