@@ -34,7 +34,7 @@ def describe_obstacle(row: Prospect, doubts: Sequence[str]) -> RootCause:
     cause = replace(cause, text=join_sentences(row.describe(), *doubts), subject=row.key, source="simulated")
     if doubts and row.code in OF_MACHINES:
         title = f"Whether {format_key(row.key)} has an instance type for the pod is unknown"
-        advice = "Supply the instance types, on Profiles or with --instance-types, or Karpenter's Events."
+        advice = "Supply a file of instance types, or Karpenter's Events."
         return replace(cause, advice=advice, code="scale-up-unknown", title=title, progress=Progress.UNEXPLAINED)
     return replace(cause, variant=cause.title) if cause.type.precedence is Precedence.REFUSAL else cause
 
