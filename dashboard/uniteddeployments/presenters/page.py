@@ -190,7 +190,7 @@ def _build_flow(read: PageData, rows: list[dict[str, Any]], shown: part.Part, se
 
 def _name_pods(read: PageData, *, is_forecast: bool) -> str:
     if is_forecast:
-        return "Pods, forecast" if read.view.rehearsed.is_over else "Pods, forecast, unfinished"
+        return "Pods, preview" if read.view.rehearsed.is_over else "Pods, preview, unfinished"
     if read.number:
         return "Pods at the start"
     return "Current pods" if read.view.wish.is_changed else "Pods, by node"
