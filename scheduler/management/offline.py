@@ -200,8 +200,8 @@ def add_config_option(parser: ArgumentParser) -> None:
         "--config",
         type=Path,
         metavar="FILE",
-        help="a KubeSchedulerConfiguration or Policy, alone or in a ConfigMap, a log, or the form of AKS, OpenShift "
-        "or Talos (default: the default profile)",
+        help="a KubeSchedulerConfiguration or Policy, alone or in a ConfigMap, kube-scheduler's log, or the form of "
+        "AKS, OpenShift or Talos (default: the default profile)",
     )
 
 

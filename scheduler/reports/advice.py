@@ -12,7 +12,7 @@ FEW_PROBLEMS = 3
 """Up to this many problems get a second fix, and commands."""
 RELIABILITY = (
     "For a pod that fits on no node, Podium usually names the cause, and its first fix is the usual one about half the "
-    "time. For placement, preemption and controllers, its answer is a lead."
+    "time. For placement, preemption and controllers, check its answer."
 )
 WITHHELD = "Its commands delete data: --verbose shows them."
 _HOW_TO_SEARCH = "Run with --fixes to find and simulate one."

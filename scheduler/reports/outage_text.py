@@ -57,4 +57,4 @@ def _format_recovery(recovery: Recovery) -> list[str]:
         rows.append(["", "", "", f"The outcome of {count(recovery.unknown, 'pod')} is unknown"])
     if never := recovery.lost - recovery.unknown - replaced:
         rows.append(["", "", "", f"{count(never, 'pod is', 'pods are')} not replaced"])
-    return format_terminal_table(Table("", ("Time", "Replaced", "", "Event"), rows, (2,)))
+    return format_terminal_table(Table("", ("Time", "Replaced", "", "What happens"), rows, (2,)))

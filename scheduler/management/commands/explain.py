@@ -71,7 +71,9 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
             action="store_true",
             help="with --fixes, add the evidence, and every change with its commands",
         )
-        parser.add_argument("--node", metavar="NAME", default="", help="also every step on this node (table only)")
+        parser.add_argument(
+            "--node", metavar="NAME", default="", help="also the calculation for this node (table only)"
+        )
         add_autoscaler_options(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:

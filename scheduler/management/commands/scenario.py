@@ -22,7 +22,7 @@ class Command(PodiumCommand):
         parser.add_argument("cluster", help="cluster name")
         what = parser.add_mutually_exclusive_group(required=True)
         what.add_argument("-f", "--filename", type=Path, metavar="FILE", help="the scenario or CSV trace to load")
-        what.add_argument("--cancel", action="store_true", help="cancel the remaining steps")
+        what.add_argument("--cancel", action="store_true", help="cancel the remaining scenario steps")
 
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["cluster"])

@@ -29,7 +29,7 @@ class Command(PodiumCommand):
             default="cycle",
             help="next: as the dashboard's Step (default: cycle)",
         )
-        parser.add_argument("-n", "--count", type=int, default=1, metavar="N", help="number of steps (default 1)")
+        parser.add_argument("-n", "--count", type=int, default=1, metavar="N", help="times to advance (default 1)")
 
     def handle(self, *args: Any, **options: Any) -> None:
         if options["count"] < 1:

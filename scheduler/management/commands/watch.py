@@ -1,4 +1,4 @@
-"""`podium watch NAME`: keep a stored cluster in step with a live one. Needs only the database."""
+"""`podium watch NAME`: keep a stored cluster in sync with a live one. Needs only the database."""
 
 import re
 import signal
@@ -31,7 +31,7 @@ INTERRUPTED = 130
 
 
 class Command(PodiumCommand):
-    help = "Keep a stored, read-only cluster in step with a live one. Run it again to resume."
+    help = "Keep a stored, read-only cluster in sync with a live one. Run it again to resume."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:

@@ -26,7 +26,7 @@ class MoveTable extends HTMLElement {
     const places = flow.places.map(({ name, count: pods }) =>
       h('div', {}, h('dt', {}, h('a', { href: placeHref(this.base, name) }, PLACES[name])), h('dd', {}, count(pods)))
     );
-    const heads = ['from', 'to', 'event', 'deciding hint', 'moves'].map((text) =>
+    const heads = ['from', 'to', 'trigger', 'deciding hint', 'moves'].map((text) =>
       h('th', { scope: 'col', class: text === 'moves' ? 'n' : null }, text)
     );
     const rows = flow.edges.flatMap(({ source, target, causes }) =>
@@ -35,7 +35,7 @@ class MoveTable extends HTMLElement {
     const table = h(
       'table',
       { class: 'data-table flow-table' },
-      h('caption', { class: 'vh' }, 'Moves between the queues, by event and hint'),
+      h('caption', { class: 'vh' }, 'Moves between the queues, by trigger and hint'),
       h('thead', {}, h('tr', {}, heads)),
       h(
         'tbody',
