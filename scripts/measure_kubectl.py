@@ -40,7 +40,8 @@ _DEPLOYMENTS = "apis/apps/v1/namespaces/default/deployments"
 
 def connect_client(server: Server, name: str) -> tuple[requests.Session, str]:
     command = [sys.executable, "manage.py", "kubeconfig", name]
-    config = json.loads(subprocess.run(command, cwd=ROOT, env=server.env, capture_output=True, check=True).stdout)
+    written = subprocess.run(command, cwd=server.checkout, env=server.env, capture_output=True, check=True)
+    config = json.loads(written.stdout)
     paused, authority, http = config["clusters"][1]["cluster"], server.home / "authority.pem", requests.Session()
     authority.write_bytes(b64decode(paused["certificate-authority-data"]))
     http.trust_env, http.verify = False, str(authority)
