@@ -48,7 +48,7 @@ class ForecastBar:
     @property
     def heading(self) -> str:
         if self.forecast is None:
-            progress = f" {count(self.played_steps, 'step')} simulated." if self.played_steps else ""
+            progress = f" {count(self.played_steps, 'engine step')} simulated." if self.played_steps else ""
             return self.failure or f"Working out what this edit changes…{progress}"
         outcome = self.forecast.outcome
         return outcome.played_heading if self.has_ended else outcome.heading

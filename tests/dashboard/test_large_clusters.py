@@ -68,7 +68,7 @@ def test_a_forecast_shows_progress_and_gives_way_to_the_next_edit(cluster, admin
     )
     present("", 0, 0)
     present("", 0, 0)
-    assert "2 steps simulated" in admin_client.get("/c/test/edits/forecast/").text
+    assert "2 engine steps simulated" in admin_client.get("/c/test/edits/forecast/").text
     change(cluster.pk)
     past("", 0, 0)
     with pytest.raises(Refused, match="edited again"):

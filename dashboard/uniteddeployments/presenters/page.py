@@ -208,9 +208,9 @@ def _build_strip(read: PageData, due: str | None) -> dict[str, Any]:
     elif read.number:
         title, note = f"Reconcile {read.number}", f"at {read.moment.clock}"
     elif not simulation.settings.controllers:
-        title, note = "Next reconcile", "forecast"
+        title, note = "Next reconcile", "preview"
     else:
-        title, note = "Next reconcile", "not scheduled" if due is None else "forecast"
+        title, note = "Next reconcile", "not scheduled" if due is None else "preview"
     is_settled = not (read.has_valid_edits or read.number or done.error or plan.changes_workloads(done))
     is_small = len(simulation.pods) + len(simulation.cluster.infos) <= MAX_OBJECTS
     workloads = [f"{one.kind.label}/{read.key[1]}/{one.workload}" for one in done.existing.values()]
