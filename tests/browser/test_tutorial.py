@@ -21,8 +21,9 @@ from tests.browser.pages import press_and_wait
 from tests.scheduler.mirror.feed import Feed
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-SCHEDULING, DIAGNOSING = (DOCS / "tutorial.md").read_text().split("\n## 5. ")
+SCHEDULING, DIAGNOSING, OUTAGE = re.split(r"\n## [58]\. ", (DOCS / "tutorial.md").read_text())
 PICTURES = os.environ.get("TEST_PICTURES")
+ZONE = "[data-select='zone:us-east-1c']"
 OUTLINE = "element => element.animate({outline: ['4px solid orange', '4px solid orange']}, 9000)"
 
 
@@ -140,6 +141,27 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
     assert next(phrases, None) is None
 
 
+def wait_for_forecast(page):
+    expect(page.locator(".board-picture h2")).to_have_text("Forecast: when the run ends", timeout=120_000)
+
+
+def test_the_tutorial_ends_with_the_outage_of_a_zone(visit, writer):
+    elsewhere(create_production)
+    phrases = read_bold_phrases(OUTAGE)
+    page = visit().log_in().open(f"/c/{next(phrases)}/")
+    page.set_viewport_size(DESK)
+    page.locator(ZONE, has_text=next(phrases)).click()
+    expect(page.locator("selection-dock")).to_contain_text("grafana")
+    page.get_by_role("button", name=next(phrases), exact=True).click()
+    wait_for_forecast(page)
+    expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
+    save_picture(page, "outage")
+    workload = next(phrases)
+    page.locator("[data-select]", has_text=workload).first.click()
+    expect(page.locator("selection-dock")).to_contain_text(workload)
+    assert next(phrases, None) is None
+
+
 def test_the_default_question_is_the_outage_of_each_zone(visit, writer):
     page = open_demos(visit, "autoscaled").open("/c/autoscaled/what-if/")
     page.get_by_role("form", name="Do we survive an outage?").get_by_role("button", name="Run simulation").click()
@@ -183,23 +205,13 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
     save_picture(page, "uniteddeployment")
 
 
-@pytest.mark.skipif(not PICTURES, reason="only draws the picture of the README")
-def test_the_outage_of_a_zone_is_drawn_at_real_size(visit, writer):
-    elsewhere(create_production)
-    page = visit().log_in().open("/c/outage/")
-    page.set_viewport_size(DESK)
-    page.locator("[data-select='zone:us-east-1c']").click()
-    page.get_by_role("button", name="Lose", exact=True).click()
-    expect(page.get_by_text("on a lost node", exact=True)).to_be_visible(timeout=120_000)
-    save_picture(page, "outage")
-
-
 @pytest.mark.skipif(not PICTURES, reason="only draws the animation of the README")
-def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, writer, start_worker):
+def test_the_animation_shows_a_step_an_edit_of_the_past_and_an_outage(visit, writer, start_worker):
+    elsewhere(create_production)
     start_worker()
     elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
-    page, animation = open_demos(visit, "tour").page, Animation()
-    page.set_viewport_size({"width": 1280, "height": 860})
+    visitor = open_demos(visit, "tour")
+    page, animation = visitor.page, Animation()
 
     def point_and_click(control):
         """Record the page at rest, and not what it loads after the click."""
@@ -221,6 +233,7 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
             press_and_wait(page, "s")
             page.wait_for_timeout(milliseconds)
 
+    hold(2_000)
     page.get_by_role("switch", name="By phase").check()
     with animation.record(page):
         page.wait_for_timeout(700)
@@ -239,6 +252,13 @@ def test_the_animation_shows_a_step_its_reason_and_an_edit_of_the_past(visit, wr
     point_and_click(save)
     expect(page.locator("#status-sentence")).to_contain_text("no longer be preempted", timeout=30_000)
     expect(page.get_by_text("what the edit changes", exact=True)).to_be_visible(timeout=30_000)
-    hold(5_000)
+    hold(4_000)
+    settle(visitor.open("/c/outage/"))
+    hold(1_500)
+    point_and_click(page.locator(ZONE))
+    point_and_click(page.get_by_role("button", name="Lose", exact=True))
+    wait_for_forecast(page)
+    page.mouse.move(0, 0)
+    hold(6_000)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES
