@@ -119,7 +119,8 @@ def _collect_findings(moment: Moment, end: RunEnd) -> _Findings:
         purpose = PurposeReport(join_sentences(shortfall, purpose.text), purpose.troubled.union(end.short))
     troubles = _list_troubles(end, shortfall)
     problem = _describe_problem(line.page, cluster, troubles, end, purpose.troubled)
-    problem = problem._replace(sentence=join_sentences(problem.sentence, end.losses.unreplaced))
+    if line.page.kind == "lanes" or not troubles:  # other pages tell one problem, and fold the rest
+        problem = problem._replace(sentence=join_sentences(problem.sentence, end.losses.unreplaced))
     return _Findings(troubles, problem, purpose.text, has_harm)
 
 

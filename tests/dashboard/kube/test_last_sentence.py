@@ -54,6 +54,17 @@ def test_it_names_a_lost_pod_until_the_next_edit(kube, admin_client, request_lin
     assert "bare" not in read_ending(kube, admin_client)[0]
 
 
+def test_beside_another_problem_a_lost_pod_is_folded_except_on_the_board(kube, admin_client):
+    kube.create(PODS, build_pod("bare"))
+    kube.create(PODS, build_pod("huge", "99"))
+    kube.run()
+    require_success(kube.send("POST", f"{PODS}/bare/eviction", {"metadata": {"name": "bare"}}))
+    assert "default/huge is Pending. default/bare was evicted" in read_ending(kube, admin_client)[0]
+    line = admin_client.get("/c/lab/status/wait/?page=quiet").text
+    assert read_sentence(line) == "The run has ended. default/huge is Pending."
+    assert "no controller recreates it" in line
+
+
 def test_it_names_an_image_that_does_not_start_and_then_the_deadline(kube, admin_client):
     kube.create(DEPLOYMENTS, build_deployment("web"))
     kube.run()
