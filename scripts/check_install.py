@@ -177,7 +177,8 @@ def check_source(source: str, browser: Browser) -> None:
         if source == "wheel":
             requirement = build_wheel(directory).as_uri()
         else:
-            requirement = f"git+{ROOT.as_uri()}@{run('git', 'rev-parse', 'HEAD', cwd=ROOT).strip()}"
+            address = ROOT.as_uri().replace("file://", "file://localhost", 1)  # pip 23 wants a host after `NAME @`
+            requirement = f"git+{address}@{run('git', 'rev-parse', 'HEAD', cwd=ROOT).strip()}"
         run(sys.executable, "-m", "venv", "venv", cwd=directory)
         run(directory / "venv/bin/pip", "install", "--no-compile", requirement, cwd=directory)
         check_dashboard(directory / "venv/bin/podium", env := create_user(directory / "home"), browser)
