@@ -15,9 +15,9 @@ _finders: WeakKeyDictionary[DryRun, ReasonFinder] = WeakKeyDictionary()
 def check_preview_limits(simulation: Simulation, most_objects: int) -> str:
     """Return the reason why a placement preview is unavailable, or "" if it can run."""
     if simulation.open_cycle is not None:
-        return "The preview of placements is unavailable while a cycle is in progress."
+        return "The forecast of placements is unavailable while a cycle is in progress."
     if len(simulation.pods) + len(simulation.cluster.infos) > most_objects:
-        return f"The preview of placements is limited to clusters with {most_objects:,} nodes and pods."
+        return f"The forecast of placements is limited to clusters with {most_objects:,} nodes and pods."
     return ""
 
 

@@ -38,7 +38,7 @@ def preview_update(
     try:
         outcome = _simulate_update(cluster_id, manifest, prerequisites, past)
     except PodiumError as error:
-        return {"text": "No preview.", "note": str(error), "is_warning": False}
+        return {"text": "No forecast.", "note": str(error), "is_warning": False}
     text, note = (strip_markup(part) for part in (f"If saved: {outcome.heading}", outcome.details))
     return {"text": text, "note": note, "is_warning": outcome.verdict != "ok"}
 

@@ -37,11 +37,11 @@ def preview_evictions(simulation: Simulation, cluster_id: int, command: DrainNod
 def limit_preview(simulation: Simulation) -> Progress:
     """Return a progress callback that raises `Refused` when time is up. Raise it at once for too large a cluster."""
     if len(simulation.pods) + len(simulation.cluster.infos) > MAX_OBJECTS:
-        raise Refused(f"The preview is limited to clusters with {MAX_OBJECTS:,} nodes and pods.")
+        raise Refused(f"The forecast is limited to clusters with {MAX_OBJECTS:,} nodes and pods.")
     deadline = monotonic() + SECONDS
 
     def check_deadline(*_: object) -> None:
         if monotonic() > deadline:
-            raise Refused(f"The preview did not finish within {SECONDS} seconds.")
+            raise Refused(f"The forecast did not finish within {SECONDS} seconds.")
 
     return check_deadline

@@ -47,7 +47,7 @@ def node_delete(
 def _unless_changed(command: Command, seen: int | None) -> Callable[[Simulation], list[Happened]]:
     def checked(simulation: Simulation) -> list[Happened]:
         if seen is not None and simulation.seq != seen:
-            raise Refused("The cluster has been modified; nothing was done. Review the updated preview.")
+            raise Refused("The cluster has been modified; nothing was done. Review the updated forecast.")
         for name in command.names if isinstance(command, DeleteNodes) else ():
             check_deletion(simulation, ("Node", "", name))
         return simulation.handle(command)

@@ -4,7 +4,7 @@ import { announce, setText } from './dom.js';
 import { fetchPage } from './page-refresh.js';
 import { fetched } from './swap.js';
 
-const FAILED = 'The preview could not be loaded, so the effect of the other pending pods is unknown.';
+const FAILED = 'The forecast could not be loaded, so the effect of the other pending pods is unknown.';
 
 /** @param {Document} page */
 const findBanner = (page) => page.querySelector('#dry-run:not([hidden])');

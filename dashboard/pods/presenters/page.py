@@ -96,7 +96,7 @@ class PodPage:
     @property
     def moment(self) -> str:
         """When `found` was computed, as a phrase."""
-        return f"at attempt {self.chosen.attempt}" if self.chosen is not None else "in the preview"
+        return f"at attempt {self.chosen.attempt}" if self.chosen is not None else "in the forecast"
 
     @property
     def sentence(self) -> str:

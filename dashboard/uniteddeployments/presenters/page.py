@@ -190,7 +190,7 @@ def _build_flow(read: PageData, rows: list[dict[str, Any]], shown: part.Part, se
 
 def _name_pods(read: PageData, *, is_forecast: bool) -> str:
     if is_forecast:
-        return "Pods, preview" if read.view.rehearsed.is_over else "Pods, preview, unfinished"
+        return "Pods, forecast" if read.view.rehearsed.is_over else "Pods, forecast, unfinished"
     if read.number:
         return "Pods at the start"
     return "Current pods" if read.view.wish.is_changed else "Pods, by node"
@@ -208,9 +208,9 @@ def _build_strip(read: PageData, due: str | None) -> dict[str, Any]:
     elif read.number:
         title, note = f"Reconcile {read.number}", f"at {read.moment.clock}"
     elif not simulation.settings.controllers:
-        title, note = "Next reconcile", "preview"
+        title, note = "Next reconcile", "forecast"
     else:
-        title, note = "Next reconcile", "not scheduled" if due is None else "preview"
+        title, note = "Next reconcile", "not scheduled" if due is None else "forecast"
     is_settled = not (read.has_valid_edits or read.number or done.error or plan.changes_workloads(done))
     is_small = len(simulation.pods) + len(simulation.cluster.infos) <= MAX_OBJECTS
     workloads = [f"{one.kind.label}/{read.key[1]}/{one.workload}" for one in done.existing.values()]

@@ -115,7 +115,7 @@ def preview_rollout(
         return RolloutPreview(why_not=why_not)
     planned = done.allocation.replicas if done.allocation else {}
     if sum(planned.values()) > MAX_REPLICAS:
-        return RolloutPreview(why_not=f"The preview is limited to {MAX_REPLICAS:,} replicas.")
+        return RolloutPreview(why_not=f"The forecast is limited to {MAX_REPLICAS:,} replicas.")
     if count_new_pods(done, planned) > MAX_NEW_PODS:
-        return RolloutPreview(why_not=f"The preview is limited to {MAX_NEW_PODS:,} new pods.")
+        return RolloutPreview(why_not=f"The forecast is limited to {MAX_NEW_PODS:,} new pods.")
     return _cache.get_or_create(kept_as, lambda: simulate_rollout(simulation, key, manifest, describe_pending_reason))

@@ -248,7 +248,7 @@ def _explain_pod_counts(
         text = "update planned" if row["is_old"] else "latest"
         yield Step("revision", "value", ((row["revision"],),), (row["revision"],), f"from its label: {text}")
     if is_rehearsed:
-        note = "unscheduled at the end of the preview"
+        note = "unscheduled at the end of the forecast"
         yield Step("pending after", "value", (row["wait"],), row["wait"], note)
 
 

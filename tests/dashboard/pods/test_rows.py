@@ -126,7 +126,7 @@ def test_a_gated_pod_gets_forecast_rows_and_a_finished_one_none(browser):
     a_cluster(nodes=2, pods=0, bound=0, name="why", more=[a_pod("gated", schedulingGates=[{"name": "x"}]), done])
     page = browser.get("/c/why/pods/default/gated/")
     attempt = load_rows(browser, page)["attempt"]
-    assert (">Preview</h2>" in page.text, attempt["number"], attempt["passed"], attempt["winner"]) == (True, 0, 2, "")
+    assert (">Forecast</h2>" in page.text, attempt["number"], attempt["passed"], attempt["winner"]) == (True, 0, 2, "")
     assert "<pod-attempt" not in browser.get("/c/why/pods/default/done/").text
     assert browser.get("/c/why/pods/default/done/cycles/0/node-rows.json").status_code == 404
 

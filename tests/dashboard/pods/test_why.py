@@ -526,7 +526,7 @@ def test_a_pod_without_an_attempt_shows_the_filter_results_of_a_dry_run(browser)
     lost = {step["plugin"]: step["lost"] for step in page.context["one"].found.funnel["funnel"] if step["lost"]}
     assert lost == {"TaintToleration": 1, "NodeResourcesFit": 2}
     assert (found["attempt"], found["nodes"]["verdicts"], found["free"]["resource"]) == (None, [1, 1, 1], "cpu")
-    assert "eligible nodes, in the preview" in page.text
+    assert "eligible nodes, in the forecast" in page.text
     rejected = browser.get(f"{page.context['attempt_url']}nodes.json?q=taint").json()["nodes"]
     assert [node["node"] for node in rejected] == ["ml-1"]
     filters = browser.get(f"{POD}filters.json?node=ml-1").json()["filters"]

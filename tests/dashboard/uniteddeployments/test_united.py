@@ -561,14 +561,14 @@ def test_it_is_exported_in_either_version(browser, cluster):
 @pytest.mark.slow
 def test_a_wish_without_measure_is_planned_but_not_rehearsed(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "999999999"})
-    assert answer.context["rehearsed"].why_not == "The preview is limited to 1,000 replicas."
+    assert answer.context["rehearsed"].why_not == "The forecast is limited to 1,000 replicas."
     assert {name: row["planned"] for name, row in rows(answer).items()} == {"a": 499_999_999, "b": 500_000_000}
 
 
 @pytest.mark.slow
 def test_a_wish_of_many_new_pods_is_not_rehearsed_while_the_page_waits(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "305"})
-    assert answer.context["rehearsed"].why_not == "The preview is limited to 300 new pods."
+    assert answer.context["rehearsed"].why_not == "The forecast is limited to 300 new pods."
     assert sum(row["planned"] for row in rows(answer).values()) == 305
 
 

@@ -23,7 +23,7 @@ def test_the_flow_foretells_until_there_are_pods(browser):
     before = browser.get(ADDRESS)
     run(cluster.pk, 12)
     after = browser.get(ADDRESS)
-    assert b"Pods, preview" in before.content
+    assert b"Pods, forecast" in before.content
     assert b"Pods, by node" in after.content
     planned, real = ([(row["subset"], row["node"]) for row in page.context["flow"]["rows"]] for page in (before, after))
     assert planned == real != []
