@@ -24,6 +24,8 @@ pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), py
 WEB, JOB = deployment("web", 1), workload("Job", "web")
 SUSPENDED = workload("Job", "web", fields={"suspend": True})
 INDEXED = workload("Job", "web", fields={"completionMode": "Indexed", "completions": 2, "parallelism": 2})
+MANUAL = workload("Job", "web", fields={"manualSelector": True, "selector": {"matchLabels": {"app": "web"}}})
+HAS_APP = {"key": "app", "operator": "Exists"}
 LABELS = {"app": "other"}
 RELABEL = {"selector": {"matchLabels": LABELS}, "template": {"metadata": {"labels": LABELS}}}
 NEW_IMAGE = {"template": {"spec": pod_spec(image="app:2")}}
@@ -35,7 +37,7 @@ CASES = {  # the stored object, the change to its spec, and the field that is re
     "a StatefulSet's service": (workload("StatefulSet", "web", 1), {"serviceName": "db"}, "spec.serviceName"),
     "a default written out": (workload("StatefulSet", "web", 1), {"podManagementPolicy": "OrderedReady"}, ""),
     "a Job's nodes": (JOB, PIN, "spec.template"),
-    "a Job's selector": (JOB, {"selector": {"matchLabels": LABELS}}, "spec.selector"),
+    "a Job's selector": (MANUAL, {"selector": {"matchExpressions": [HAS_APP]}}, "spec.selector"),
     "a Job's completions": (JOB, {"completions": 3, "parallelism": 3}, "spec.completions"),
     "an elastic Job's size": (INDEXED, {"completions": 3, "parallelism": 3}, ""),
     "an indexed Job's completions alone": (INDEXED, {"completions": 3}, "spec.completions"),

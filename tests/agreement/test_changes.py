@@ -1,5 +1,6 @@
 """What-if, an edit, its forecast, Compare, `try_changes`, a fix and the subset preview judge a change alike."""
 
+import json
 import os
 
 import pytest
@@ -12,6 +13,7 @@ from scheduler.compat import settled_edits
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.fixes.change import Patch, Put
 from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.fixes.trial import simulate_fix
 from scheduler.management.assistant.changes import ChangesArguments, try_changes
@@ -41,6 +43,10 @@ pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static"), py
 SEEDS = range(int(os.environ.get("TEST_CHANGES", 550 if IS_FULL else 5)))
 
 
+def mark_applied(manifest):
+    return merge_patch(manifest, {"metadata": {"annotations": {LAST_APPLIED: json.dumps(manifest)}}})
+
+
 class Answers:
     """Makes one change everywhere. An entry point that cannot express the change answers None."""
 
@@ -48,6 +54,8 @@ class Answers:
         self.case, self.key = case, identify_manifest(case.manifest)
         released = [ANCHOR, case.manifest] if case.action == "delete" else []  # Helm deletes what its release drops
         objects = [merge_patch(item, HELM) if item in released else item for item in (*case.objects, ANCHOR)]
+        if self.key[0] == "Pod" and case.action != "delete":  # what-if reads some immutable fields from the annotation
+            objects = [mark_applied(item) if identify_manifest(item) == self.key else item for item in objects]
         self.cluster = cluster = import_objects(folder, objects)
         if case.is_running:
             settled_edits.settle_edit(cluster.pk, settled_edits.request_run(cluster.pk))
