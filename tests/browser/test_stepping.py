@@ -66,6 +66,9 @@ def test_s_alone_writes_the_log_that_run_writes(visit, writer, runner, name):
         if page.locator("#status[data-done]").count():
             break
         press_and_wait(page, "s")
+    page.reload()  # after a Step, the line begins with the cycle that the board still shows
+    press_and_wait(page)
+    expect(page.locator("#status[data-done]")).to_be_attached()
     ending = page.inner_text("status-line")
     visitor.open(f"/c/{twin.name}/")
     press_and_wait(page)
