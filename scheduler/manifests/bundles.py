@@ -207,7 +207,15 @@ def find_trimmed_dumps(files: Iterable[str]) -> list[str]:
             *folders, file = _split_path(name)
             lists[PurePosixPath(*folders)].add(file)
     roots = {folder.parent for folder, names in lists.items() if names == _DUMPED_LISTS}
-    return sorted(str(root) for root in roots if lists[root] == {"nodes"})
+    dumps = {root for root in roots if lists[root] == {"nodes"}}
+    dumps.update(folder for folder, names in lists.items() if _is_flattened_dump(names))
+    return sorted(map(str, dumps))
+
+
+def _is_flattened_dump(names: set[str]) -> bool:
+    """Return whether these files are those of such a dump, with its folders in their names: `kube-system_pods`."""
+    lists = {re.split("[^a-z]", name)[-1] for name in names if not name.endswith("replication-controllers")}
+    return lists == {"nodes", *_DUMPED_LISTS} and any("kube-system" in name for name in names)
 
 
 def find_missing_namespaces(files: Iterable[str], namespaces: Iterable[str]) -> Iterator[Notice]:

@@ -41,6 +41,10 @@ TRIMMED_DUMP = {"nodes.json": CLUSTER_INFO[0], "kube-system/pods.json": CLUSTER_
 }
 
 
+def flatten(files, separator):
+    return {f"dump/{name}".replace("/", separator): content for name, content in files.items()}
+
+
 def write_files(folder, files):
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
@@ -61,6 +65,9 @@ def write_files(folder, files):
         (dict(zip(("nodes.json", "a/replication-controllers.json", "a/pods.json"), CLUSTER_INFO, strict=True)), False),
         (TRIMMED_DUMP, False),
         (TRIMMED_DUMP | {"kube-system/statefulsets.json": build_list("StatefulSet")}, True),
+        (flatten(TRIMMED_DUMP, "_"), False),
+        (flatten(TRIMMED_DUMP | {"kube-system/replication-controllers.json": CLUSTER_INFO[1]}, "-"), False),
+        (flatten(TRIMMED_DUMP | {"kube-system/statefulsets.json": build_list("StatefulSet")}, "_"), True),
     ],
 )
 def test_only_a_complete_dump_gives_ok_or_an_all_clear(capsys, tmp_path, files, is_complete):
