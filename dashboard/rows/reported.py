@@ -7,7 +7,7 @@ from dashboard.cycles.schemas import ReportedColumn, ReportedRows, ReportedScore
 from dashboard.rows.bars import Resources
 from dashboard.rows.nodes import LEADING_ROWS, Group, RowQuery, Selection, assemble_view, select_rows
 from dashboard.rows.schemas import NodeRow, Verdict
-from dashboard.rows.verdicts import MAX_REASONS
+from dashboard.rows.verdicts import fold_reasons
 from scheduler.analysis.scheduler_results import Results, shorten_text
 from scheduler.engine.explain.plugin_names import describe_plugin
 from scheduler.engine.formatting import count
@@ -87,11 +87,8 @@ def _group_rejected(results: Results, row_of: Mapping[str, int]) -> list[Group]:
     for node, rejection in results.verdicts.items():
         if rejection:
             by_reason.setdefault(rejection.reason, []).append(row_of[node])
-    reasons = sorted(by_reason, key=lambda reason: -len(by_reason[reason]))
-    listed, others = reasons[:MAX_REASONS], reasons[MAX_REASONS:]
-    groups = [Group(f"reason {at}", "rejected", by_reason[reason], reason) for at, reason in enumerate(listed)]
-    rows = [row for reason in others for row in by_reason[reason]]
-    return [*groups, Group("other", "rejected", rows, f"for {count(len(others), 'other reason')}")]
+    reasons = enumerate(by_reason.items())
+    return fold_reasons([Group(f"reason {number}", "rejected", rows, reason) for number, (reason, rows) in reasons])
 
 
 def _sample_nodes(results: Results, ranked: list[str]) -> set[str]:

@@ -19,7 +19,7 @@ from scheduler.engine.values.requests import PODS, is_extended_resource
 from scheduler.engine.values.taints import HARD_EFFECTS, first_untolerated
 from scheduler.selectors.attempts import Attempt
 
-MAX_REASONS = 5
+_MAX_REASONS = 5
 
 
 def has_verdicts(attempt: Attempt) -> bool:
@@ -124,11 +124,15 @@ def group_rejected(attempt: Attempt) -> list[Group]:
             continue
         for row in rows.tolist():
             by_reason.setdefault(_describe_rejection(attempt.cycle, row, status), (status, []))[1].append(row)
-    reasons = sorted(by_reason.values(), key=lambda reason: -len(reason[1]))
-    listed = len(reasons) if len(reasons) <= MAX_REASONS else MAX_REASONS - 1
-    groups = [_build_group(attempt, status, rows) for status, rows in reasons[:listed]]
-    others = [row for _, rows in reasons[listed:] for row in rows]
-    return [*groups, Group("other", "rejected", others, f"for {count(len(reasons) - listed, 'other reason')}")]
+    return fold_reasons([_build_group(attempt, status, rows) for status, rows in by_reason.values()])
+
+
+def fold_reasons(groups: list[Group]) -> list[Group]:
+    """Return the largest groups of rejected nodes, and then one for all the others, which may be empty."""
+    groups = sorted(groups, key=lambda group: -len(group.rows))
+    listed = len(groups) if len(groups) <= _MAX_REASONS else _MAX_REASONS - 1
+    others = [row for group in groups[listed:] for row in group.rows]
+    return [*groups[:listed], Group("other", "rejected", others, f"for {count(len(groups) - listed, 'other reason')}")]
 
 
 def _build_group(attempt: Attempt, status: Status, rows: list[int]) -> Group:

@@ -139,6 +139,15 @@ def test_only_the_size_of_annotations_fails_a_binding(admin_client, mine):
     assert (report["rows"], report["problems"]) == (None, ["finalscore-result is not valid JSON."])
 
 
+@pytest.mark.parametrize(("reasons", "last"), [(5, "reason 4"), (6, "for 2 other reasons")])
+def test_rare_reasons_share_the_fifth_group(admin_client, cluster, mine, reasons, last):
+    services.objects_apply(cluster.pk, [a_node(f"node-{number}") for number in range(2, 30)])
+    rejections = {f"node-{number + 2}": {"Cost": f"reason {number}"} for number in range(reasons)}
+    require_success(bind_with(mine, SCORES | {FILTERS: json.dumps(rejections)}))
+    texts = [group["text"] for group in load_report(admin_client)["rows"]["groups"]]
+    assert texts == ["reason 0", "reason 1", "reason 2", "reason 3", last, "not reported"]
+
+
 def test_a_large_cluster_lists_the_best_the_chosen_and_groups(admin_client, cluster, mine):
     services.objects_apply(cluster.pk, [a_node(f"node-{number}") for number in range(2, 30)])
     scores = {f"node-{number}": {"Cost": number} for number in range(1, 21)}
