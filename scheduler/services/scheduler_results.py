@@ -6,16 +6,10 @@ from typing import Any
 from scheduler import store
 from scheduler.engine.events import Event
 from scheduler.engine.objects import merge_patch
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import Manifest, get_annotations
 from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION
 from scheduler.engine.objects.patch import build_merge_patch
-from scheduler.engine.objects.result_annotations import (
-    RESULT_HISTORY,
-    RESULT_PREFIX,
-    get_annotations,
-    is_report,
-    select_results,
-)
+from scheduler.engine.objects.result_annotations import RESULT_HISTORY, RESULT_PREFIX, is_report, select_results
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Event as EventRow
 from scheduler.services.own_scheduler import annotate_pod

@@ -10,8 +10,9 @@ from scheduler.analysis.stepping import is_same_instant
 from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY, NODE_READY, TAINT_EVICTION
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import read_final_phase, read_termination
+from scheduler.engine.objects.base import get_annotations
 from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER
-from scheduler.engine.objects.result_annotations import get_annotations, is_report
+from scheduler.engine.objects.result_annotations import is_report
 from scheduler.engine.scenario import DRAIN
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.models import Checkpoint, Cluster, Event

@@ -125,3 +125,8 @@ def get_nested(value: Any, *path: str) -> dict[str, Any]:
     for name in path:
         value = value.get(name) if isinstance(value, dict) else None
     return value if isinstance(value, dict) else {}
+
+
+def get_annotations(manifest: Any) -> dict[str, Any]:
+    """Return the annotations that a manifest has, or that a merge patch sets."""
+    return get_nested(manifest, "metadata", "annotations")

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from typing import Any
 
+from scheduler.engine.objects.base import get_annotations
+
 RESULT_PREFIX = "kube-scheduler-simulator.sigs.k8s.io/"
 FINAL_SCORES = RESULT_PREFIX + "finalscore-result"
 RAW_SCORES = RESULT_PREFIX + "score-result"
@@ -12,11 +14,6 @@ EXTENDER_FILTERS = RESULT_PREFIX + "extender-filter-result"
 RESULT_HISTORY = RESULT_PREFIX + "result-history"
 """Repeats the others for every attempt so far."""
 _DRAWN = (FINAL_SCORES, RAW_SCORES, FILTERS, EXTENDER_SCORES, EXTENDER_FILTERS)
-
-
-def get_annotations(manifest: Mapping[str, Any]) -> dict[str, Any]:
-    """It can also be a merge patch."""
-    return (manifest.get("metadata") or {}).get("annotations") or {}
 
 
 def is_report(patch: Mapping[str, Any]) -> bool:
