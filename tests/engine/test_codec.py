@@ -189,7 +189,7 @@ def test_an_undo_folds_from_the_state_it_goes_back_to():
 
 
 @pytest.mark.slow
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=40)
 @given(scripts())
 def test_whatever_happens_a_checkpoint_changes_nothing(script):
     """Live one life; live the same with a restart from a checkpoint after every command."""

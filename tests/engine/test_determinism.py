@@ -68,7 +68,7 @@ def test_another_process_with_another_hash_seed_gives_the_same_log():
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None, derandomize=True)
+@settings(max_examples=60)
 @given(scripts())
 def test_every_invariant_holds_after_every_command_and_the_fold_is_the_life(script):
     log = lived(script)
@@ -80,7 +80,7 @@ def test_every_invariant_holds_after_every_command_and_the_fold_is_the_life(scri
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None, derandomize=True)
+@settings(max_examples=60)
 @given(scripts())
 def test_asking_hints_once_for_pods_that_are_alike_changes_nothing(script):
     with pytest.MonkeyPatch.context() as patch:

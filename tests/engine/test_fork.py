@@ -12,13 +12,13 @@ from tests.engine.scenario import START_US
 
 
 @pytest.mark.slow
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=40)
 @given(scripts())
 def test_whatever_happens_a_fork_lives_on_as_the_original_would(script):
     assert codec.encode_log(lived(script, restart=fork)) == codec.encode_log(lived(script))
 
 
-@settings(max_examples=30, deadline=None)
+@settings(max_examples=30)
 @given(scripts(), scripts())
 def test_a_fork_leaves_the_original_as_it_was(before, after):
     simulation, _ = Simulation.create("life", 7, START_US, {}, Settings(controllers=True))

@@ -160,7 +160,7 @@ def lived(script: list[Command]) -> list[Event]:
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=60)
 @given(scripts())
 def test_a_life_is_the_same_without_anything_kept(script):
     with nothing_kept():
@@ -169,7 +169,7 @@ def test_a_life_is_the_same_without_anything_kept(script):
 
 
 @pytest.mark.slow
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=40)
 @given(crowded())
 def test_preemption_is_the_same_without_anything_kept(script):
     with nothing_kept():
@@ -178,7 +178,7 @@ def test_preemption_is_the_same_without_anything_kept(script):
     assert codec.encode_log(lived(script)) == codec.encode_log(plain)
 
 
-@settings(max_examples=20, deadline=None)
+@settings(max_examples=20)
 @given(scripts())
 def test_a_life_is_the_same_whether_rows_are_asked_one_by_one_or_together(script):
     with pytest.MonkeyPatch.context() as patch:
@@ -188,7 +188,7 @@ def test_a_life_is_the_same_whether_rows_are_asked_one_by_one_or_together(script
 
 
 @pytest.mark.slow
-@settings(max_examples=30, deadline=None)
+@settings(max_examples=30)
 @given(scripts())
 def test_every_layer_of_every_attempt_is_the_same(script):
     """The short way of `run` against map, reduce and sum, step by step, on a copy of the cluster with nothing kept."""

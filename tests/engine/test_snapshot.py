@@ -139,7 +139,7 @@ BEGINNING = (
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=60)
 @given(st.lists(operations, max_size=25))
 def test_what_is_kept_up_equals_what_is_counted_anew(script):
     cluster, held = ClusterState(), []

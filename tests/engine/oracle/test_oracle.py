@@ -83,7 +83,7 @@ SECOND_OF_ITS_KIND = [*TWO_ZONES, a_pod("used", node="n2", labels={"app": "web"}
 
 
 @pytest.mark.slow
-@settings(max_examples=120 if IS_FULL else 60, deadline=None)
+@settings(max_examples=120 if IS_FULL else 60)
 @given(clusters())
 @example(EXACT)
 @example(ONE_OVER)
@@ -115,7 +115,7 @@ def test_columns_say_what_the_plain_version_says(manifests):
 
 
 @pytest.mark.slow
-@settings(max_examples=120 if IS_FULL else 60, deadline=None)
+@settings(max_examples=120 if IS_FULL else 60)
 @given(drawing_storage.clusters())
 def test_volumes_are_judged_as_the_plain_version_judges_them(manifests):
     cycle, world = warm_cycle(manifests)

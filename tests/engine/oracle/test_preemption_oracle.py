@@ -86,7 +86,7 @@ def attempt_of(manifests: list[dict[str, Any]]) -> tuple[Cycle, plain.Attempt]:
 
 
 @pytest.mark.slow
-@settings(max_examples=80 if IS_FULL else 20, deadline=None)
+@settings(max_examples=80 if IS_FULL else 20)
 @given(crowded())
 def test_preemption_does_what_the_plain_version_does(manifests):
     cycle, attempt = attempt_of(manifests)
@@ -105,7 +105,7 @@ def test_preemption_does_what_the_plain_version_does(manifests):
 
 
 @pytest.mark.slow
-@settings(max_examples=40 if IS_FULL else 20, deadline=None)
+@settings(max_examples=40 if IS_FULL else 20)
 @given(crowded())
 def test_nodes_tried_together_say_what_each_says_alone(manifests):
     cycle, _ = attempt_of(manifests)
