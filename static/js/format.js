@@ -54,9 +54,6 @@ export const percent = (share) => `${Math.floor(share * 100 + 1e-9)}%`;
 
 export const signed = (value) => (value > 0 ? `+${value}` : value < 0 ? `−${-value}` : '0');
 
-// `nvidia.com/gpu` → `gpu`.
-export const shortResource = (name) => name.slice(name.lastIndexOf('/') + 1);
-
 export function splitKey(key) {
   const slash = key.indexOf('/');
   return [key.slice(0, slash), key.slice(slash + 1)];

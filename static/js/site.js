@@ -4,9 +4,3 @@ const { pathname, protocol } = new URL(import.meta.url);
 
 /** The path of the home page, with a final slash. */
 export const ROOT = protocol === 'file:' ? '/' : pathname.slice(0, pathname.lastIndexOf('/static/js/') + 1);
-
-/**
- * @param {string} base the path of a cluster's board
- * @returns {string} the cluster's name
- */
-export const getClusterName = (base) => base.split('/').at(-2) ?? '';

@@ -8,7 +8,6 @@ import {
   percent,
   plural,
   rounded,
-  shortResource,
   signed,
   splitKey,
 } from '../../static/js/format.js';
@@ -59,7 +58,6 @@ test('figures keep their words', () => {
   assert.equal(plural(1, 'node'), '1 node');
   assert.equal(plural(5000, 'node'), '5,000 nodes');
   assert.equal(signed(-4), '−4');
-  assert.equal(shortResource('nvidia.com/gpu'), 'gpu');
   assert.deepEqual(splitKey('shop/web-1'), ['shop', 'web-1']);
 });
 
