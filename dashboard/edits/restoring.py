@@ -11,6 +11,7 @@ from scheduler.services.commit import check_writable
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.edit_removal import remove_edit
 from scheduler.services.edit_wording import join_subject
+from scheduler.services.projection.deletions import hold_deletions
 from scheduler.services.reversals import Reversal, apply_reversal, save_reversal, undo_reversibly
 from scheduler.services.undo import check_paused, undo_to
 
@@ -65,7 +66,7 @@ def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
     if scope == "only":
         title = join_subject(edit.action, edit.subject)
         text = f"“{title}” is undone{steps}."
-        with transaction.atomic():
+        with hold_deletions():
             head = remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
             save_reversal(cluster, Reversal(text, "Redo", head, cluster.seq))
         return text

@@ -17,7 +17,7 @@ from scheduler.engine.objects.kinds import TABLE, is_custom_kind
 from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.models import KubeObject
 from scheduler.services.definitions import load_definitions
-from scheduler.services.projection.tables import chunks
+from scheduler.services.sql import chunks
 
 _PATH = re.compile(
     r"(?:api/(?P<core>v1)|apis/(?P<grouped>[^/]+/[^/]+))(?:/namespaces/(?P<namespace>[^/]+)(?=/(?!status$|finalize$)))?"

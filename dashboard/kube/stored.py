@@ -17,7 +17,8 @@ from scheduler.models import Event, KubeObject, Node
 from scheduler.services.history import is_in_lineage
 from scheduler.services.projection.changes import Changes
 from scheduler.services.projection.prepare import build_manifest
-from scheduler.services.projection.tables import BATCH, by_namespace, chunks, select_rows, table_of
+from scheduler.services.projection.tables import by_namespace, select_rows, table_of
+from scheduler.services.sql import BATCH, chunks
 
 _LATEST = 2**63
 Place = tuple[str, str]

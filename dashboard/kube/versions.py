@@ -18,7 +18,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Event
-from scheduler.services.projection.tables import chunks
+from scheduler.services.sql import chunks
 from scheduler.store import EventRange
 
 OBJECT_EVENTS = ("ObjectAdded", "ObjectUpdated", "ObjectPatched", "ObjectDeleted", "CycleFinished", "PodNominated")

@@ -1,7 +1,7 @@
 """Base classes of the admin pages. They save changes through the services, as events, and never write rows directly."""
 
-from collections.abc import Iterable, Iterator, Sequence
-from contextlib import nullcontext
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
 from typing import Any
 
 from django.contrib import admin, messages
@@ -31,6 +31,7 @@ from scheduler.engine.objects.karpenter import CATALOG_KIND, SUPPLIED_TYPES
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.admit import kind_of
 from scheduler.models.objects import ObjectModel
+from scheduler.models.protection import refuse_dangling_keys
 from scheduler.services import objects_delete
 from scheduler.services.access import may_view_sensitive
 from scheduler.services.dependents import count_by_kind, find_dependents
@@ -51,6 +52,17 @@ def actor_of(request: HttpRequest) -> str:
 def list_model_fields(obj: Any) -> tuple[str, ...]:
     """Return the fields that a form may copy to its instance. The others reach the row through the resulting event."""
     return () if obj else ("cluster",)
+
+
+def _delete_or_refuse(request: HttpRequest, delete: Callable[[], HttpResponse]) -> HttpResponse:
+    """Call a view that deletes in one transaction, which may be refused as late as at its commit."""
+    try:
+        with refuse_dangling_keys():
+            return delete()
+    except PodiumError as error:
+        list(messages.get_messages(request))  # drops the news of the deletion
+        messages.error(request, str(error))
+        return HttpResponseRedirect(request.get_full_path())
 
 
 class ReadOnlyAdmin(ListAdmin):
@@ -112,13 +124,14 @@ class ServiceAdmin(ReturningAdmin):
         return field
 
     def delete_view(self, request: HttpRequest, object_id: str, extra_context: Any = None) -> HttpResponse:
-        return self._call_reporting_errors(request, super().delete_view, object_id, extra_context)
+        return _delete_or_refuse(request, partial(super().delete_view, request, object_id, extra_context))
 
     def changelist_view(self, request: HttpRequest, extra_context: Any = None) -> HttpResponse:
-        # Django writes its own log of the deleted rows before it deletes them.
-        is_deletion = request.POST.get("action") == "delete_selected" and "post" in request.POST
-        with transaction.atomic() if is_deletion else nullcontext():
-            return self._call_reporting_errors(request, super().changelist_view, extra_context)
+        view = super().changelist_view
+        if request.POST.get("action") == "delete_selected" and "post" in request.POST:
+            # Django writes its own log of the deleted rows before it deletes them.
+            return _delete_or_refuse(request, partial(transaction.atomic(view), request, extra_context))
+        return self._call_reporting_errors(request, view, extra_context)
 
     def message_user(self, request: HttpRequest, message: Any, *args: Any, **kwargs: Any) -> None:
         """Show a message, with an Undo button if this request has just written events."""

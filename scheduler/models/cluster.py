@@ -11,6 +11,7 @@ from django.urls import reverse
 
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models.fields import OrderedJSONField
+from scheduler.models.protection import refuse_protected
 from scheduler.models.tracking import TrackedModel
 from scheduler.models.transactions import record_pending_write
 from scheduler.models.writes import get_writer
@@ -59,7 +60,7 @@ class _ClusterQuerySet(models.QuerySet["Cluster"]):
         return self.order_by("pk").select_for_update(no_key=True)
 
     def delete(self) -> tuple[int, dict[str, int]]:
-        with transaction.atomic():
+        with transaction.atomic(), refuse_protected(self):
             _lock_for_deletion(list(self.values_list("pk", flat=True)))
             return super().delete()
 
@@ -193,7 +194,7 @@ class Cluster(TrackedModel):
         self._mark_saved(self._list_columns(names))
 
     def delete(self, *args: Any, **kwargs: Any) -> tuple[int, dict[str, int]]:
-        with transaction.atomic():
+        with transaction.atomic(), refuse_protected([self]):
             _lock_for_deletion([self.pk])
             return super().delete(*args, **kwargs)
 

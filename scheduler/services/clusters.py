@@ -23,6 +23,7 @@ from scheduler.manifests.order import rank_of
 from scheduler.manifests.scenario import ScenarioFile
 from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.models import Cluster, Event
+from scheduler.models.protection import refuse_dangling_keys
 from scheduler.models.transactions import defer_until_commit
 from scheduler.services.actors import SCHEDULER_SUFFIX
 from scheduler.services.commit import Committed, record_new_cluster, write
@@ -116,7 +117,7 @@ def _create_simulation(
 
 def cluster_delete(cluster_id: int) -> None:
     """Delete the cluster with its whole log. Raises `Cluster.DoesNotExist`."""
-    with transaction.atomic():
+    with refuse_dangling_keys(), transaction.atomic():
         cluster = Cluster.objects.lock().get(pk=cluster_id)
         seq = cluster.seq
         cluster.delete()
@@ -238,7 +239,7 @@ def _save(
     simulation = staging.simulation
     cluster.seq, cluster.now_us = simulation.seq, simulation.now_us
     cluster.start_us, cluster.tally = simulation.start_us, simulation.tally.dump()
-    with ThreadPoolExecutor(1) as aside, transaction.atomic():
+    with ThreadPoolExecutor(1) as aside, refuse_dangling_keys(), transaction.atomic():
         blob = aside.submit(codec.encode_checkpoint, simulation)
         replaced = _insert(cluster, replace)
         staging.write(cluster.pk, lambda done, total: report_progress("Writing events", done, total))

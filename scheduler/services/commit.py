@@ -26,6 +26,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
+from scheduler.models.protection import refuse_dangling_keys
 from scheduler.models.transactions import defer_until_commit, find_pending_write, record_pending_write
 from scheduler.services import log, write_failures
 from scheduler.services.counters import preserve_counters
@@ -209,7 +210,7 @@ def _write_once(
     try:
         _append(cluster_id, simulation, expected, events, actor, by_run, extras, is_step)
     except DatabaseError as error:
-        if not isinstance(error, DataError):  # a bad value says nothing about the database's health
+        if not isinstance(error, DataError | Refused):  # these say nothing about the database's health
             write_failures.record_failure(cluster_id, expected)
         raise
     defer_until_commit(partial(get_saved_writes().add_events, name, events[0].seq, events[-1].seq))
@@ -251,7 +252,7 @@ def _append(
         head["wanted_reason"] = ""  # the reason why the last run ended no longer applies
         if not is_step and any(map(_has_users_text, events)):
             head["is_demo"] = False
-    with transaction.atomic():
+    with refuse_dangling_keys(), transaction.atomic():
         if any(event.kind == "Reset" for event in events):
             preserve_counters(cluster_id, simulation.tally.dump())
         if not Cluster._base_manager.filter(pk=cluster_id, seq=expected).update(**head):

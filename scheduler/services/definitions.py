@@ -11,7 +11,7 @@ from scheduler.engine.objects.definitions import DEFINITION, Definition
 from scheduler.engine.state.definitions import find_known_kind
 from scheduler.engine.validation.definitions import is_established
 from scheduler.models import KubeObject
-from scheduler.services.projection.tables import chunks
+from scheduler.services.sql import chunks
 from scheduler.store.cache import LRUCache
 
 _ROWS_AT_ONCE = 20  # each can have 1.5 MiB

@@ -4,8 +4,6 @@ from collections.abc import Sequence
 from functools import partial
 from itertools import pairwise
 
-from django.db import transaction
-
 from scheduler import store
 from scheduler.engine.commands import CancelScenario
 from scheduler.engine.errors import Refused
@@ -19,6 +17,7 @@ from scheduler.models.edit import Edit
 from scheduler.services.commit import write
 from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits
+from scheduler.services.projection.deletions import hold_deletions
 from scheduler.services.undo import undo_to
 
 _REPEATED_COMMANDS = CARRIED_COMMANDS - {CancelScenario.__struct_config__.tag}  # which needs its place in a plan
@@ -47,7 +46,7 @@ def _is_repeatable(edit: Edit, lineage: list[store.EventRange]) -> bool:
     return all(fields["command"] in _REPEATED_COMMANDS for _, fields in edit.commands)
 
 
-@transaction.atomic
+@hold_deletions()
 def remove_edit(cluster_id: int, first_seq: int, actor: str, head: int) -> int:
     """Take back the edit that begins at event `first_seq`, repeat the later ones, and return the new head.
 

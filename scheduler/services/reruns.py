@@ -22,6 +22,7 @@ from scheduler.services.edit_marks import load_snapshot_seq
 from scheduler.services.edit_wording import KEEP_SETTINGS, describe_carried_edit, describe_change
 from scheduler.services.history import is_in_lineage
 from scheduler.services.later_edits import collect_later_edits, is_manual_retry, load_base, load_planned_edits
+from scheduler.services.projection.deletions import hold_deletions
 from scheduler.store.log import find_run_end
 from scheduler.store.step_references import PLAN_NAME
 
@@ -49,7 +50,7 @@ def edit_at(
     The later edit that begins at event `supersedes` is dropped.
     Raises `NotNow` if `head` is no longer the latest event or the cluster is running, and `Refused`.
     """
-    with transaction.atomic():
+    with hold_deletions():
         check_unchanged(Cluster.objects.lock().get(pk=cluster_id), head, actor)
         start, later = _rewind(cluster_id, seq, head, actor)
         change()
@@ -70,7 +71,7 @@ def edit_at(
 def visit_past(cluster_id: int, seq: int) -> Iterator[None]:
     """Within the block, this thread finds the cluster and its tables as `edit_at` would. Nothing is stored."""
     check_writable(cluster_id)
-    with transaction.atomic():
+    with hold_deletions():
         _rewind(cluster_id, seq, Cluster.objects.lock().get(pk=cluster_id).seq, "")
         yield
         transaction.set_rollback(True)

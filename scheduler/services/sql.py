@@ -1,6 +1,6 @@
 """Bulk inserts and updates in plain SQL, which is several times faster than the ORM on SQLite and PostgreSQL."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 from typing import Any
 
@@ -9,6 +9,7 @@ from django.db import connection, models
 from config.write_tracking import watch_write
 from scheduler.models.fields import OrderedJSONField
 
+BATCH = 500
 Values = tuple[Any, ...]
 _to_json = OrderedJSONField().get_prep_value
 
@@ -64,6 +65,14 @@ def insert_with_ids(table: type[models.Model], rows: Iterable[models.Model]) -> 
     execute_many(_build_insert(table, "id"), [(row.pk, *values_of(row)) for row in rows])
 
 
+def overwrite(table: type[models.Model], rows: Iterable[models.Model]) -> None:
+    """Write all columns of the stored rows that have these rows' IDs."""
+    changes = ", ".join(f"{column} = %s" for _, column, _ in columns_of(table))
+    execute_many(
+        f"UPDATE {table._meta.db_table} SET {changes} WHERE id = %s", [(*values_of(row), row.pk) for row in rows]
+    )
+
+
 def insert_values(table: type[models.Model], rows: Sequence[Sequence[Any]]) -> None:
     """Bulk insert rows of plain values, in the order of `columns_of(table)` and with JSON as text."""
     columns = ", ".join(column for _, column, _ in columns_of(table))
@@ -87,6 +96,11 @@ def upsert(table: type[models.Model], rows: Iterable[models.Model], kept: Iterab
     columns = [column for _, column, _ in columns_of(table) if column not in identity and column not in kept]
     changes = ", ".join(f"{column} = EXCLUDED.{column}" for column in columns)
     insert(table, rows, f"ON CONFLICT ({', '.join(identity)}) DO UPDATE SET {changes}")
+
+
+def chunks(items: Sequence[Any]) -> Iterator[list[Any]]:
+    for start in range(0, len(items), BATCH):
+        yield list(items[start : start + BATCH])
 
 
 def execute_many(statement: str, parameters: Sequence[Sequence[Any]]) -> None:

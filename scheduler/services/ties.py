@@ -2,8 +2,6 @@
 
 from typing import Any, NamedTuple
 
-from django.db import transaction
-
 from scheduler import store
 from scheduler.analysis.stepping import LoadFacts
 from scheduler.engine.commands import ChooseTieWinner
@@ -15,6 +13,7 @@ from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
 from scheduler.services.cycles import cycle_step
 from scheduler.services.history import is_in_lineage
+from scheduler.services.projection.deletions import hold_deletions
 from scheduler.services.purposes import Purpose
 from scheduler.services.reruns import check_unchanged
 from scheduler.services.tries import Moment, TriedChange, try_change
@@ -48,7 +47,7 @@ def let_node_win(cluster: Cluster, number: int, node: str, head: int, user: Any)
     if tie.edit is None or not _can_undo(cluster, tie, tie.edit):
         cluster = _choose_winner(cluster, tie, node, head, user)
     else:
-        with transaction.atomic():
+        with hold_deletions():
             check_unchanged(Cluster.objects.lock().get(pk=cluster.pk), head, actor)
             head = undo_to(cluster.pk, tie.edit.undo_seq, actor, head).last_seq
             cluster.refresh_from_db()

@@ -17,7 +17,7 @@ from dashboard.common.search import search_rows
 from dashboard.common.views import cluster_or_404, json_response, past_view, show
 from dashboard.pods.presenters.deleted import search_deleted_pods
 from scheduler import store
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey
 from scheduler.manifests.demo.tour import TOUR_NAME
@@ -106,7 +106,10 @@ def cluster_remove(request: HttpRequest, cluster: str) -> HttpResponse:
     if request.POST.get("name", "").strip() != row.name:
         error = "The name does not match. Nothing was deleted."
         return _render_edit_page(request, row, row.description, refusal=error, status=400)
-    cluster_delete(row.pk)
+    try:
+        cluster_delete(row.pk)
+    except Refused as refusal:
+        return _render_edit_page(request, row, row.description, refusal=str(refusal), status=409)
     messages.success(request, f"Cluster {row.name} and its event log deleted.")
     return redirect("home")
 

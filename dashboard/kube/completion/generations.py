@@ -16,7 +16,7 @@ from scheduler.engine.objects import get_kind, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import remove_managers
 from scheduler.models import Event
-from scheduler.services.projection.tables import chunks
+from scheduler.services.sql import chunks
 from scheduler.store.cache import LRUCache
 
 _COUNTS = ("replicas", "desiredNumberScheduled")

@@ -10,6 +10,7 @@ from django.db.migrations.executor import MigrationExecutor
 from django.db.migrations.recorder import MigrationRecorder
 
 from scheduler.models import Cluster
+from scheduler.models.protection import DeletionRefused
 from scheduler.services.projection.rebuild import rebuild
 from scheduler.services.projection.tables import PROJECTED
 from scheduler.store.replay import upgrade_checkpoints
@@ -40,9 +41,17 @@ def fill_new_columns(plan: Iterable[tuple[Migration, bool]]) -> None:
         print(f"Rebuilding the rows of {cluster}.", file=sys.stderr)
         try:
             upgrade_checkpoints(cluster.pk)
-            rebuild(cluster.pk)
+            _upgrade_rows(cluster)
         except Exception:  # one damaged log must not keep the other clusters outdated
             _log.exception("The rows of %s are out of date. Repair its log, then rebuild it.", cluster)
+
+
+def _upgrade_rows(cluster: Cluster) -> None:
+    try:
+        rebuild(cluster.pk)
+    except DeletionRefused as refusal:
+        rebuild(cluster.pk, keeps_stray_rows=True)
+        print(f"warning: {cluster} keeps the rows that are not in its log. {refusal}", file=sys.stderr)
 
 
 def _has_marks() -> bool:

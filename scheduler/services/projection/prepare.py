@@ -12,7 +12,8 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.services.projection import columns, rows
 from scheduler.services.projection.changes import Changes, PodKey, pod_key
-from scheduler.services.projection.tables import Rows, by_namespace, chunks, table_of
+from scheduler.services.projection.tables import Rows, by_namespace, table_of
+from scheduler.services.sql import chunks
 
 MAX_INT64 = 2**63 - 1  # the limit of a column, which two pods of 8Ei each would exceed
 
@@ -23,7 +24,7 @@ def prepare(
     """Compute the rows to write for `changes`, given `simulation`, the state after the events.
 
     `nodes` names the nodes whose usage changed. With `everything`, `changes` covers the whole log
-    and all rows are recreated.
+    and all rows are rewritten.
     """
     written = Rows(cluster_id, wipe=everything, restores=everything, deleted=set() if everything else changes.deleted)
     for key, (_, seq, created_us) in changes.objects.items():

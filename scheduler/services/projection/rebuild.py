@@ -15,13 +15,17 @@ from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
+from scheduler.models.protection import refuse_dangling_keys
 from scheduler.models.snapshot_analysis import SnapshotAnalysis
 from scheduler.models.transactions import record_pending_write
 from scheduler.services import log
 from scheduler.services.merge import MISSING, compare_fields
 from scheduler.services.projection.changes import Changes
+from scheduler.services.projection.deletions import hold_deletions
 from scheduler.services.projection.prepare import prepare
-from scheduler.services.projection.tables import PROJECTED, Rows, chunks
+from scheduler.services.projection.row_ids import RowIds
+from scheduler.services.projection.tables import PROJECTED, Rows
+from scheduler.services.sql import chunks
 
 CONFIGURATION_EVENTS = ("ClusterCreated", "ProfileChanged")
 EVENTS_PER_OBJECT = 20  # in a longer log, most events are about objects that are gone
@@ -66,16 +70,20 @@ def build_all_rows(cluster_id: int, simulation: Simulation, seq: int, later: Seq
     return prepare(cluster_id, simulation, changes, (), everything=True)
 
 
-def rebuild(cluster_id: int) -> int:
-    """Rebuild the cluster's head and tables from its log, blocking other writers. Return the latest event number."""
-    with transaction.atomic():
+def rebuild(cluster_id: int, *, keeps_stray_rows: bool = False) -> int:
+    """Rebuild the cluster's head and tables from its log, blocking other writers. Return the latest event number.
+
+    Stray rows are those of objects that the log does not have. Raises `DeletionRefused` if one is protected.
+    """
+    with refuse_dangling_keys(), transaction.atomic():
         cluster = Cluster.objects.lock().get(pk=cluster_id)
         seq = store.find_last_seq(cluster_id) or _start_log(cluster)
         row = Cluster._base_manager.filter(pk=cluster_id)
         row.update(seq=seq, awaits_rebuild=False)
         SnapshotAnalysis.objects.filter(cluster=cluster).delete()
         with store.reading(cluster_id, seq) as simulation:
-            build_all_rows(cluster_id, simulation, seq).write()
+            rows = build_all_rows(cluster_id, simulation, seq)
+            rows.write(RowIds(cluster_id, by_name=True, keeps_all=keeps_stray_rows))
             row.update(start_us=simulation.start_us, **build_head_columns(simulation))
     return seq
 
@@ -111,7 +119,7 @@ def _read_head(cluster_id: int) -> dict[str, dict[str, Any]]:
 
 def differences(cluster_id: int) -> list[str]:
     """Return one line for each row that differs from what the event log implies, without changing the tables."""
-    with transaction.atomic():
+    with hold_deletions():
         before = _read_head(cluster_id) | snapshot(cluster_id)
         rebuild(cluster_id)
         after = _read_head(cluster_id) | snapshot(cluster_id)

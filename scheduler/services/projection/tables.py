@@ -10,10 +10,10 @@ from django.db import models
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import KubeObject, Node, Pod, Profile, QueueEntry, UnitedDeployment
 from scheduler.services.projection.changes import PodKey
+from scheduler.services.projection.deletions import are_deletions_held, has_dependents
 from scheduler.services.projection.row_ids import RowIds
-from scheduler.services.sql import execute_many, insert, insert_with_ids, upsert
+from scheduler.services.sql import chunks, execute_many, insert, insert_with_ids, overwrite, upsert
 
-BATCH = 500
 OBJECT_TABLES: dict[str, type[models.Model]] = {"Node": Node, "Pod": Pod, "UnitedDeployment": UnitedDeployment}
 PROJECTED: tuple[type[models.Model], ...] = (Node, Pod, UnitedDeployment, KubeObject, QueueEntry, Profile)
 
@@ -31,7 +31,7 @@ class Rows:
     """The row changes for one batch of events.
 
     `moved` (scheduling columns) and `patched` (manifests as JSON) update pods that already have rows. With
-    `restores`, the `inserted` objects may have had rows before, whose IDs they get again.
+    `restores`, the `inserted` objects may have rows, which are updated, or have had rows, whose IDs they get again.
     """
 
     cluster_id: int
@@ -47,12 +47,13 @@ class Rows:
     profiles: list[Profile] | None = None
     restores: bool = False
 
-    def write(self) -> None:
+    def write(self, ids: RowIds | None = None) -> None:
         """Write the changes to the database. Call this in the transaction that appends the events."""
-        ids = RowIds(self.cluster_id)
+        ids = ids or RowIds(self.cluster_id)
+        ids.expect_rows(self._list_successors())
         self._delete(ids)
         for table, rows in by_table(self.inserted):
-            if self.restores:
+            if self.restores or are_deletions_held():
                 _restore(ids, table, rows)
             else:
                 insert(table, rows)
@@ -63,6 +64,14 @@ class Rows:
         self._write_queue(ids)
         self._write_profiles(ids)
         ids.retire_ids()
+
+    def _list_successors(self) -> Iterator[models.Model]:
+        """Yield the new rows that may stand for an object whose row is stored."""
+        yield from self.profiles or ()
+        if self.restores:
+            yield from self.inserted
+        if self.wipe:
+            yield from self.queued
 
     def _delete(self, ids: RowIds) -> None:
         if self.wipe:
@@ -96,9 +105,19 @@ class Rows:
         if self.wipe:
             _restore(ids, QueueEntry, self.queued)
             return
+        if has_dependents(QueueEntry):
+            self._write_queue_with_ids(ids)
+            return
         leave = f"DELETE FROM {QueueEntry._meta.db_table} WHERE cluster_id = %s AND pod = %s"
         execute_many(leave, [(self.cluster_id, pod) for pod in self.unqueued])
         upsert(QueueEntry, self.queued)
+
+    def _write_queue_with_ids(self, ids: RowIds) -> None:
+        """Treat entries like objects. That costs each step several queries, so it is done only for another app."""
+        ids.expect_rows(self.queued)
+        for pods in chunks([*self.unqueued, *(entry.pod for entry in self.queued)]):
+            ids.delete_rows(_owned(QueueEntry, self.cluster_id).filter(pod__in=pods))
+        _restore(ids, QueueEntry, self.queued)
 
     def _write_profiles(self, ids: RowIds) -> None:
         if self.profiles is not None:
@@ -107,11 +126,13 @@ class Rows:
 
 
 def _restore(ids: RowIds, table: type[models.Model], rows: Sequence[models.Model]) -> None:
-    """Insert rows, with their earlier IDs if they had any."""
-    for chunk in chunks(rows):
+    """Update the rows that stay, and insert the others, with their earlier IDs if they had any."""
+    overwrite(table, [row for row in rows if row.pk is not None])
+    absent = [row for row in rows if row.pk is None]
+    for chunk in chunks(absent):
         ids.restore_ids(table, chunk)
-    insert_with_ids(table, [row for row in rows if row.pk is not None])
-    insert(table, [row for row in rows if row.pk is None])
+    insert_with_ids(table, [row for row in absent if row.pk is not None])
+    insert(table, [row for row in absent if row.pk is None])
 
 
 def _owned(table: type[models.Model], cluster_id: int) -> models.QuerySet[Any]:
@@ -133,11 +154,6 @@ def by_namespace(keys: Iterable[tuple[str, ...]]) -> Iterator[tuple[str, list[st
     for namespace, found in names.items():
         for chunk in chunks(found):
             yield namespace, chunk
-
-
-def chunks(items: Sequence[Any]) -> Iterator[list[Any]]:
-    for start in range(0, len(items), BATCH):
-        yield list(items[start : start + BATCH])
 
 
 def load_manifest(cluster_id: int, key: ObjectKey) -> dict[str, Any] | None:
