@@ -131,10 +131,15 @@ class CustomStreams:
             if served.resource not in self._streams and len(self._streams) < MAX_STREAMS:
                 self._start_stream(served)
         selection = selector.build_coverage(dict.fromkeys([*selector.selected, *self._streams], "incomplete"))
-        for name in sorted(self._stored_kinds - self._list_kinds()):  # nothing keeps them up to date any more
+        if selection.discovery != "failed":  # or it says nothing of which kinds are gone
+            self._drop_unwatched_kinds()
+        self._selection = selection
+
+    def _drop_unwatched_kinds(self) -> None:
+        """Delete the objects that nothing keeps up to date any more."""
+        for name in sorted(self._stored_kinds - self._list_kinds()):
             resource = Resource("", name, Kind(name, "", name))
             self._inbox.put(Listing(resource, None, (), None), self._source.check_stopping)
-        self._selection = selection
 
     def _start_stream(self, served: CustomKind) -> None:
         name = kind_of(served.api_version, served.name)

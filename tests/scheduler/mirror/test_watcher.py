@@ -151,6 +151,12 @@ def test_custom_resources_are_mirrored_reduced_and_their_failures_are_only_recor
         status = Mirror.objects.get()
         assert (status.is_stale, status.error, status.warnings) == (False, "", [])
     assert SECRET not in str(list(Event.objects.values_list("payload")))
+    api.statuses["/apis", 0] = 400
+    with watching(api, mirror):
+        wait_until(lambda: store.state_at(mirror.pk).settings.get_coverage().custom.discovery == "failed")
+        add_pod(api, "after-discovery")
+        assert list_kinds() == {"PodGroup.scheduling.x-k8s.io", "Database"}
+    del api.statuses["/apis", 0]
     api.documents["/apis"]["groups"].pop()
     with watching(api, mirror):
         wait_until(lambda: list_kinds() == {"PodGroup.scheduling.x-k8s.io"})
