@@ -6,6 +6,7 @@ from typing import Any
 from django import forms
 from django.core.files.uploadedfile import UploadedFile
 
+from dashboard.common.uploaded_files import FilesField, name_uploads
 from scheduler.engine.errors import Invalid
 from scheduler.engine.simulation.autoscaler_inputs import parse_node_groups
 from scheduler.manifests.instance_types.files import TypeFiles, receive_type_input
@@ -14,19 +15,13 @@ from scheduler.manifests.sources import Source
 
 def convert_uploads(uploads: Iterable["UploadedFile[bytes]"]) -> list[Source]:
     """Return a source for each file. It can be read once, during the request."""
-    return [Source(upload.name or "file", blocks=upload.chunks()) for upload in uploads]
+    return [Source(name, blocks=upload.chunks()) for name, upload in name_uploads(uploads).items()]
 
 
-class _ManyFiles(forms.FileInput):
-    allow_multiple_selected = True
-
-
-class InstanceTypesField(forms.Field):
-    widget = _ManyFiles
-
+class InstanceTypesField(FilesField):
     def to_python(self, value: Any) -> TypeFiles | None:
         try:
-            return receive_type_input(uploads=convert_uploads(value or ()))
+            return receive_type_input(uploads=convert_uploads(super().to_python(value)))
         except Invalid as error:
             raise forms.ValidationError(error.message) from None
 

@@ -8,6 +8,7 @@ from urllib.parse import urlencode, urlsplit
 
 from django.contrib.messages import get_messages
 from django.contrib.sessions.exceptions import SessionInterrupted
+from django.core.exceptions import TooManyFilesSent
 from django.db import Error, InterfaceError, InternalError, OperationalError
 from django.http import Http404, HttpRequest, HttpResponse, JsonResponse
 from django.shortcuts import render
@@ -16,6 +17,7 @@ from django.views import defaults
 
 from config.write_tracking import SavedWrites, get_saved_writes, is_disk_error, track_writes
 from dashboard.access import may_read, wants_json
+from dashboard.common.uploaded_files import describe_file_limit
 from dashboard.common.views import read_at_seq, refuse, show
 from dashboard.kube.errors import StatusError
 from dashboard.staticfiles import NotCollectedError
@@ -89,6 +91,10 @@ def bad_request(request: HttpRequest, exception: Exception) -> HttpResponse:
     """Return a 400 response for a malformed or oversized request, without using request context that may be broken."""
     if isinstance(exception, SessionInterrupted) and _follows_outage(exception):
         return _answer_database_error(request)
+    if isinstance(exception, TooManyFilesSent):
+        if _expects_json(request):
+            return refuse(describe_file_limit(), 400)
+        return render(None, "400.html", {"sentence": describe_file_limit()}, status=400)
     return _build_json_error(request, "The request is invalid.", 400) or render(None, "400.html", status=400)
 
 
@@ -138,10 +144,14 @@ def _answer_storage_error(request: HttpRequest, sentence: str, template: str) ->
         outcome = get_saved_writes().describe() or f"This request saved nothing. {outcome}"
     if _is_kube_api(request):
         return _build_status(f"{sentence} {outcome}", 503)
-    is_scripted = is_in_drawer(request) or request.headers.get("accept", "").startswith("application/json")
-    if wants_json(request) or is_scripted:
+    if _expects_json(request):
         return refuse(f"{sentence} {outcome}", 503)
     return render(None, template, {"sentence": sentence, "outcome": outcome}, status=503)
+
+
+def _expects_json(request: HttpRequest) -> bool:
+    is_scripted = is_in_drawer(request) or request.headers.get("accept", "").startswith("application/json")
+    return is_scripted or wants_json(request)
 
 
 def csrf_failure(request: HttpRequest, reason: str = "") -> HttpResponse:

@@ -1,13 +1,16 @@
-"""The form for importing a cluster from a file, pasted text, a sample or a kubeconfig context."""
+"""The form for importing a cluster from files, pasted text, a sample or a kubeconfig context."""
 
+from contextlib import ExitStack
 from typing import Any
 
 import msgspec
 from django import forms
 from django.conf import settings
+from django.core.files.uploadedfile import SimpleUploadedFile, UploadedFile
 
 from config.installation import PROGRAM
 from dashboard.common.autoscaler_fields import InstanceTypesField, NodeGroupsField
+from dashboard.common.uploaded_files import FilesField, name_uploads
 from scheduler.analysis.message_reading import PodMessage
 from scheduler.engine.errors import Refused
 from scheduler.engine.simulation.autoscaler_inputs import parse_node_groups
@@ -19,7 +22,7 @@ from scheduler.models import Cluster
 from scheduler.models.cluster import DNS_LABEL
 from scheduler.services.names import free_name
 from scheduler.services.restrictions import Reader, get_own_imports, may_use_name
-from scheduler.services.uploads import store_upload
+from scheduler.services.uploads import delete_upload, store_upload
 
 MIB = 1 << 20
 PASTED = "pasted.yaml"
@@ -34,7 +37,7 @@ class ImportForm(forms.Form):
     """
 
     name = forms.CharField(max_length=63, required=False, validators=[DNS_LABEL])
-    file = forms.FileField(required=False, allow_empty_file=True)
+    file = FilesField(required=False)
     text = forms.CharField(required=False, strip=False)
     sample = forms.ChoiceField(required=False, choices=[(slug, slug) for slug in BY_SLUG])
     context = forms.CharField(required=False, strip=False)
@@ -66,12 +69,14 @@ class ImportForm(forms.Form):
         return context
 
     def clean_file(self) -> Any:
-        file = self.cleaned_data["file"]
+        files = self.cleaned_data["file"]
         max_mib = settings.PODIUM_MAX_UPLOAD_MIB
-        if file is not None and (file.size or 0) > max_mib * MIB:
-            raise forms.ValidationError(f"This file is too large: at most {max_mib} MiB. Compress it with gzip, or run "
-                                        f"{PROGRAM} import-cluster on the server.")  # fmt: skip
-        return file
+        if sum(file.size or 0 for file in files) <= max_mib * MIB:
+            return files
+        advice = f"with gzip, or run {PROGRAM} import-cluster on the server."
+        if len(files) == 1:
+            raise forms.ValidationError(f"This file is too large: at most {max_mib} MiB. Compress it {advice}")
+        raise forms.ValidationError(f"These files are too large: at most {max_mib} MiB in all. Compress them {advice}")
 
     def clean(self) -> dict[str, Any]:
         data = self.cleaned_data
@@ -101,10 +106,10 @@ class ImportForm(forms.Form):
         return data
 
     def _base(self) -> str:
-        data, file = self.cleaned_data, self.cleaned_data.get("file")
+        data, files = self.cleaned_data, self.cleaned_data.get("file")
         if data.get("anonymise"):
             return "anonymous"
-        return data.get("sample") or data.get("context") or (file.name if file else "") or "cluster"
+        return data.get("sample") or data.get("context") or (files[0].name if files else "") or "cluster"
 
     def _dump_supplied(self) -> Any:
         """Return the instance types and node groups as JSON data: this form's, or else those of the retried job."""
@@ -113,12 +118,19 @@ class ImportForm(forms.Form):
         retried = self.user and data["retried"] and get_own_imports(self.user).filter(pk=data["retried"]).first()
         return given or (retried.arguments.get("supplied") if retried else None)
 
+    def _list_inputs(self) -> list["UploadedFile[bytes]"]:
+        files, text = self.cleaned_data["file"], self.cleaned_data["text"]
+        pasted = [SimpleUploadedFile(PASTED, text.encode())] if text.strip() else []
+        return [*files, *pasted]
+
     def find_messages(self) -> list[PodMessage]:
-        """Return the scheduler's messages in the file or text, if it has no cluster to import."""
-        data = self.cleaned_data
-        if file := data["file"]:
-            return read_paste(file.read(MAX_PASTE_BYTES + 1))
-        return [] if data["sample"] else read_paste(data["text"].encode())
+        """Return the scheduler's messages in the files and text, if they have no cluster to import."""
+        if self.cleaned_data["sample"] and not self.cleaned_data["file"]:
+            return []
+        inputs = self._list_inputs()
+        if not 0 < sum(file.size or 0 for file in inputs) <= MAX_PASTE_BYTES:
+            return []
+        return read_paste(*(file.read() for file in inputs))
 
     def arguments(self) -> dict[str, Any]:
         data = self.cleaned_data
@@ -129,5 +141,18 @@ class ImportForm(forms.Form):
         chosen |= {"supplied": supplied} if (supplied := self._dump_supplied()) else {}
         if data["context"]:
             return {"context": data["context"], **chosen}
-        path = store_upload(data["file"].chunks() if data["file"] else [data["text"].encode()])
-        return {"file": str(path), "file_name": data["file"].name if data["file"] else PASTED, **chosen}
+        first, *others = self._store_inputs()
+        if others:
+            chosen["more_files"] = others
+        return {**first, **chosen}
+
+    def _store_inputs(self) -> list[dict[str, str]]:
+        """Store all of them or, if the disk is full, none."""
+        stored = []
+        with ExitStack() as cleanup:
+            for name, upload in name_uploads(self._list_inputs()).items():
+                path = store_upload(upload.chunks())
+                cleanup.callback(delete_upload, path)
+                stored.append({"file": str(path), "file_name": name})
+            cleanup.pop_all()
+        return stored

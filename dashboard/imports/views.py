@@ -133,6 +133,8 @@ def import_job(request: HttpRequest, job: Job) -> HttpResponse:
     if cluster and result.get("report") and request.GET.get("open") == "problems":
         _announce_import(request, cluster, result["report"])
         return redirect("problems", cluster.name)
+    names = [file.get("file_name", "") for file in import_jobs.list_files(job.arguments)]
+    names = names or [job.arguments.get("context") or job.arguments.get("sample", "")]
     return show(
         request,
         "imports/job.html",
@@ -144,7 +146,8 @@ def import_job(request: HttpRequest, job: Job) -> HttpResponse:
         report=result.get("report"),
         error=result.get("error", ""),
         made=cluster,
-        file_name=job.arguments.get("file_name") or job.arguments.get("context") or job.arguments.get("sample", ""),
+        file_name=", ".join(names),
+        file_count=len(names),
         can_take_rest=_can_take_rest(job),
         text=import_jobs.read_editable_text(job) if result.get("report") and not cluster else "",
     )

@@ -4,6 +4,7 @@ from typing import Any
 
 from django.http import HttpRequest, QueryDict
 
+from dashboard.common.uploaded_files import get_only_file
 from dashboard.profiles.weights import build_weighted_configuration
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.config.presets import PACKING_PRESETS, select_presets
@@ -50,7 +51,7 @@ def list_unused_documents(method: str) -> set[str]:
 
 
 def _read_scenario(request: HttpRequest) -> str:
-    if (upload := request.FILES.get("scenario")) is None:
+    if (upload := get_only_file(request, "scenario")) is None:
         return ""
     if (upload.size or 0) > MAX_TEXT_BYTES:
         raise Invalid(f"exceeds {MAX_TEXT_BYTES // MIB} MiB. For larger files, use the command line", "scenario")

@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 from django.core.files.uploadedfile import UploadedFile
 from django.http import HttpRequest
 
+from dashboard.common.uploaded_files import name_uploads
 from scheduler.engine.errors import Invalid
 from scheduler.manifests.excerpts import MAX_EXCERPTS, excerpts
 from scheduler.manifests.file_errors import InputProblem
@@ -24,11 +25,11 @@ def read_release_input(request: HttpRequest) -> ReleaseInput:
     """Uploaded files take the place of pasted text. Raises `Invalid`."""
     texts: list[str] = []
     files = []
-    for upload in request.FILES.getlist("file"):
+    for name, upload in name_uploads(request.FILES.getlist("file")).items():
         if sum(map(len, texts)) > MAX_TEXT_BYTES:  # the question refuses that much
             break
         texts.append(read_upload(upload))
-        files.append(Source(upload.name or "file", content=texts[-1].encode()))
+        files.append(Source(name, content=texts[-1].encode()))
     if files:
         return ReleaseInput("\n---\n".join(texts), tuple(files))
     text = request.POST.get("manifest", "")

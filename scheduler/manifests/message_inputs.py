@@ -35,13 +35,15 @@ def find_unanswered(reader: Reader) -> list[PodMessage]:
     return add_assignments(list(_list_events(reader)), b"\n".join(texts.values()).decode(errors="replace"))
 
 
-def read_paste(data: bytes) -> list[PodMessage]:
-    """Return the messages of a short text that would make no useful cluster, such as one pod without its nodes."""
-    limit = _MAX_MANIFEST_BYTES if _MANIFEST.search(data[:MAX_PASTE_BYTES]) else MAX_PASTE_BYTES
-    if len(data) > limit or not may_have_messages(data.replace(b"\0", b"")):  # UTF-16 has them
+def read_paste(data: bytes, *others: bytes) -> list[PodMessage]:
+    """Return the messages of short texts that would make no useful cluster, such as one pod without its nodes."""
+    texts = [data, *others]
+    joined = b"\n".join(texts)
+    limit = _MAX_MANIFEST_BYTES if _MANIFEST.search(joined[:MAX_PASTE_BYTES]) else MAX_PASTE_BYTES
+    if len(joined) > limit or not may_have_messages(joined.replace(b"\0", b"")):  # UTF-16 has them
         return []
     reader = Reader(webhooks=False)
-    reader.read([Source("text", content=data)])
+    reader.read(Source(f"text {number}", content=text) for number, text in enumerate(texts))
     reader.check()
     return find_lone_messages(reader)
 

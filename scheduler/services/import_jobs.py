@@ -11,7 +11,7 @@ import threading
 import time
 import zlib
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
@@ -78,8 +78,13 @@ def _get_import_lock_path() -> Path:
     return Path(settings.DATA_DIR / "jobs" / "turn")
 
 
-def _get_upload(arguments: dict[str, Any]) -> Path:
-    return Path(arguments.get("file", "/nonexistent"))
+def list_files(arguments: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return the `file` and `file_name` of each upload of a job with these arguments."""
+    return [arguments, *arguments.get("more_files", ())] if arguments.get("file") else []
+
+
+def _list_uploads(arguments: dict[str, Any]) -> list[Path]:
+    return [Path(file["file"]) for file in list_files(arguments)]
 
 
 def get_holder() -> str:
@@ -95,9 +100,11 @@ def import_start(user: Any, name: str, **arguments: Any) -> Job:
 
     `arguments` gives the source (`file` and `file_name`, or `sample`, or `context`) and the options `skip_invalid`,
     `replace`, `reschedule`, `anonymise`, `redact`, `keyed_draws`, `resume` and `supplied` (`SuppliedInputs` as JSON).
+    `more_files` lists further uploads, each with its `file` and `file_name`.
     """
     with transaction.atomic():
-        share_upload(_get_upload(arguments))
+        for path in _list_uploads(arguments):
+            share_upload(path)
         job = Job.objects.create(kind=KIND, user=user, cluster_name=name, arguments=arguments, stage=WAITING_STAGE)
     job_files.clear(job.pk)  # stale files, if another database used the same data directory
     transaction.on_commit(lambda: send(job.pk))
@@ -152,16 +159,17 @@ def is_lost(job: Job) -> bool:
 
 
 def is_small(job_id: int) -> bool:
-    """Return whether the job will finish almost at once: its upload is small plain text and
+    """Return whether the job will finish almost at once: its uploads are small plain text and
     no other import is running.
     """
     arguments = Job.objects.filter(pk=job_id).values_list("arguments", flat=True).first() or {}
-    head = _read_upload(arguments, SMALL_BYTES)
-    if head is None:
+    heads = [content[:HEADER_BYTES] for content in _read_uploads(arguments, SMALL_BYTES)]
+    if not heads:
         return False
-    head = head[:HEADER_BYTES]
+    if any(head.startswith(GZIP) or is_archive(head) for head in heads):
+        return False
     with job_files.try_lock(_get_import_lock_path()) as free:
-        return free and not head.startswith(GZIP) and not is_archive(head)
+        return free
 
 
 def send_again(job: Job) -> None:
@@ -288,13 +296,13 @@ def _run_exclusively(job: Job) -> dict[str, Any]:
     while True:
         with job_files.try_lock(_get_import_lock_path()) as free:
             if free:
-                with open_upload(_get_upload(job.arguments)) as upload:
-                    return _run_import(job, report_progress, upload)
+                with _open_uploads(job.arguments) as uploads:
+                    return _run_import(job, report_progress, uploads)
         report_progress(TURN_STAGE, 0, 0)
         time.sleep(REPORT_EVERY_SECONDS / 2)
 
 
-def _run_import(job: Job, report_progress: "_ProgressReporter", upload: Path) -> dict[str, Any]:
+def _run_import(job: Job, report_progress: "_ProgressReporter", uploads: list[Source]) -> dict[str, Any]:
     check_cluster_name(job.user, job.cluster_name)
     actor, wanted = job.user.get_username() if job.user else "", job.arguments
     sample = BY_SLUG.get(wanted.get("sample", ""))
@@ -307,7 +315,7 @@ def _run_import(job: Job, report_progress: "_ProgressReporter", upload: Path) ->
             before_commit=lambda made, _: _mark_done(job, {"cluster": made.name}),
         )
         return {"cluster": cluster.name}
-    sources = _sources(wanted, sample.source if sample else None, upload)
+    sources = _sources(wanted, sample.source if sample else None, uploads)
     imported = cluster_import(
         job.cluster_name,
         sources,
@@ -328,14 +336,14 @@ def _run_import(job: Job, report_progress: "_ProgressReporter", upload: Path) ->
     return _build_result(job, imported, sources)
 
 
-def _sources(wanted: dict[str, Any], sample: Source | None, upload: Path) -> list[Source] | Context:
-    """Return the import's source: a kubeconfig context, a sample or the uploaded file.
+def _sources(wanted: dict[str, Any], sample: Source | None, uploads: list[Source]) -> list[Source] | Context:
+    """Return the import's source: a kubeconfig context, a sample or the uploaded files.
 
     A job names only the context. The kubeconfig file always comes from the server's settings.
     """
     if wanted.get("context"):
         return context_of(settings.PODIUM_KUBECONFIG, wanted["context"])
-    return [sample or Source(wanted["file_name"], upload)]
+    return [sample] if sample else uploads
 
 
 def _mark_done(job: Job, result: dict[str, Any]) -> None:
@@ -399,29 +407,40 @@ def with_progress(job: Job) -> Job:
 # --- files ------------------------------------------------------------------------------------------------------------
 
 
+@contextmanager
+def _open_uploads(arguments: dict[str, Any]) -> Iterator[list[Source]]:
+    with ExitStack() as stack:
+        yield [
+            Source(file["file_name"], stack.enter_context(open_upload(Path(file["file"]))))
+            for file in list_files(arguments)
+        ]
+
+
 def has_file(job: Job) -> bool:
-    """Return whether the job can be rerun: its upload still exists, or it needs none."""
-    needs_none = job.arguments.get("sample") or job.arguments.get("context")
-    return bool(needs_none) or measure_upload(_get_upload(job.arguments)) is not None
+    """Return whether the job can be rerun: its uploads still exist, or it needs none."""
+    return all(measure_upload(path) is not None for path in _list_uploads(job.arguments))
 
 
 def read_editable_text(job: Job) -> str:
-    """Return the job's upload if it is text short enough to edit by hand, otherwise an empty string."""
+    """Return the job's upload if it is one text, short enough to edit by hand, otherwise an empty string."""
+    contents = _read_uploads(job.arguments, MAX_EDITABLE_BYTES)
     try:
-        return (_read_upload(job.arguments, MAX_EDITABLE_BYTES) or b"").decode()
+        return contents[0].decode() if len(contents) == 1 else ""
     except UnicodeDecodeError:
         return ""
 
 
-def _read_upload(arguments: dict[str, Any], max_bytes: int) -> bytes | None:
-    """Return the content of the job's upload, or None if it is missing or larger than `max_bytes`."""
-    path = _get_upload(arguments)
-    size = measure_upload(path)
-    return None if size is None or size > max_bytes else b"".join(read_chunks(path))
+def _read_uploads(arguments: dict[str, Any], max_bytes: int) -> list[bytes]:
+    """Return the contents of the job's uploads, or none if one is missing or they exceed `max_bytes` together."""
+    paths = _list_uploads(arguments)
+    sizes = [measure_upload(path) for path in paths]
+    if None in sizes or sum(filter(None, sizes)) > max_bytes:
+        return []
+    return [b"".join(read_chunks(path)) for path in paths]
 
 
 def delete_job_upload(job: Job) -> None:
-    if file := job.arguments.get("file"):
-        delete_upload(Path(file))
+    for path in _list_uploads(job.arguments):
+        delete_upload(path)
     if job.arguments.pop("supplied", None):  # it is large, and has names that an anonymised cluster lacks
         Job.objects.filter(pk=job.pk).update(arguments=job.arguments)

@@ -7,7 +7,17 @@ export function takeDrops(zone, field, taken) {
   zone.addEventListener('drop', (event) => {
     event.preventDefault();
     if (!event.dataTransfer.files.length) return;
+    const error = zone.querySelector('[data-upload-error]');
+    error.textContent = explainRefusal(field, event.dataTransfer);
+    error.hidden = !error.textContent;
+    if (error.textContent) return;
     field.files = event.dataTransfer.files;
     taken();
   });
+}
+
+function explainRefusal(field, transfer) {
+  if (field.disabled) return 'Nothing was added, because the upload has already begun.';
+  const folder = [...transfer.items].map((item) => item.webkitGetAsEntry()).find((entry) => entry?.isDirectory);
+  return folder ? `Nothing was added, because ${folder.name} is a folder. Drop only files.` : '';
 }

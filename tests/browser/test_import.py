@@ -46,21 +46,29 @@ def test_file_becomes_a_board(visit, writer, dump):
     expect(page.locator("pod-answers")).to_contain_text("would fit on none of 1 node")
 
 
-def test_file_may_be_dropped(visit, writer):
+def drop(page: Any, *paths: Any) -> None:
+    zone = page.locator("[data-drop-zone] h2")
+    zone.scroll_into_view_if_needed()
+    box, session = zone.bounding_box(), page.context.new_cdp_session(page)
+    data = {"items": [], "files": list(map(str, paths)), "dragOperationsMask": 1}
+    for kind in ("dragEnter", "dragOver", "drop"):
+        session.send("Input.dispatchDragEvent", {"type": kind, "x": box["x"] + 1, "y": box["y"] + 1, "data": data})
+    session.detach()
+
+
+def test_each_drop_and_choice_adds_its_files(visit, writer, tmp_path):
+    for name in "abcd":
+        (tmp_path / name).write_text(json.dumps(a_node(name)))
     page = visit().log_in().open("/import/")
-    page.evaluate(
-        """(text) => {
-          const transfer = new DataTransfer();
-          transfer.items.add(new File([text], 'dropped.json'));
-          const zone = document.querySelector('[data-drop-zone]');
-          for (const kind of ['dragover', 'drop']) {
-            zone.dispatchEvent(new DragEvent(kind, { dataTransfer: transfer, bubbles: true, cancelable: true }));
-          }
-        }""",
-        json.dumps(a_node("n1")),
-    )
+    drop(page, tmp_path / "a", tmp_path / "b")
+    drop(page, tmp_path / "c")
+    drop(page, tmp_path / "d", tmp_path)
+    expect(page.locator("[data-upload-error]")).to_contain_text("is a folder")
+    page.get_by_label("Cluster files").set_input_files(tmp_path / "d")
+    page.get_by_role("button", name="Remove a").click()
+    expect(page.locator("[data-chosen-files] .mono")).to_have_text(["b", "c", "d"])
     page.get_by_role("button", name="Import", exact=True).click()
-    expect(page.locator(".frame-messages")).to_contain_text('Cluster "dropped" imported: 1 object')
+    expect(page.locator(".frame-messages")).to_contain_text('Cluster "b" imported: 3 objects')
 
 
 def test_faults_are_shown_and_the_rest_taken(visit, writer, dump):

@@ -3,12 +3,13 @@
 from collections.abc import Iterable
 from typing import Any, Literal
 
-from django.core.exceptions import PermissionDenied, RequestDataTooBig
+from django.core.exceptions import PermissionDenied, RequestDataTooBig, TooManyFilesSent
 from django.http import Http404, HttpRequest, JsonResponse
 from django.http.multipartparser import MultiPartParserError
 from ninja import Field, Schema
 from ninja.errors import AuthenticationError, HttpError, ValidationError
 
+from dashboard.common.uploaded_files import describe_file_limit
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import strip_markup
 from scheduler.manifests.admit import InvalidObject
@@ -74,6 +75,8 @@ def handle_exception(request: HttpRequest, error: Any) -> JsonResponse:
             return build_error(409, str(error))
         case _ if isinstance(error, RequestDataTooBig) or isinstance(error.__cause__, RequestDataTooBig):
             return build_error(413, STATUSES[413])
+        case TooManyFilesSent():
+            return build_error(400, describe_file_limit())
         case MultiPartParserError():
             return build_error(400, f"The request body is not valid multipart/form-data: {error}.")
         case HttpError() if error.__cause__:

@@ -92,23 +92,26 @@ def list_imports(request: HttpRequest, paging: Query[Paging]) -> Any:
 def start_import(
     request: HttpRequest,
     options: Form[ImportOptions],
-    file: File[UploadedFile],
+    file: File[list[UploadedFile] | UploadedFile],
     instance_types: File[list[UploadedFile] | None] = None,
 ) -> Any:
     """Upload a file in any format that the import page accepts. Poll the job until it has ended.
 
+    Repeat `file` to import several files as one cluster.
     `instance_types` are files in the formats of `--instance-types`.
     """
     require_permissions(request, IMPORT, *([REPLACE] if options.replace else []))
     for field in request.POST.keys() - ImportOptions.model_fields.keys():  # a misspelled `redact` must not be ignored
         raise Invalid("is not an option of imports", field)
+    for field in request.FILES.keys() - {"file", "instance_types"}:
+        raise Invalid("would not be read. To import several files, repeat the field file", field)
     check_cluster_name(request.user, options.name)
     validate_cluster(Cluster(name=options.name), options.replace)
     data = {**options.model_dump(), "pods": "reschedule" if options.reschedule else "keep"}
     data["node_groups"] = " ".join(options.node_groups)
     form = ImportForm(
         data,
-        MultiValueDict({"file": [file], "instance_types": instance_types or []}),
+        MultiValueDict({"file": request.FILES.getlist("file"), "instance_types": instance_types or []}),
         may_replace=options.replace,
         user=request.user,
     )

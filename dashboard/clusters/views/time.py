@@ -6,7 +6,6 @@ from typing import Any
 
 from django.contrib import messages
 from django.core.exceptions import PermissionDenied
-from django.core.files.uploadedfile import UploadedFile
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
@@ -21,6 +20,7 @@ from dashboard.common.actions import edits_past, get_return_url, require_write_a
 from dashboard.common.branches import announce_branch, list_branches
 from dashboard.common.formatting import format_clock
 from dashboard.common.links import find_surviving_url
+from dashboard.common.uploaded_files import get_only_file
 from dashboard.common.views import cluster_or_404, read_at_seq, show
 from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
@@ -141,8 +141,9 @@ def _read_event_number(request: HttpRequest, field: str) -> int | None:
 
 
 def _load_scenario(request: HttpRequest, row: Cluster, faults: FormErrors) -> HttpResponseBase | None:
-    upload, faults.text = request.FILES.get("file"), request.POST.get("text", "")
-    if isinstance(upload, UploadedFile):
+    faults.text = request.POST.get("text", "")
+    upload = get_only_file(request, "file")
+    if upload is not None:
         if (upload.size or 0) > SCENARIO_BYTES:
             raise Invalid(f"exceeds {SCENARIO_BYTES >> 20} MiB", "file")
         scenario = read_scenario((upload.name or "scenario")[:200], upload.read())

@@ -13,6 +13,7 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
+from dashboard.common.uploaded_files import get_only_file
 from dashboard.common.views import PageNotFound, cluster_or_404, read_at_seq, show
 from dashboard.learn.bounds import SIZE_LIMITS
 from dashboard.learn.extract import extract_cluster, summarize_cluster
@@ -21,7 +22,7 @@ from dashboard.learn.lesson import Lesson, load_library, read_lesson_text
 from dashboard.learn.masking import NAME, mask_case, restore_case
 from dashboard.learn.reading import MAX_BYTES, CaseError, ErrorExcerpt, build_error_excerpts, read_and_verify_case
 from dashboard.learn.saving import write_lesson
-from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.models import Case, Cluster
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_view_sensitive
@@ -165,9 +166,12 @@ def _save_case(request: HttpRequest, lesson: Lesson, text: str, source: Cluster 
 
 def _read_submission(request: HttpRequest) -> tuple[str, list[ErrorExcerpt]]:
     """Return the text of the uploaded file, or else the pasted text, and a list of errors from reading it."""
-    file = request.FILES.get("file")
+    text = request.POST.get("text", "").replace("\r\n", "\n")
+    try:
+        file = get_only_file(request, "file")
+    except Invalid as error:
+        return text, [ErrorExcerpt(f"Add one lesson at a time: {error.message}.")]
     if file is None:
-        text = request.POST.get("text", "").replace("\r\n", "\n")
         return text, [] if text.strip() else [ErrorExcerpt("Choose a file or enter YAML.")]
     if (file.size or 0) > MAX_BYTES:
         return "", [ErrorExcerpt(f"{file.name} is too large: the limit is {MAX_BYTES >> 10} KiB.")]

@@ -1,6 +1,7 @@
 // The import page: drop a file, see it being sent. Without this script the form works as any form does.
+import { collectFiles } from '../chosen-files.js';
 import { startCopying } from '../copy.js';
-import { announce, setMeter } from '../dom.js';
+import { setMeter } from '../dom.js';
 import { takeDrops } from '../drop.js';
 
 const MIB = 1 << 20;
@@ -13,12 +14,10 @@ const unproposed = name.placeholder;
 startCopying();
 propose();
 
-takeDrops(zone, file, () => {
+takeDrops(zone, file, collectFiles(file, zone.querySelector('[data-chosen-files]'), () => {
   propose();
   showImportButton();
-  announce(`${file.files[0].name} selected`);
-});
-file.addEventListener('change', showImportButton);
+}));
 form.addEventListener('change', propose);
 
 function showImportButton() {
@@ -39,6 +38,10 @@ form.addEventListener('submit', (event) => {
   send();
 });
 
+addEventListener('pageshow', (event) => {
+  if (event.persisted) working(false);
+});
+
 function send() {
   const request = new XMLHttpRequest();
   request.open('POST', form.action);
@@ -47,8 +50,8 @@ function send() {
   request.upload.addEventListener('progress', (event) => shown(event.loaded, event.total));
   request.addEventListener('load', () => answered(request));
   request.addEventListener('error', () => failed('The connection was lost. Try again.'));
-  working(true);
   request.send(new FormData(form));
+  working(true);
 }
 
 function answered(request) {
@@ -57,7 +60,7 @@ function answered(request) {
   else if (answer?.is_page) {
     working(false);
     form.submit(); // the file has only messages, whose answer is a page
-  } else if (request.status === 413) failed('This file is too large for this server. Compress it with gzip.');
+  } else if (request.status === 413) failed('This upload is too large for this server. Compress it with gzip.');
   else if (answer?.errors) failed(Object.values(answer.errors).flat().map((error) => error.message).join(' '));
   else failed(answer?.error ?? 'Upload failed. Reload the page and try again.');
 }
@@ -73,6 +76,7 @@ function working(on) {
   form.querySelector('[data-upload]').hidden = !on;
   form.querySelector('[data-upload-error]').hidden = true;
   for (const button of form.querySelectorAll('[type=submit]')) button.disabled = on;
+  for (const control of zone.querySelectorAll('input, button')) control.disabled = on;
   zone.scrollIntoView({ block: 'nearest' });
 }
 
