@@ -10,6 +10,7 @@ from redis import RedisError
 
 TIMEOUT_SECONDS = 2.0
 CONNECTION_ERRORS = (RedisError, OSError, TimeoutError)
+_FALLBACK = "deaf."  # marks a channel that was named while Redis was away
 log = logging.getLogger(__name__)
 
 
@@ -30,7 +31,7 @@ class HintLayer:
             return await asyncio.wait_for(self._layer.new_channel(prefix), TIMEOUT_SECONDS)
         except CONNECTION_ERRORS as error:
             log.info("A socket opens without the broker: %s", error)
-            return f"{prefix}deaf.{uuid.uuid4().hex}"
+            return f"{prefix}{_FALLBACK}{uuid.uuid4().hex}"
 
     async def receive(self, channel: str) -> Any:
         while True:
@@ -41,9 +42,13 @@ class HintLayer:
                 await asyncio.sleep(TIMEOUT_SECONDS)
 
     async def group_add(self, group: str, channel: str) -> None:
+        errors: tuple[type[Exception], ...] = CONNECTION_ERRORS
+        if _FALLBACK in channel:
+            errors += (RuntimeError,)  # the layer refuses this channel until `receive` has registered it
+            await asyncio.sleep(0)  # lets a task that is about to receive do so
         try:
             await asyncio.wait_for(self._layer.group_add(group, channel), TIMEOUT_SECONDS)
-        except CONNECTION_ERRORS as error:
+        except errors as error:
             log.info("A socket cannot join %s: %s", group, error)
 
     async def group_discard(self, group: str, channel: str) -> None:

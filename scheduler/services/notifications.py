@@ -7,11 +7,6 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any, TypedDict
 
-from asgiref.sync import async_to_sync
-from channels.layers import get_channel_layer
-from channels_redis.pubsub import RedisPubSubChannelLayer
-from django.conf import settings
-
 from scheduler.engine.events import (
     CoverageChanged,
     CycleFinished,
@@ -25,8 +20,8 @@ from scheduler.engine.events import (
     ProfileChanged,
     ResetDone,
 )
-from scheduler.execution.redis import client
 from scheduler.execution.wakeup import wake_runners
+from scheduler.services.group_sending import send_to_group
 
 PAUSE_SECONDS = 5.0  # after a failure: a broker that hangs must not slow every command down
 _CLUSTER_WIDE = (ResetDone, ProfileChanged, CoverageChanged, HistoryPruned)
@@ -103,7 +98,7 @@ def send(cluster_id: int, message: dict[str, Any]) -> bool:
     if time.monotonic() < _silent_until:
         return False
     try:
-        _deliver(group_of(cluster_id), message)
+        send_to_group(group_of(cluster_id), message)
     except Exception as error:
         _silent_until = time.monotonic() + PAUSE_SECONDS
         log.info(
@@ -111,18 +106,3 @@ def send(cluster_id: int, message: dict[str, Any]) -> bool:
         )
         return False
     return True
-
-
-def _deliver(group: str, message: dict[str, Any]) -> None:
-    """Send a message to a Channels group, publishing directly to Redis if that is the channel layer's backend.
-
-    Outside an event loop the layer opens a connection per message (4 ms instead of 0.1 ms), and a step sends many.
-    """
-    layer = get_channel_layer()
-    if isinstance(layer, RedisPubSubChannelLayer):
-        layers: dict[str, Any] = settings.CHANNEL_LAYERS
-        config = layers["default"]["CONFIG"]
-        address, prefix = config["hosts"][0]["address"], config.get("prefix", "asgi")
-        client(address).publish(f"{prefix}__group__{group}", layer.serialize(message))
-    elif layer is not None:
-        async_to_sync(layer.group_send)(group, message)

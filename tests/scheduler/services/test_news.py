@@ -1,7 +1,11 @@
-"""What services send past the channel layer arrives through it."""
+"""Notifications through the configured channel layer, also while Redis fails."""
 
 import asyncio
+import os
 import runpy
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from asgiref.sync import sync_to_async
@@ -9,12 +13,14 @@ from channels.layers import get_channel_layer
 
 from config import settings as settings_module
 from config.env import build_channel_prefix
-from scheduler.services import notifications
+from scheduler.execution.redis import client
+from scheduler.services import group_sending, notifications
+from tests.services import PATIENCE_SECONDS, ROOT, run_redis, using_redis
 
 pytestmark = pytest.mark.services
 
 
-async def test_a_message_sent_through_redis_itself_reaches_the_layer(redis_url):
+async def test_a_message_from_synchronous_code_reaches_the_layer(redis_url):
     layer = get_channel_layer()
     channel = await layer.new_channel()
     await layer.group_add(notifications.group_of(7), channel)
@@ -46,3 +52,67 @@ async def test_installations_on_different_redis_databases_do_not_hear_each_other
 )
 def test_the_channel_prefix_includes_the_database_number(url, prefix):
     assert build_channel_prefix(url) == prefix
+
+
+def send_news(seq=1):
+    return notifications.send(7, {"type": "news", "seq": seq})
+
+
+def count_connections():
+    return client().info("stats")["total_connections_received"]
+
+
+def test_all_notifications_of_a_process_share_one_connection(redis_url):
+    before = count_connections()
+    assert send_news()
+    with ThreadPoolExecutor(4) as threads:
+        assert all(threads.map(send_news, range(20)))
+    assert count_connections() - before == 1
+
+
+def test_the_first_notification_after_a_restart_of_redis_is_sent(tmp_path_factory, settings):
+    directory = tmp_path_factory.mktemp("valkey")
+    with using_redis(f"unix://{directory}/s.sock", settings):
+        for _ in range(2):
+            with run_redis(directory):
+                assert send_news()
+
+
+def test_a_hanging_redis_is_given_up_and_used_again_later(redis_url, monkeypatch):
+    assert send_news()
+    client().client_pause(PATIENCE_SECONDS * 1_000, all=False)
+    with monkeypatch.context() as patch:
+        patch.setattr(group_sending, "SOCKET_SECONDS", 0.05)
+        patch.setattr(notifications, "PAUSE_SECONDS", 0)
+        was_sent = send_news()
+    client().client_unpause()
+    assert not was_sent
+    assert send_news()
+
+
+FORKING = """
+import os, django
+django.setup()
+from scheduler.services.notifications import send
+assert send(7, {"type": "news"})
+if os.fork():
+    assert os.wait()[1] == 0
+assert send(7, {"type": "news"})
+"""
+
+
+@pytest.mark.slow
+def test_a_forked_child_has_its_own_connection_and_both_exit_quietly(redis_url):
+    before = count_connections()
+    command = [sys.executable, "-Wignore::DeprecationWarning", "-Walways::ResourceWarning", "-c", FORKING]
+    done = subprocess.run(command, cwd=ROOT, env=os.environ | {"REDIS_URL": redis_url}, capture_output=True, text=True)
+    assert (done.returncode, done.stderr) == (0, "")
+    assert count_connections() - before == 2
+
+
+async def test_without_redis_a_group_can_be_joined_before_anything_is_received(no_redis):
+    layer = get_channel_layer()
+    channel = await layer.new_channel()
+    await layer.group_add("cluster-1", channel)
+    await layer.group_discard("cluster-1", channel)
+    await layer.flush()
