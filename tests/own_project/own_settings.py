@@ -6,6 +6,7 @@ from config.settings import *  # noqa: F403
 from config.settings import DATABASES, INSTALLED_APPS
 
 INSTALLED_APPS = [*INSTALLED_APPS, "notes"]
+ROOT_URLCONF = "notes.urls"
 
 _vendor = DATABASES["default"]["ENGINE"].rpartition(".")[2]
 DATABASES["default"]["ENGINE"] = f"django.db.backends.{_vendor}"

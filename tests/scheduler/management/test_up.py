@@ -12,11 +12,13 @@ import subprocess
 import sys
 import threading
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPSConnection
 from http.cookiejar import CookieJar
 from pathlib import Path
 from unittest.mock import Mock
+from urllib.error import HTTPError
 from urllib.parse import urlencode
 
 import pytest
@@ -52,6 +54,7 @@ class Up:
             [sys.executable, "manage.py", command, *arguments],
             cwd=checkout,
             env=self.env,
+            stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
@@ -101,6 +104,7 @@ class Up:
     def stop(self, number: signal.Signals = signal.SIGINT) -> int:
         if self.process.poll() is None:
             self.process.send_signal(number)
+        self.process.stdin.close()
         return self.process.wait(30)
 
 
@@ -260,42 +264,98 @@ def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(prepared
     assert again.stop(signal.SIGTERM) == 0
 
 
-@pytest.mark.slow
-@pytest.mark.services
-def test_runserver_serves_the_whole_product_and_reloads_it(prepared, up, tmp_path):
-    checkout, port = tmp_path / "checkout", str(free_port())
-    for name in ("config", "scheduler", "dashboard", "templates", "static"):
-        shutil.copytree(ROOT / name, checkout / name)
-    shutil.copy(ROOT / "manage.py", checkout)
-    running = up(f"127.0.0.1:{port}", command="runserver", checkout=checkout, PODIUM_ADMIN_PASSWORD="correct horse")
-    running.wait_until_ready().env["PORT"] = port
-    assert " on Django 5." in running.text
-    browser = Browser(running, "correct horse")
-    with connect(f"ws://127.0.0.1:{port}/ws/c/demo/", origin=browser.root, proxy=None) as websocket:
+class Developer:
+    """Works on copies of Podium and of a project of their own, under `runserver`."""
+
+    def __init__(self, up, folder: Path) -> None:
+        self.checkout, self.project, port = folder / "checkout", folder / "project", str(free_port())
+        for name in ("config", "scheduler", "dashboard", "templates", "static"):
+            shutil.copytree(ROOT / name, self.checkout / name)
+        shutil.copy(ROOT / "manage.py", self.checkout)
+        shutil.copytree(ROOT / "tests/own_project", self.project)
+        arguments = [f"127.0.0.1:{port}", "--settings=own_settings", f"--pythonpath={self.project}"]
+        self.server = up(*arguments, command="runserver", checkout=self.checkout, PODIUM_ADMIN_PASSWORD="correct horse")
+        self.server.wait_until_ready().env["PORT"] = port
+        self.browser = Browser(self.server, "correct horse")
+
+    def edit_file(self, path: Path, old: str, new: str) -> None:
+        web, draft = self.server.child("web"), path.with_name(".draft")
+        draft.write_text(path.read_text().replace(old, new))
+        draft.replace(path)
+        self.wait_for_text(f"{path} changed, reloading.")
+        wait_until(lambda: gone([web]), PATIENCE_SECONDS)
+
+    def wait_for_text(self, text: str) -> None:
+        wait_until(lambda: text in self.server.text, PATIENCE_SECONDS)
+
+    def read_page(self, path: str) -> str:
+        try:
+            answer = self.browser.opener.open(self.browser.root + path, timeout=PATIENCE_SECONDS)
+        except HTTPError as error:
+            answer = error
+        with answer:
+            return answer.read().decode()
+
+
+def check_the_whole_product_is_served(developer):
+    browser = developer.browser
+    assert " on Django 5." in developer.server.text
+    with connect(f"{browser.root.replace('http', 'ws')}/ws/c/demo/", origin=browser.root, proxy=None) as websocket:
         assert json.loads(websocket.recv(PATIENCE_SECONDS))
     wait_until(lambda: browser.cluster()["executor"] == "celery")
-    broker, worker = running.child(SERVER), running.child("worker")
 
-    def edit(name, old, new):
-        web, path = running.child("web"), checkout / name
-        path.write_text(path.read_text().replace(old, new))
-        wait_until(lambda: running.child("web") not in (None, web), PATIENCE_SECONDS)
 
-    def read(path):
-        return browser.opener.open(browser.root + path, timeout=PATIENCE_SECONDS).read().decode()
+def check_a_request_is_logged_without_its_query(developer):
+    assert developer.read_page("/notes/demo/?token=hunter2") == "0 notes"
+    developer.wait_for_text('"GET /notes/demo/ HTTP/1.1" 200')
+    assert "hunter2" not in developer.server.text
 
-    (checkout / "config/.settings.py.swp").touch()
-    edit("templates/base.html", "</body>", "edited</body>")
-    assert "edited</body>" in read("/c/demo/nodes/")
-    assert running.child("worker") == worker
 
-    edit("config/asgi.py", "import django\n", "import django(\n")
-    wait_until(lambda: "SyntaxError" in running.text, PATIENCE_SECONDS)
-    edit("config/asgi.py", "import django(\n", "import django; print('mended')\n")
-    assert read("/livez") == "ok\n"
-    wait_until(lambda: "mended" in running.text)
-    assert running.child("worker") != worker
-    assert running.child(SERVER) == broker
+def check_a_template_restarts_only_the_web_process(developer):
+    worker = developer.server.child("worker")
+    (developer.checkout / "config/.settings.py.swp").touch()
+    (developer.project / "notes/written.log").touch()
+    developer.edit_file(developer.checkout / "templates/base.html", "</body>", "edited</body>")
+    assert "edited</body>" in developer.read_page("/c/demo/nodes/")
+    assert developer.server.child("worker") == worker
+
+
+def check_a_syntax_error_is_printed_once(developer):
+    """Every process imports the settings, and none has imported the broken module before."""
+    (developer.project / "more_settings.py").write_text("broken(")
+    developer.edit_file(developer.project / "own_settings.py", "import os", "import os, more_settings")
+    assert "The code cannot be loaded" in developer.read_page("/notes/demo/")
+    developer.wait_for_text("web cannot start; waiting for a file to change.")
+    assert developer.server.child("worker") is None
+    developer.edit_file(developer.project / "more_settings.py", "broken(", "print('mended')")
+    developer.wait_for_text("mended")
+    assert developer.server.text.count("SyntaxError") == 1
+
+
+def check_an_edited_view_stops_at_its_breakpoint(developer):
+    developer.edit_file(developer.project / "notes/views.py", "    return", "    breakpoint()\n    return")
+    with ThreadPoolExecutor(1) as thread:
+        page = thread.submit(developer.read_page, "/notes/demo/")
+        developer.wait_for_text("count_notes()")
+        print("p cluster.upper()\ncontinue", file=developer.server.process.stdin, flush=True)
+        assert page.result() == "0 notes"
+    developer.wait_for_text("(Pdb) 'DEMO'")
+
+
+@pytest.mark.slow
+@pytest.mark.services
+def test_runserver_serves_and_reloads_podium_and_the_developers_app(prepared, up, tmp_path):
+    """One test, because a start takes seconds and each process of xdist would repeat a fixture's."""
+    developer = Developer(up, tmp_path)
+    broker = developer.server.child(SERVER)
+    check_the_whole_product_is_served(developer)
+    check_a_request_is_logged_without_its_query(developer)
+    check_a_template_restarts_only_the_web_process(developer)
+    check_a_syntax_error_is_printed_once(developer)
+    check_an_edited_view_stops_at_its_breakpoint(developer)
+    developer.wait_for_text("worker | mended")
+    developer.wait_for_text("runner | mended")
+    assert developer.server.child(SERVER) == broker
 
 
 @pytest.fixture
