@@ -11,7 +11,9 @@ from unittest.mock import patch
 
 import pytest
 from django.core.management import CommandError, call_command
+from django.test.runner import DiscoverRunner
 
+from config import test_runner
 from scheduler.execution import alive, decide
 from tests.scheduler.execution.fake_cycle import FakeCycle
 from tests.services import PATIENCE_SECONDS, ROOT, redis_socket, redis_url, wait_until
@@ -86,6 +88,55 @@ def test_manage_py_test_passes_its_arguments_on_and_fails_with_pytest(arguments,
 def test_an_unknown_label_is_an_error():
     with pytest.raises(CommandError, match="No folder or module"):
         call_command("test", "dashbord")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("command", "expected"),
+    [
+        ("manage.py test --shuffle --exclude-tag=slow --noinput", "Ran 2 tests"),
+        ("-m pytest --noconftest tests/own_project/notes/tests.py", "2 passed"),
+    ],
+)
+def test_the_tests_of_ones_own_app_run_and_need_no_login(shell, command, expected):
+    shell["env"] |= {"PYTHONPATH": str(ROOT / "tests/own_project"), "DJANGO_SETTINGS_MODULE": "own_settings"}
+    done = subprocess.run([sys.executable, *command.split()], capture_output=True, **shell)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert expected in done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("labels", "is_installed", "for_django", "uses_pytest"),
+    [
+        ("racks", False, ["racks"], False),
+        ("racks.tests.RackTests.test_a engine", False, ["racks.tests.RackTests.test_a"], True),
+        ("reports", False, ["reports"], False),
+        ("racks ./reports", False, ["racks"], True),
+        ("", False, ["."], False),
+        ("", True, [], False),
+        ("tests", True, ["tests"], False),
+    ],
+)
+def test_django_runs_the_developers_own_tests(
+    labels, is_installed, for_django, uses_pytest, tmp_path, monkeypatch, settings
+):
+    for name in ("racks", "reports"):
+        (tmp_path / name).mkdir()
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setattr(test_runner, "INSTALLED", is_installed)
+    settings.SETTINGS_MODULE = "own_settings"
+    with patch.object(DiscoverRunner, "run_tests", return_value=0) as run, patch("subprocess.call") as call:
+        call.return_value = 0
+        call_command("test", *labels.split())
+    run.assert_called_once_with(for_django)
+    assert call.called == uses_pytest
+
+
+@pytest.mark.parametrize("option", ["--tag=a", "--shuffle"])
+def test_a_selection_that_pytest_lacks_is_refused(option):
+    with pytest.raises(CommandError, match="which has no --"):
+        call_command("test", "engine", option)
 
 
 def test_the_examples_hide_no_package(shell):
