@@ -11,7 +11,6 @@ from channels.db import database_sync_to_async
 from channels.generic.websocket import AsyncWebsocketConsumer
 from django.core.exceptions import PermissionDenied
 from django.db import OperationalError
-from uvicorn.protocols.utils import ClientDisconnected
 
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
@@ -106,6 +105,12 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     async def unlogged(self, message: dict[str, Any]) -> None:
         """A client has written outside the log, which only its watches show."""
 
+    async def send(self, text_data: str | None = None, bytes_data: bytes | None = None, close: bool = False) -> None:
+        try:
+            await super().send(text_data, bytes_data, close)
+        except OSError:  # what ASGI servers raise for a closed connection
+            self.closed = True  # the server then ends this consumer
+
     async def close(self, code: int | None = None, reason: str | None = None) -> None:
         """Close the WebSocket unless it is closed already, and stop the consumer's other tasks from sending."""
         if self.closed:
@@ -120,8 +125,6 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         """Close the socket when a task fails, so that the browser reconnects instead of showing a frozen board."""
         try:
             await work(feed)
-        except ClientDisconnected:
-            return
         except Stalled:
             await self.close(STALLED)
         except Cluster.DoesNotExist:

@@ -13,7 +13,6 @@ from django.contrib.auth.models import User
 from django.db import OperationalError, connection
 from django.test import Client
 from django.test.utils import CaptureQueriesContext
-from uvicorn.protocols.utils import ClientDisconnected
 
 from config.asgi import application
 from dashboard.board import consumers, feed, poller
@@ -367,10 +366,12 @@ async def test_only_a_socket_that_says_so_gets_no_marks(cluster):
 
 
 async def test_a_browser_that_leaves_during_an_update_is_no_error(caplog):
-    async def send_turns(_):
-        raise ClientDisconnected
+    async def send_to_nobody(_):
+        raise OSError
 
-    await consumers.BoardConsumer()._run_task(send_turns, feed.Feed(0))
+    consumer = consumers.BoardConsumer()
+    consumer.base_send = send_to_nobody
+    await consumer._run_task(lambda _: consumer.send("news"), feed.Feed(0))
     assert not caplog.records
 
 

@@ -108,3 +108,10 @@ def test_a_selection_is_checked_and_stays_text(admin_client):
         assert admin_client.get("/c/demo/dock/", {"select": text}).status_code == 404
     for text in ("node:<i>", "zone:<i>", "pod:<i>/a/b", "workload:<i>//x", "workload:Node//node-0"):
         assert "<i>" not in ShownDock(admin_client, text).html
+
+
+def test_a_zone_offers_cordon_until_all_its_nodes_are_cordoned(admin_client):
+    cluster = a_cluster(4, 0, 0, "demo")
+    for node, offered in (("node-0", "cordon"), ("node-2", "uncordon")):
+        services.nodes_cordon(cluster.pk, [node])
+        assert offered in ShownDock(admin_client, "zone:zone-0").edits

@@ -1,14 +1,17 @@
 """What the board says of a cycle's tasks is what Celery counts."""
 
 from collections import Counter
+from unittest.mock import Mock, patch
 
 import pytest
 
 from config.celery import app
 from dashboard.cycles.presenters.loading import open_attempt
 from dashboard.cycles.presenters.map_reduce import build_map_reduce
+from scheduler import store
 from scheduler.execution import report
 from scheduler.execution.redis import client
+from scheduler.runner.scoring import SliceScoring
 from scheduler.selectors.cycles import cycle_record
 from scheduler.services import run_start, take_step
 from scheduler.services.runs import run_live
@@ -83,3 +86,16 @@ def test_lost_tasks_and_an_expired_record_are_not_claimed(shared_worker, runner,
     client().delete(*client().keys("podium:report:*"))
     report._recent.clear()
     assert read_scores(cluster, 1)["map_heading"] == "not on record"
+
+
+@pytest.mark.parametrize(("backing_off", "uses_workers"), [(4, True), (5, False)])
+def test_pods_in_backoff_count_towards_the_backlog_of_a_live_run(backing_off, uses_workers):
+    cluster = a_cluster()
+    run_live(cluster.pk)
+    cluster.refresh_from_db()
+    state = store.state_at(cluster.pk)
+    queue = Mock(active=range(4), backing_off=range(backing_off))
+    simulation = Mock(queue=queue, settings=state.settings, cluster=state.cluster)
+    with patch("scheduler.execution.decide") as decide:
+        SliceScoring(cluster, simulation).get_decide()(Mock())
+    assert decide.called == uses_workers
