@@ -18,6 +18,7 @@ from dashboard.saved_runs.parts import PartPool
 from dashboard.saved_runs.recording import Recorder
 from dashboard.staticfiles import PLOTLY_STYLE_HASH
 from dashboard.status.schemas import StatusLine, StatusPage
+from scheduler.engine.objects import api_kind
 from scheduler.manifests.list_writer import write_yaml
 from scheduler.manifests.sensitive import mask_values
 from scheduler.selectors.edits import load_edits
@@ -121,6 +122,6 @@ def _hash_source(source: str) -> str:
 
 def _export_cluster(extent: Extent) -> str:
     cluster, seq, text = extent.cluster, extent.first_seq, StringIO()
-    manifests = (manifest for manifest in objects_at(cluster.pk, seq) if manifest.get("kind") != "Secret")
+    manifests = (manifest for manifest in objects_at(cluster.pk, seq) if api_kind(manifest.get("kind", "")) != "Secret")
     write_yaml(map(mask_values, manifests), text, load_record(cluster, seq))
     return text.getvalue()

@@ -20,6 +20,11 @@ from tests.sensitive import CANARY, build_objects, build_pod
         build_pod(),
         {"ephemeralContainers": [{"command": CANARY, "env": {"A": CANARY}}]},
         {"containers": [{"env": [f"A={CANARY}", f"B={CANARY}", {"C": CANARY}]}]},
+        {"spec": {"extraEnv": [{"name": "A", "value": CANARY}]}},
+        {"spec": {"envs": [f"A={CANARY}"]}},
+        {"spec": {"env": {"A": CANARY, "B": {"value": CANARY}, "web": [{"name": "C", "value": CANARY}]}}},
+        {"annotations": {"copy": json.dumps({"extraEnvVars": {"A": CANARY}})}},
+        {"kind": "ConfigMap.example.com", "metadata": {"name": "a"}, "data": {"key": CANARY}},
         {"$setElementOrder/args": [CANARY]},
         {"annotations": {"copy": json.dumps({"inner": json.dumps(build_pod())})}},
         {"annotations": {"truncated": json.dumps(build_pod())[:-5]}},
@@ -112,3 +117,16 @@ def test_redact_stores_no_value(run_import):
     assert "dropped from 5 objects" in run_import(build_objects(), "--redact")
     assert CANARY not in str(list(Event.objects.values_list("payload")))
     assert Pod.objects.get().manifest["spec"]["containers"][0]["env"][0] == {"name": "PASSWORD"}
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        {"nodeSelector": {"env": "prod", "appEnv": "prod"}},
+        {"extraEnv": {"A": {"valueFrom": {"secretKeyRef": {"name": "a", "key": "b"}}}}},
+        {"devices": [{"attributes": {"example.com/env": {"string": "prod"}}, "capacity": {"env": {"value": "1"}}}]},
+        {"kind": "CustomResourceDefinition", "metadata": {}, "spec": {"properties": {"env": {"type": "array"}}}},
+    ],
+)
+def test_what_only_resembles_a_variables_value_stays_visible(data):
+    assert mask_values(data) is data

@@ -6,9 +6,9 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.objects.digests import list_values
-from scheduler.engine.objects.sensitive_values import SENSITIVE_KEYS
+from scheduler.engine.objects.sensitive_values import ENV_FIELD, SENSITIVE_KEYS
 
-_FIELD = re.compile(rf"\b(?:{'|'.join(SENSITIVE_KEYS)}|annotations)\b")
+_FIELD = re.compile(rf"\b(?:{'|'.join(SENSITIVE_KEYS)}|{ENV_FIELD.pattern}|annotations)\b")
 _HOLDER = re.compile(r"\b(?:\w+Probe|lifecycle)\b")  # comparing two of these compares their commands
 _PRESENCE_TEST = re.compile(r"\bhas\([\w.]+\)")
 _LITERAL_INDEX = re.compile(r"""\[\??(?:[0-9]+|'[\w./-]*'|"[\w./-]*")\]""")

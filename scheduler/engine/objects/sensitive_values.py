@@ -12,9 +12,10 @@ from typing import Any, NamedTuple
 import msgspec
 
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, read_digests
 from scheduler.engine.objects.field_sets import LAST_APPLIED
-from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, TABLE, get_kind
+from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, TABLE, api_kind, get_kind
 
 MASK = "<masked>"
 HIDDEN_DIGEST = "hidden"
@@ -29,7 +30,12 @@ SENSITIVE_KEYS = (
     *(key for kind in TABLE for key in kind.sensitive),
 )
 _DATA_KINDS, _DATA_FIELDS = ("ConfigMap", "Secret"), ("data", "binaryData", "stringData")
-_KEY_IN_JSON = re.compile(rf'(?:{"|".join(SENSITIVE_KEYS)}|"(?:{"|".join(_DATA_KINDS)}))\\*"')
+_ENV_ENDING = "nv(?:s|Vars|Variables|ironmentVariables)?"
+ENV_FIELD = re.compile(rf"(?:e|[a-z][A-Za-z0-9]*E){_ENV_ENDING}")
+"""The names that custom resources give to environment variables, such as `extraEnv` and `envVars`."""
+_DEVICE_MAPS = ("attributes", "capacity", "counters")  # a driver may name an entry `env`, and scheduling reads it
+_DATA_KIND = rf'"(?:{"|".join(_DATA_KINDS)})(?:\.[a-z0-9.-]+)?'  # a custom kind is stored with its group
+_KEY_IN_JSON = re.compile(rf'(?:{"|".join(SENSITIVE_KEYS)}|e{_ENV_ENDING}|E{_ENV_ENDING}|{_DATA_KIND})\\*"')
 _EMPTY: tuple[Any, ...] = (None, "", [], {})
 
 
@@ -72,22 +78,28 @@ def blank_digests(manifest: Manifest) -> None:
 def find_values(data: Any, owner: dict[str, Any] | None = None, in_container: bool = False) -> Iterator[_Location]:
     """Yield the location of every sensitive value in `data`.
 
-    Outside containers only lists count, because `env` is a common label. Inside them, malformed values count too.
+    Outside containers a text does not count, because `env` is a common label. Inside them, malformed values count too.
     """
+    return _find_below("containers" if in_container else "", data, owner)
+
+
+def _find_below(parent: str, data: Any, owner: dict[str, Any] | None) -> Iterator[_Location]:
+    """`parent` is the field that holds `data`."""
     if isinstance(data, list):
         for item in data:
-            yield from find_values(item, owner, in_container)
+            yield from _find_below(parent, item, owner)
     if not isinstance(data, dict):
         return
     if "kind" in data and isinstance(data.get("metadata"), dict):
-        owner = data
+        owner, kind = data, api_kind(str(data["kind"]))
         if isinstance(spec := data.get("spec"), dict):
-            fields = get_kind(str(data["kind"])).sensitive
+            fields = get_kind(kind).sensitive
             yield from (_Location(spec, field, owner) for field in fields if _is_literal(spec.get(field)))
-        if data["kind"] in _DATA_KINDS:
+        if kind in _DATA_KINDS:
             for values in (data[field] for field in _DATA_FIELDS if isinstance(data.get(field), dict)):
                 yield from (_Location(values, key, owner) for key in values if _is_literal(values[key]))
             data = {field: value for field, value in data.items() if field not in _DATA_FIELDS}
+    in_container = parent == "exec" or parent in _CONTAINERS
     for key, value in data.items():
         field = str(key).rpartition("/")[2]  # a patch has keys such as $setElementOrder/args
         applies = in_container or isinstance(value, list)
@@ -99,8 +111,30 @@ def find_values(data: Any, owner: dict[str, Any] | None = None, in_container: bo
         elif isinstance(value, str):
             if value.lstrip().startswith(("{", "[")) and _KEY_IN_JSON.search(value):
                 yield from _find_in_json(data, key, owner)
+        elif ENV_FIELD.fullmatch(field) and _may_hold_variables(parent, owner):
+            yield from _find_variables(value, owner)
         elif key != "pluginConfig":  # scheduling reads the arguments of plugins
-            yield from find_values(value, owner, key == "exec" or field in _CONTAINERS)
+            yield from _find_below(field, value, owner)
+
+
+def _may_hold_variables(parent: str, owner: dict[str, Any] | None) -> bool:
+    is_schema = owner is not None and owner["kind"] == DEFINITION
+    return not is_schema and parent not in _DEVICE_MAPS
+
+
+def _find_variables(variables: Any, owner: dict[str, Any] | None) -> Iterator[_Location]:
+    """Take a list, or a mapping from names to values, to entries like the list's, or to lists."""
+    if isinstance(variables, list):
+        yield from _find_named_values(variables, owner)
+    if not isinstance(variables, dict):
+        return
+    for name, value in variables.items():
+        if isinstance(value, dict):
+            yield from _find_named_values([value], owner)
+        elif isinstance(value, list):
+            yield from _find_named_values(value, owner)
+        elif _is_literal(value):
+            yield _Location(variables, name, owner)
 
 
 def _find_named_values(entries: list[Any], owner: dict[str, Any] | None) -> Iterator[_Location]:

@@ -10,7 +10,7 @@ import msgspec
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import UpdateObject
-from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects import ObjectKey, api_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.batch import START_US
 from scheduler.engine.simulation.fork import fork
@@ -64,7 +64,7 @@ def hide_values(manifest: Manifest) -> Manifest:
     copy = deepcopy(manifest)
     replace_unread_values(copy, list_kept_annotations())
     copy = mask_values(copy)
-    if copy.get("kind") in ("Secret", "ConfigMap"):  # never imported, but a user can add one
+    if api_kind(str(copy.get("kind"))) in ("Secret", "ConfigMap"):  # never imported, but a user can add one
         return {name: copy[name] for name in ("apiVersion", "kind", "metadata") if name in copy}
     return copy
 
