@@ -28,7 +28,7 @@ def validate_definition(manifest: Manifest) -> Iterator[Invalid]:
         yield wrong_type(error).prefix_path("spec")
         return
     yield from _validate_spec(manifest["metadata"]["name"], definition)
-    for index, version in enumerate(get_nested(manifest, "spec").get("versions", ())):
+    for index, version in enumerate(get_nested(manifest, "spec").get("versions", ())[:_MAX_ITEMS]):
         if not get_nested(version, "schema", "openAPIV3Schema"):
             yield required(f"spec.versions[{index}].schema.openAPIV3Schema")
     is_protected = f".{definition.group}".endswith((".k8s.io", ".kubernetes.io"))

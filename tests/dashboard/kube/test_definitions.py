@@ -8,6 +8,7 @@ from django.core.management import call_command
 from scheduler import store
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.state import definitions
+from scheduler.engine.validation.definitions import validate_definition
 from scheduler.models import KubeObject
 from scheduler.models.edit import Edit
 from scheduler.services.branch import cluster_branch
@@ -225,6 +226,27 @@ def test_a_quota_counts_custom_objects_under_their_own_name(kube):
     assert [kube.send("POST", BACKUPS, build(name)).status_code for name in "ab"] == [201, 403]
 
 
+@pytest.mark.parametrize(
+    ("kind", "fields"),
+    [
+        ("Secret", {"data": {"key": CANARY}}),
+        ("NodeClass", {"spec": {"advancedNetworking": CANARY}}),
+        ("Backup", {"spec": {"extraEnv": [{"name": "KEY", "value": CANARY}], "env": {"KEY": CANARY}}}),
+    ],
+)
+def test_a_custom_object_is_masked_alike_everywhere(kube, cluster, client, kind, fields):
+    kube.create(DEFINITIONS, build_definition(kind, plural="backups"))
+    kube.create(BACKUPS, build("created") | fields)
+    kube.create(BACKUPS, build("patched"))
+    require_success(kube.patch(f"{BACKUPS}/patched", fields, "merge"))
+    viewer = create_user("eve", "viewer")
+    client.force_login(viewer)
+    downloads = [client.get(f"/c/lab/{name}").getvalue().decode() for name in ("objects.json", "events.jsonl")]
+    for text in (str(KubeClient(viewer, cluster).get(BACKUPS)), *downloads):
+        assert "patched" in text
+        assert CANARY not in text
+
+
 def test_custom_objects_follow_roles_and_masking(kube, cluster):
     kube.create(DEFINITIONS, build_definition())
     kube.create(BACKUPS, build("nightly", env=[{"name": "KEY", "value": CANARY}]))
@@ -249,3 +271,18 @@ def test_an_export_with_the_deepest_schema_can_be_imported(kube, tmp_path):
     (path := tmp_path / "lab.yaml").write_text(exported.getvalue())
     call_command("import_cluster", "copy", "-f", str(path))
     assert KubeObject.objects.get(cluster__name="copy", kind="Backup").name == "nightly"
+
+
+@pytest.mark.parametrize(
+    ("path", "spec"),
+    [(DEFINITIONS, {"versions": [{}] * 350_000}), (PODS, {"containers": [{"env": [{}] * 60_000}] * 2})],
+)
+def test_a_flood_of_list_items_is_refused_before_it_is_validated(kube, path, spec):
+    response = kube.send("POST", path, build("flood", **spec))
+    assert response.status_code == 413
+    assert "100,000 list items" in response.json()["message"]
+
+
+def test_versions_beyond_the_limit_add_no_errors():
+    few, many = (list(validate_definition(build("flood", versions=[{}] * number))) for number in (33, 1_000))
+    assert len(few) == len(many)
