@@ -7,13 +7,14 @@ from pathlib import Path
 import playwright
 import pytest
 
+from tests.frontend.stylesheets import CSS, read_css
+
 ROOT = Path(__file__).resolve().parents[2]
 NODE = Path(playwright.__file__).parent / "driver" / "node"  # pinned with Playwright, so none need be installed
 JS = ROOT / "static" / "js"
 MODULES = sorted(JS.rglob("*.js"))
 IMPORT = re.compile(r"^\s*(?:import|export)\s(?:[^'\"]*?\sfrom\s)?['\"]([^'\"]+)['\"](;?)", re.MULTILINE)
 
-CSS = ROOT / "static" / "css"
 NOT_OURS = {
     "admin.css",
     "admin-django.css",
@@ -95,7 +96,7 @@ def test_templates_have_no_inline_code_or_style():
 
 @pytest.mark.parametrize("sheet", sorted(CSS.rglob("*.css")), ids=lambda sheet: sheet.name)
 def test_a_line_of_a_stylesheet_holds_one_rule(sheet):
-    rules = re.sub(r"/\*.*?\*/", "", sheet.read_text(), flags=re.DOTALL).splitlines()
+    rules = read_css(sheet).splitlines()
     assert [line for line in rules if re.search(r"\}[ \t]*[^\s}]", line)] == []
 
 
@@ -118,6 +119,6 @@ def test_icons_that_scripts_and_pages_name_exist():
 @pytest.mark.sweep
 @pytest.mark.parametrize("sheet", SHEETS, ids=lambda sheet: sheet.name)
 def test_every_class_that_has_a_style_is_given_somewhere(sheet):
-    css = re.sub(r"/\*.*?\*/", "", sheet.read_text(), flags=re.DOTALL)
+    css = read_css(sheet)
     classes = set(re.findall(r"\.([a-z][\w-]*)", " ".join(re.findall(r"[^{}]*(?=\{)", css))))
     assert {one for one in classes if not re.fullmatch(NUMBERED, one)} - GIVEN == set()

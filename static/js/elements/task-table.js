@@ -15,7 +15,7 @@ export function taskTable(tasks, open) {
   return h(
     'details',
     { class: 'task-table', open },
-    h('summary', {}, icon('right', 'icon-s fold-sign'), 'As a table'),
+    h('summary', {}, icon('right', 'icon-s'), 'As a table'),
     h(
       'table',
       { class: 'data-table' },

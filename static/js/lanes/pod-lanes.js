@@ -17,7 +17,7 @@ const placeAt = (/** @type {number} */ x0, x1 = x0) => `--x: ${x0}; --w: ${(x1 -
 /** @param {Picture} picture */
 export const drawLegend = (picture) =>
   listShades(picture).reverse().map(({ name, fill, line = fill }) =>
-    h('span', { style: `--fill: var(${fill}); --edge: var(${line})` }, name)
+    h('span', { style: `--key-fill: var(${fill}); --edge: var(${line})` }, name)
   );
 
 /** @param {Lane} lane @param {boolean} isTabStop */

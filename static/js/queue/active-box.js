@@ -41,7 +41,7 @@ export class ActiveBox {
       (/** @type {HTMLElement} */ card, /** @type {Pod} */ pod) => {
         const slot = heap.indexOf(pod);
         setProps(card, { 'data-level': getLevel(slot) });
-        card.style.setProperty('--x', `${SLOTS[slot]}%`);
+        card.style.setProperty('--heap-x', `${SLOTS[slot]}%`);
       },
     );
     const shares = priorities.map((share) => `${share.label} (${count(share.count)})`);

@@ -66,7 +66,7 @@ export function drawBars(parent, shares, most) {
 }
 
 /** Set the length of a bar, from 0 to 1. @param {HTMLElement} node @param {number} share */
-export const setShare = (node, share, name = '--share') =>
+export const setShare = (node, share, name = '--qd-share') =>
   node.style.setProperty(name, Math.max(0, Math.min(1, share)).toFixed(3));
 
 /** Set a text, and hide its element while it is empty. @param {Element} node @param {string} text */
