@@ -4,12 +4,10 @@ from typing import TYPE_CHECKING, Any
 
 from django.apps import AppConfig
 from django.conf import settings
-from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate, pre_migrate, pre_save
 
-from config.backends.watching import check_backend, rolled_back
 from config.poolers import adapt_to_pooler
 from config.write_tracking import watch_connection, write_failed
 
@@ -24,7 +22,6 @@ class SchedulerConfig(AppConfig):
 
     def ready(self) -> None:
         from scheduler.management import plugin_files  # noqa: F401 - registers its check; needs a loaded registry of apps
-        from scheduler.models.transactions import mark_rolled_back
         from scheduler.models.writes import refuse_raw_save, register_writer
 
         register_writer(_load_writer)
@@ -36,8 +33,6 @@ class SchedulerConfig(AppConfig):
         )  # last, because its marks show that `migrate` is unfinished
         connection_created.connect(adapt_to_pooler)
         connection_created.connect(watch_connection)
-        rolled_back.connect(mark_rolled_back)
-        checks.register(check_backend)
         write_failed.connect(_record_write_failure)
         if settings.PODIUM_OPERATORS:
             _load_operators()

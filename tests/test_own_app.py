@@ -32,7 +32,7 @@ def test_without_another_app_rows_are_deleted_the_quick_way():
 @pytest.mark.slow
 @pytest.mark.django_db
 def test_references_last_and_rollbacks_are_safe_with_djangos_engine(tmp_path):
-    files = [PROJECT / "notes/survival_tests.py"]
+    files = [PROJECT / "notes/survival_tests.py", ROOT / "tests/scheduler/store/test_rollbacks.py"]
     run_in_project(tmp_path, "-m", "pytest", "-q", f"--basetemp={tmp_path}/tests", *files, DATABASE_URL=database_url())
 
 

@@ -1,1 +1,1 @@
-"""Subclasses of Django's database backends, which report failed commits and rollbacks."""
+"""Subclasses of Django's database backends, which report failed commits."""

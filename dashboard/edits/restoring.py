@@ -5,13 +5,13 @@ from django.db import transaction
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster
+from scheduler.models.transactions import write_atomically
 from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.history import History, Position
 from scheduler.services.commit import check_writable
 from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.edit_removal import remove_edit
 from scheduler.services.edit_wording import join_subject
-from scheduler.services.projection.deletions import hold_deletions
 from scheduler.services.reversals import Reversal, apply_reversal, save_reversal, undo_reversibly
 from scheduler.services.undo import check_paused, undo_to
 
@@ -66,7 +66,7 @@ def _undo_edit(cluster: Cluster, log: EditLog, target: str, actor: str) -> str:
     if scope == "only":
         title = join_subject(edit.action, edit.subject)
         text = f"“{title}” is undone{steps}."
-        with hold_deletions():
+        with write_atomically():
             head = remove_edit(cluster.pk, edit.first_seq, actor, cluster.seq)
             save_reversal(cluster, Reversal(text, "Redo", head, cluster.seq))
         return text

@@ -5,7 +5,6 @@ from collections.abc import Sequence
 from functools import partial
 
 import msgspec
-from django.db import transaction
 
 from scheduler import store
 from scheduler.compat.edit_run import simulate_edit
@@ -15,6 +14,7 @@ from scheduler.engine.events import Event
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models.edit import Edit
+from scheduler.models.transactions import write_atomically
 from scheduler.services.commit import apply_events, check_writable, write
 from scheduler.services.forecasts import load_unsimulated
 from scheduler.services.projection.tables import load_manifest
@@ -66,7 +66,7 @@ def settle_edit(cluster_id: int, head: int, actor: str = "", seconds: float | No
         before, change, partial(load_manifest, cluster_id), MAX_STEPS, report, stuck, is_drain=edit.is_drain
     )
     events, outcome = run.events[len(change) :], describe_edit(run, result)
-    with transaction.atomic():
+    with write_atomically():
         edit.end_seq = write(cluster_id, append, actor, is_step=True).last_seq
         edit.outcome, edit.progress = msgspec.to_builtins(outcome), ""
         edit.save()

@@ -19,6 +19,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint, Cluster, Event
+from scheduler.models.transactions import write_atomically
 from scheduler.services.clusters import validate_cluster
 from scheduler.services.commit import Decide, apply_events, record_new_cluster, write
 from scheduler.services.coverage import complete_settings, list_unlogged_omissions
@@ -85,7 +86,7 @@ def cluster_branch(
     if edit is not None:
         branch.description, branch.applied_fix = f"{branch.description}: {edit.title}", edit.label
         events = _decide_edit(load_settled_state(cluster_id, seq), changes, coverage, late_results, edit)
-    with transaction.atomic():
+    with write_atomically():
         Cluster.objects.lock().only("pk").get(pk=cluster_id)  # not deleted or pruned meanwhile
         store.check_retained(cluster_id, summary.seq if summary else seq)
         _insert(branch)

@@ -23,8 +23,7 @@ from scheduler.manifests.order import rank_of
 from scheduler.manifests.scenario import ScenarioFile
 from scheduler.manifests.scenario_plan import plan_steps
 from scheduler.models import Cluster, Event
-from scheduler.models.protection import refuse_dangling_keys
-from scheduler.models.transactions import defer_until_commit
+from scheduler.models.transactions import defer_until_commit, write_atomically
 from scheduler.services.actors import SCHEDULER_SUFFIX
 from scheduler.services.commit import Committed, record_new_cluster, write
 from scheduler.services.notifications import publish
@@ -117,7 +116,7 @@ def _create_simulation(
 
 def cluster_delete(cluster_id: int) -> None:
     """Delete the cluster with its whole log. Raises `Cluster.DoesNotExist`."""
-    with refuse_dangling_keys(), transaction.atomic():
+    with write_atomically():
         cluster = Cluster.objects.lock().get(pk=cluster_id)
         seq = cluster.seq
         cluster.delete()
@@ -239,7 +238,7 @@ def _save(
     simulation = staging.simulation
     cluster.seq, cluster.now_us = simulation.seq, simulation.now_us
     cluster.start_us, cluster.tally = simulation.start_us, simulation.tally.dump()
-    with ThreadPoolExecutor(1) as aside, refuse_dangling_keys(), transaction.atomic():
+    with ThreadPoolExecutor(1) as aside, write_atomically():
         blob = aside.submit(codec.encode_checkpoint, simulation)
         replaced = _insert(cluster, replace)
         staging.write(cluster.pk, lambda done, total: report_progress("Writing events", done, total))

@@ -11,9 +11,9 @@ from functools import partial
 from itertools import count
 from typing import Any, Literal
 
-from django.db import DatabaseError, DataError, connection, transaction
+from django.db import DatabaseError, DataError, connection
 
-from config.write_tracking import get_saved_writes
+from config.write_tracking import SavedWrites, get_saved_writes
 from scheduler import store
 from scheduler.engine.commands import AdvanceClock, Command
 from scheduler.engine.errors import Refused
@@ -26,8 +26,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
-from scheduler.models.protection import refuse_dangling_keys
-from scheduler.models.transactions import defer_until_commit, find_pending_write, record_pending_write
+from scheduler.models.transactions import defer_until_commit, find_pending_write, record_pending_write, write_atomically
 from scheduler.services import log, write_failures
 from scheduler.services.counters import preserve_counters
 from scheduler.services.edit_marks import mark_edit
@@ -213,8 +212,7 @@ def _write_once(
         if not isinstance(error, DataError | Refused):  # these say nothing about the database's health
             write_failures.record_failure(cluster_id, expected)
         raise
-    defer_until_commit(partial(get_saved_writes().add_events, name, events[0].seq, events[-1].seq))
-    defer_until_commit(write_failures.record_success)
+    defer_until_commit(partial(_record_saved_events, get_saved_writes(), name, events[0].seq, events[-1].seq))
     if find_pending_write() is not None:
         store.restore(identity, simulation)  # for the transaction's next write
         defer_until_commit(partial(_after_transaction, cluster_id, events[-1].seq, tell))
@@ -223,6 +221,11 @@ def _write_once(
         if tell:
             publish(cluster_id, events[-1].seq, events)
     return Committed(events[0].seq, events[-1].seq, events)
+
+
+def _record_saved_events(saved: SavedWrites, cluster: str, first_seq: int, last_seq: int) -> None:
+    saved.add_events(cluster, first_seq, last_seq)
+    write_failures.record_success()
 
 
 def _refuse_placeholders(events: Sequence[Happened]) -> None:
@@ -252,7 +255,7 @@ def _append(
         head["wanted_reason"] = ""  # the reason why the last run ended no longer applies
         if not is_step and any(map(_has_users_text, events)):
             head["is_demo"] = False
-    with refuse_dangling_keys(), transaction.atomic():
+    with write_atomically():
         if any(event.kind == "Reset" for event in events):
             preserve_counters(cluster_id, simulation.tally.dump())
         if not Cluster._base_manager.filter(pk=cluster_id, seq=expected).update(**head):

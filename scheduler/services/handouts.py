@@ -5,13 +5,13 @@ import re
 from typing import Literal
 
 from django.contrib.auth.models import Group, User
-from django.db import transaction
 from django.db.models import QuerySet
 from django.utils.text import slugify
 
 from scheduler.engine.errors import Refused
 from scheduler.models import Cluster
 from scheduler.models.access import Ancestor, Restriction
+from scheduler.models.transactions import write_atomically
 from scheduler.services.branch import NAME_LENGTH, cluster_branch
 from scheduler.services.clusters import cluster_delete
 from scheduler.services.ownership import has_values_to_mask, record_owner
@@ -43,7 +43,7 @@ def hand_out_copy(
     It is one transaction. Raises `Refused`.
     """
     shows_new = not has_values_to_mask(original) if shows_values is None else shows_values
-    with transaction.atomic():
+    with write_atomically():
         name = _reserve_name(original.name, user)
         existing = Cluster.objects.filter(name=name).first()
         if existing and not replace:

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 from django.core.exceptions import ValidationError
-from django.db import IntegrityError, models, transaction
+from django.db import IntegrityError, models
 
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
@@ -21,7 +21,7 @@ from scheduler.manifests.paths import found
 from scheduler.manifests.sensitive import restore_values
 from scheduler.models import Cluster
 from scheduler.models.objects import ObjectModel
-from scheduler.models.protection import refuse_dangling_keys
+from scheduler.models.transactions import write_atomically
 from scheduler.services.clusters import save_empty_cluster
 from scheduler.services.commit import ReadOnly
 from scheduler.services.model_manifests import build_new_manifest, check_columns, complete_manifest, write_columns
@@ -119,7 +119,7 @@ def _load_by_cluster(rows: models.QuerySet[Any], cluster_ids: list[int]) -> dict
 @contextmanager
 def _lock_clusters(cluster_ids: Iterable[int]) -> Iterator[list[int]]:
     """Open a transaction in which no other writer changes the clusters. Raises `ReadOnly` for a mirror."""
-    with refuse_dangling_keys(), transaction.atomic():
+    with write_atomically():
         clusters = Cluster.objects.filter(pk__in=cluster_ids).lock()
         locked_ids = list(clusters.values_list("pk", flat=True))
         if mirror := Cluster.objects.filter(pk__in=locked_ids, mirror__isnull=False).first():

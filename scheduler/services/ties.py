@@ -11,6 +11,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
 from scheduler.models.edit import Edit
+from scheduler.models.transactions import write_atomically
 from scheduler.services.cycles import cycle_step
 from scheduler.services.history import is_in_lineage
 from scheduler.services.projection.deletions import hold_deletions
@@ -47,7 +48,7 @@ def let_node_win(cluster: Cluster, number: int, node: str, head: int, user: Any)
     if tie.edit is None or not _can_undo(cluster, tie, tie.edit):
         cluster = _choose_winner(cluster, tie, node, head, user)
     else:
-        with hold_deletions():
+        with write_atomically(), hold_deletions():
             check_unchanged(Cluster.objects.lock().get(pk=cluster.pk), head, actor)
             head = undo_to(cluster.pk, tie.edit.undo_seq, actor, head).last_seq
             cluster.refresh_from_db()

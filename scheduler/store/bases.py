@@ -98,7 +98,7 @@ class Bases:
             for base in [base for base in self._bases if base.origin.identity == identity]:
                 if base.origin.pruned_seq != oldest:
                     self._bases.remove(base)
-                elif is_in_effect(base.write) and any(after < base.state.seq <= last for after, last in path):
+                elif any(after < base.state.seq <= last for after, last in path) and is_in_effect(base.write):
                     usable.append(base)
             if not usable:
                 return None

@@ -38,10 +38,10 @@ class Pool:
         """Remove and return the cluster's newest idle state at or before event `seq`, or None."""
         with self._mutex:
             fitting = [idle for idle in self._idle if idle.identity == identity and idle.simulation.seq <= seq]
-            fitting = [idle for idle in fitting if is_in_effect(idle.write)]
-            if not fitting:
+            fitting.sort(key=lambda idle: -idle.simulation.seq)
+            nearest = next((idle for idle in fitting if is_in_effect(idle.write)), None)  # each may cost a query
+            if nearest is None:
                 return None
-            nearest = max(fitting, key=lambda idle: idle.simulation.seq)
             self._idle.remove(nearest)
             return nearest.simulation
 

@@ -15,9 +15,8 @@ from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
-from scheduler.models.protection import refuse_dangling_keys
 from scheduler.models.snapshot_analysis import SnapshotAnalysis
-from scheduler.models.transactions import record_pending_write
+from scheduler.models.transactions import record_pending_write, write_atomically
 from scheduler.services import log
 from scheduler.services.merge import MISSING, compare_fields
 from scheduler.services.projection.changes import Changes
@@ -75,7 +74,7 @@ def rebuild(cluster_id: int, *, keeps_stray_rows: bool = False) -> int:
 
     Stray rows are those of objects that the log does not have. Raises `DeletionRefused` if one is protected.
     """
-    with refuse_dangling_keys(), transaction.atomic():
+    with write_atomically():
         cluster = Cluster.objects.lock().get(pk=cluster_id)
         seq = store.find_last_seq(cluster_id) or _start_log(cluster)
         row = Cluster._base_manager.filter(pk=cluster_id)
