@@ -1,7 +1,7 @@
 """The Cluster model, which holds the head of a cluster's event log and its run settings."""
 
 from collections.abc import Iterable
-from typing import Any, NoReturn, Self
+from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 from django.apps import apps
 from django.core.exceptions import ValidationError
@@ -12,9 +12,14 @@ from django.urls import reverse
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models.fields import OrderedJSONField
 from scheduler.models.protection import refuse_protected
+from scheduler.models.relation_queries import RelationQuerySet
+from scheduler.models.shortcuts import shortcut
 from scheduler.models.tracking import TrackedModel
 from scheduler.models.transactions import record_pending_write
 from scheduler.models.writes import get_writer
+
+if TYPE_CHECKING:
+    from scheduler.models.objects import Node, Pod
 
 DNS_LABEL = RegexValidator(
     r"^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\Z",
@@ -154,6 +159,18 @@ class Cluster(TrackedModel):
 
     def __str__(self) -> str:
         return self.name
+
+    @shortcut
+    def nodes(self) -> "models.QuerySet[Node]":
+        return self._select_objects(self.node_set)
+
+    @shortcut
+    def pods(self) -> "models.QuerySet[Pod]":
+        return self._select_objects(self.pod_set)
+
+    def _select_objects(self, manager: Any) -> models.QuerySet[Any]:
+        rows: RelationQuerySet[Any] = manager.all()
+        return rows._as_members({"cluster_id": self.pk})
 
     @property
     def is_running_live(self) -> bool:

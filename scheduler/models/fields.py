@@ -6,6 +6,8 @@ import msgspec
 from django.core.exceptions import ValidationError
 from django.db import models
 
+from scheduler.models.lookups import register_json_lookups
+
 if TYPE_CHECKING:  # Django's class is not subscriptable at runtime
     TextField = models.TextField[Any, Any]
 else:
@@ -32,3 +34,6 @@ class OrderedJSONField(TextField):
 
     def value_to_string(self, obj: models.Model) -> str:
         return msgspec.json.encode(self.value_from_object(obj)).decode()
+
+
+register_json_lookups(OrderedJSONField)

@@ -48,9 +48,12 @@ class RelationQuerySet(models.QuerySet[_Row]):
         return self if self._is_prefetched and self._result_cache is not None else super().all()
 
     def _select_members(self, key: dict[str, Any]) -> Self:
-        members = self.filter(**key)
-        members._member_key = key
-        return members
+        return self.filter(**key)._as_members(key)
+
+    def _as_members(self, key: dict[str, Any]) -> Self:
+        """Mark these rows as one side of a relation. `key` has the columns that they share."""
+        self._member_key = key
+        return self
 
     def get_queryset(self) -> Self:
         """Return the queryset in which Django stores prefetched rows."""
@@ -59,4 +62,4 @@ class RelationQuerySet(models.QuerySet[_Row]):
 
     def _apply_rel_filters(self, queryset: Self) -> Self:
         """Do the same for the queryset of a `Prefetch`."""
-        return queryset.filter(**self._member_key).get_queryset()
+        return queryset._select_members(self._member_key).get_queryset()

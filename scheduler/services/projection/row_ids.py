@@ -71,10 +71,10 @@ class RowIds:
         if not hasattr(table, "uid"):
             return self._expected.get(_build_key(table, key_values))
         *names, uid = key_values
-        namesake: Any = self._expected.get(_build_key(table, names))
+        namesake = self._expected.get(_build_key(table, names))
         if namesake is None or self._is_by_name:
             return namesake
-        return namesake if _is_same_object(uid, namesake.uid) else None
+        return namesake if _is_same_object(uid, namesake.serializable_value("uid")) else None
 
     def restore_ids(self, table: type[models.Model], rows: list[models.Model]) -> None:
         """Set the primary key of each unsaved row that was stored before. The rows must fit in one query."""

@@ -176,6 +176,13 @@ def test_on_delete_acts_when_a_pod_leaves_the_queue(cluster):
     assert differences(cluster.pk) == []
 
 
+def test_a_subquery_excludes_across_a_relation_as_the_manual_says(cluster):
+    refer_to_everything()
+    cluster.nodes.first().pods.create(name="special")
+    others = Note.objects.exclude(node__in=Node.objects.filter(pods__name="special"))
+    assert others.count() == Note.objects.count() - 1
+
+
 def test_a_relist_deletes_only_what_is_gone():
     feed = Feed()
     refer_to_everything()
