@@ -38,6 +38,7 @@ from scheduler.services.dependents import count_by_kind, find_dependents
 from scheduler.services.history import edit_undo, versions
 from scheduler.services.objects import ObjectModified, save_objects
 from scheduler.services.projection.tables import select_row
+from scheduler.services.write_warnings import describe_api_refusal
 
 YAML: tuple[str, Any] = ("YAML", {"fields": ("manifest", "base", "drawn"), "classes": ("yaml",)})
 
@@ -176,12 +177,15 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         obj.cluster, batch = form.chosen_cluster, form.batch
+        obj.warnings = list(form.paste.warnings)
         if not change or form.result != form.stored:
+            if refusal := describe_api_refusal(obj.cluster_id, batch.manifests, batch.stored):
+                obj.warnings.append(refusal)
             committed = save_objects(
                 obj.cluster_id, batch.manifests, batch.stored, actor_of(request), prepared=batch.is_checked
             )
             record_commit(request, obj.cluster_id, committed)
-        for warning in form.paste.warnings:
+        for warning in obj.warnings:
             messages.warning(request, warning)
         if form.offer or len(batch.manifests) > 1:
             obj.saved_batch = batch

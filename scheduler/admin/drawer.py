@@ -119,4 +119,7 @@ class DrawerAdmin(ReturningAdmin):
             return super()._saved(request, obj, done)
         first, last = get_written_range(request, obj.cluster_id)
         node = obj.name if self.opts.model_name == "node" else ""
-        return JsonResponse({"first": first, "last": last, "page": self.page_of(obj) if obj.pk else "", "node": node})
+        saved = {"first": first, "last": last, "page": self.page_of(obj) if obj.pk else "", "node": node}
+        if getattr(obj, "warnings", ()):
+            saved["has_warnings"] = True
+        return JsonResponse(saved)

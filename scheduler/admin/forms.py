@@ -86,6 +86,7 @@ class ManifestForm(ModelForm):
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
+        self.instance.is_checked_by_form = True
         self.stored: dict[str, Any] = (self.instance.manifest if self.instance.pk else None) or {}
         self.visible = mask_values(self.stored) if self.masked else self.stored
         self.edited: list[str] = []
@@ -251,6 +252,8 @@ class ManifestForm(ModelForm):
         """Draw the fields and the YAML from the result, and validate it."""
         if self._is_only_status_stale():
             put(self.result, _STATUS, copy.deepcopy(found(self.visible, _STATUS)))
+        elif self._is_saved_already():
+            self.result = copy.deepcopy(self.visible)
         elif self.before != self.visible:
             self._check_identity()
             self._merge_concurrent_edit()
@@ -275,6 +278,13 @@ class ManifestForm(ModelForm):
         if not paths or found(self.result, _STATUS) != found(base, _STATUS):
             return False
         return all(form_errors.is_below(path, "status") and self.field_of(path) == "manifest" for path in paths)
+
+    def _is_saved_already(self) -> bool:
+        """Return whether the object has all of this user's changes by now, as after a form that was sent twice."""
+        if self.before in (self.visible, self.result):
+            return False
+        merged, clashes = rebase_change(self.before or {}, self.result, self.visible)
+        return not clashes and bool(merged == self.visible)
 
     def _drop_taken_uids(self, new_objects: Iterable[Manifest]) -> None:
         """Give each pasted copy of a stored object its own UID, as the API server would."""

@@ -1,5 +1,6 @@
-"""Podium's Kubernetes API and `what-if apply` refuse the same writes, and other doors stay lenient."""
+"""Podium's Kubernetes API and `what-if apply` refuse the same writes, the admin warns, and other doors stay lenient."""
 
+import json
 import uuid
 
 import pytest
@@ -7,16 +8,20 @@ import pytest
 from scheduler import services
 from scheduler.compat import writes as released
 from scheduler.engine.admission.writes import list_change_errors, list_manifest_errors
-from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects import key_of, merge_patch
 from scheduler.engine.objects.schema import _load_structs
 from scheduler.engine.validation.services import ServiceFields
 from scheduler.engine.validation.structs import _RULES
 from scheduler.engine.validation.templates import TemplateSpec
+from scheduler.manifests.admit import kind_of
+from scheduler.models import Cluster
+from scheduler.services.projection.tables import select_row
 from tests.agreement.writes import CASES, GATED, POD, SERVICE, build, change_container, expose, read_case
 from tests.cluster.random_writes import OBJECTS, locate_kind, locate_object, name_object
 from tests.cluster.write_check import ask_what_if, create_applied, mark_applied
 from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, require_success
 from tests.dashboard.roles import ApiClient
+from tests.scheduler.admin import admin_page
 from tests.what_if.asking import ask
 from tests.what_if.manifests import deployment, node
 
@@ -35,6 +40,10 @@ def dump(*objects):
     return [merge_patch(item, {"metadata": next(identities)}) for item in objects]
 
 
+def create_live(kube, manifest):
+    return create_applied(lambda method, path, *rest: require_success(kube.send(method, path[1:], *rest)), manifest)
+
+
 def list_unknowns(result):
     return [caveat.code for caveat in result.caveats if caveat.level == "unknown"]
 
@@ -45,7 +54,7 @@ def test_both_doors_judge_a_write_as_kubernetes_does(kube, title):
     old, new, patch, refusal = read_case(title)
     live = []
     if old:
-        live = [create_applied(lambda method, path, *rest: require_success(kube.send(method, path[1:], *rest)), old)]
+        live = [create_live(kube, old)]
         response = kube.patch(locate_object(old)[1:], patch)
     else:
         response = kube.send("POST", locate_kind(new)[1:], new)
@@ -53,6 +62,22 @@ def test_both_doors_judge_a_write_as_kubernetes_does(kube, title):
     assert (response.status_code >= 400, answer.verdict) == ((True, "refused") if refusal else (False, "accepted"))
     assert refusal in response.text
     assert refusal in answer.text
+
+
+@pytest.mark.sweep
+@pytest.mark.parametrize("title", CASES)
+def test_the_admin_refuses_or_warns_of_the_same_writes(kube, admin_client, plain_static, title):
+    old, new, patch, refusal = read_case(title)
+    cluster = Cluster.objects.get()
+    if old:
+        create_live(kube, old)
+        row = select_row(cluster.pk, key_of(kind_of(old), old)).get()
+        response = admin_page.save(admin_client, row, manifest=json.dumps(merge_patch(row.manifest, patch)))
+    else:
+        response = admin_page.paste_objects(admin_client, cluster, new)
+    warnings = [text for text in admin_page.list_warnings(response) if "would refuse" in text]
+    objections = warnings if response.status_code == 302 else admin_page.errors(response)
+    assert bool(objections) == bool(refusal), objections
 
 
 @pytest.mark.parametrize("manifest", OBJECTS["written"], ids=lambda manifest: manifest["kind"])

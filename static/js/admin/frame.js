@@ -1,6 +1,7 @@
 // What every page of the admin site has: the theme's button, and a menu that closes again.
 import { startTheme } from '../theme.js';
 import { startMessages } from '../messages.js';
+import './double-submit.js';
 import './status-line.js';
 
 startTheme();

@@ -167,7 +167,7 @@ drawer.addEventListener('submit', async (event) => {
   const saved = form && !isSaving && await save(form);
   if (!saved) return;
   if (!saved.last) return notice.replaceChildren('Nothing was changed.');
-  if (isLive()) return showSaved(saved, facts);
+  if (isLive() && !saved.has_warnings) return showSaved(saved, facts); // messages come with a page
   content.replaceChildren();
   document.documentElement.dataset.editing = 'saved';
   title.textContent = 'Saved. Loading the result…';

@@ -1,13 +1,16 @@
 """The forms of the admin site as a browser without scripts has them: what the page says, edited and sent."""
 
+import json
 from collections.abc import Iterable, Sequence
 from html.parser import HTMLParser
 from typing import Any
 
 from django.contrib.auth.models import Permission, User
+from django.contrib.messages import get_messages
 from django.urls import reverse
 
 from scheduler.admin.rows import RowsField
+from scheduler.models import KubeObject
 
 Fields = dict[str, list[str]]
 REQUIRED, PREFERRED = (f"{word}DuringSchedulingIgnoredDuringExecution" for word in ("required", "preferred"))
@@ -94,6 +97,18 @@ def save(client, row, **changed):
 def add(client, model, **given):
     url = page(model, "add")
     return client.post(url, edited(opened(client, url), model, **given))
+
+
+def paste_objects(client, cluster, *manifests):
+    """Add objects of any kinds as YAML, and confirm them if the form asks."""
+    answer = add(client, KubeObject, cluster=cluster.pk, manifest="\n---\n".join(map(json.dumps, manifests)))
+    if answer.status_code == 200 and not errors(answer):
+        return client.post(page(KubeObject, "add"), fields_of(answer))
+    return answer
+
+
+def list_warnings(answer) -> list[str]:
+    return [str(message) for message in get_messages(answer.wsgi_request) if message.level_tag == "warning"]
 
 
 def errors(answer) -> dict:

@@ -84,6 +84,8 @@ def test_an_operator_changes_only_the_edited_cells(client, kind):
     assert KubeObject.objects.get(kind=kind).manifest["spec"] == row.manifest["spec"]
     assert response.json()["last"] == Cluster.objects.get().seq
     assert not list(get_messages(response.wsgi_request))
+    assert client.post(url, fields).json()["last"] == 0
+    fields["spread-maxSkew"][0] = "5"
     assert "Concurrent changes" in client.post(url, fields).text
 
 

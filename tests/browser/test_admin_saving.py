@@ -1,0 +1,34 @@
+"""What only a browser shows of saving in the admin: a double click, and a warning after the drawer."""
+
+from playwright.sync_api import expect
+
+from scheduler.models import Pod
+from tests.browser.conftest import elsewhere
+from tests.browser.drawer import choose_on_board, find_save
+from tests.scheduler.builders import a_cluster
+
+CLICK_TWICE = """(button) => {
+  const sent = [];
+  addEventListener('submit', (event) => sent.push(!event.defaultPrevented));
+  button.click();
+  button.click();
+  return sent;
+}"""
+
+
+def test_a_double_click_saves_once_and_the_drawer_shows_a_warning(visit, writer):
+    elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo"))
+    visitor = visit().log_in()
+    page = visitor.open("/admin/scheduler/pod/add/?cluster=demo")
+    assert find_save(page).evaluate(CLICK_TWICE) == [True, False]
+    expect(page.locator("[data-message]")).to_contain_text("Added pod")
+    assert elsewhere(Pod.objects.count) == 1
+
+    page = visitor.open("/c/demo/")
+    choose_on_board(page, "Add a pod")
+    page.get_by_role("tab", name="YAML").click()
+    page.get_by_label("Manifest").fill(
+        "{apiVersion: v1, kind: Pod, metadata: {name: bare}, spec: {containers: [{name: a}]}}"
+    )
+    find_save(page).click()
+    expect(page.locator("[data-message]")).to_contain_text("Kubernetes would refuse Pod default/bare")
