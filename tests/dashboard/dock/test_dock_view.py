@@ -110,8 +110,9 @@ def test_a_selection_is_checked_and_stays_text(admin_client):
         assert "<i>" not in ShownDock(admin_client, text).html
 
 
-def test_a_zone_offers_cordon_until_all_its_nodes_are_cordoned(admin_client):
+def test_a_zone_is_cordoned_only_if_all_its_nodes_are(admin_client):
     cluster = a_cluster(4, 0, 0, "demo")
-    for node, offered in (("node-0", "cordon"), ("node-2", "uncordon")):
+    for node, is_cordoned in (("node-0", False), ("node-2", True)):
         services.nodes_cordon(cluster.pk, [node])
-        assert offered in ShownDock(admin_client, "zone:zone-0").edits
+        dock = admin_client.get("/c/demo/dock/", {"select": "zone:zone-0"}).context["dock"]
+        assert dock.nodes.is_cordoned == is_cordoned
