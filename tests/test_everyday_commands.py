@@ -13,7 +13,6 @@ import pytest
 from django.core.management import CommandError, call_command
 from django.test.runner import DiscoverRunner
 
-from config import test_runner
 from scheduler.execution import alive, decide
 from tests.scheduler.execution.fake_cycle import FakeCycle
 from tests.services import PATIENCE_SECONDS, ROOT, redis_socket, redis_url, wait_until
@@ -124,7 +123,7 @@ def test_django_runs_the_developers_own_tests(
         (tmp_path / name).mkdir()
     monkeypatch.chdir(tmp_path)
     monkeypatch.syspath_prepend(tmp_path)
-    monkeypatch.setattr(test_runner, "INSTALLED", is_installed)
+    monkeypatch.setattr("config.test_runner.INSTALLED", is_installed)
     settings.SETTINGS_MODULE = "own_settings"
     with patch.object(DiscoverRunner, "run_tests", return_value=0) as run, patch("subprocess.call") as call:
         call.return_value = 0

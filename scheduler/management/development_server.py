@@ -25,26 +25,26 @@ from scheduler.management.source_files import SourceFiles
 POLL_SECONDS = 1.0  # as Django's reloader
 
 
-class LoadReport(msgspec.Struct):
+class _LoadReport(msgspec.Struct):
     sources: SourceFiles = msgspec.field(default_factory=SourceFiles)
     has_loaded: bool = False
 
 
-def read_report(path: Path) -> LoadReport:
+def read_report(path: Path) -> _LoadReport:
     try:
-        return msgspec.json.decode(path.read_bytes(), type=LoadReport)
+        return msgspec.json.decode(path.read_bytes(), type=_LoadReport)
     except FileNotFoundError:
-        return LoadReport()
+        return _LoadReport()
 
 
-def _write_report(report: LoadReport, path: Path) -> None:
+def _write_report(report: _LoadReport, path: Path) -> None:
     report.sources.add_imported_modules()
     draft = path.with_suffix(".new")
     draft.write_bytes(msgspec.json.encode(report))
     draft.replace(path)
 
 
-def _report_later_imports(report: LoadReport, path: Path) -> None:
+def _report_later_imports(report: _LoadReport, path: Path) -> None:
     reported = 0
     while True:
         time.sleep(POLL_SECONDS)
@@ -97,7 +97,7 @@ def _run_server() -> None:
     parser.add_argument("--check", action="store_true")
     options, command = parser.parse_known_args()
     os.environ["_PODIUM_WEB"] = "true"  # read by config.env
-    report = LoadReport()
+    report = _LoadReport()
     try:
         _load_project(report.sources, options.check)
         _log_requests()
