@@ -46,8 +46,8 @@ def test_file_becomes_a_board(visit, writer, dump):
     expect(page.locator("pod-answers")).to_contain_text("would fit on none of 1 node")
 
 
-def drop(page: Any, *paths: Any) -> None:
-    zone = page.locator("[data-drop-zone] h2")
+def drop(page: Any, *paths: Any, target: str = "[data-drop-zone] h2") -> None:
+    zone = page.locator(target)
     zone.scroll_into_view_if_needed()
     box, session = zone.bounding_box(), page.context.new_cdp_session(page)
     data = {"items": [], "files": list(map(str, paths)), "dragOperationsMask": 1}
@@ -61,7 +61,8 @@ def test_each_drop_and_choice_adds_its_files(visit, writer, tmp_path):
         (tmp_path / name).write_text(json.dumps(a_node(name)))
     page = visit().log_in().open("/import/")
     drop(page, tmp_path / "a", tmp_path / "b")
-    drop(page, tmp_path / "c")
+    expect(page.locator("[data-chosen-files]")).to_be_in_viewport()
+    drop(page, tmp_path / "c", target="[data-chosen-files]")
     drop(page, tmp_path / "d", tmp_path)
     expect(page.locator("[data-upload-error]")).to_contain_text("is a folder")
     page.get_by_label("Cluster files").set_input_files(tmp_path / "d")

@@ -14,7 +14,7 @@ const unproposed = name.placeholder;
 startCopying();
 propose();
 
-takeDrops(zone, file, collectFiles(file, zone.querySelector('[data-chosen-files]'), () => {
+takeDrops(zone, file, collectFiles(file, form.querySelector('[data-chosen-files]'), () => {
   propose();
   showImportButton();
 }));
@@ -76,7 +76,7 @@ function working(on) {
   form.querySelector('[data-upload]').hidden = !on;
   form.querySelector('[data-upload-error]').hidden = true;
   for (const button of form.querySelectorAll('[type=submit]')) button.disabled = on;
-  for (const control of zone.querySelectorAll('input, button')) control.disabled = on;
+  for (const control of [file, ...form.querySelectorAll('[data-chosen-files] button')]) control.disabled = on;
   zone.scrollIntoView({ block: 'nearest' });
 }
 
