@@ -22,7 +22,7 @@ from tests.dashboard.what_if.pages import read_heading
 from tests.diagnosis.finding_cases import QUIET
 from tests.diagnosis.subset_cases import build_node, build_united
 from tests.fixes import fix_cases
-from tests.scheduler.builders import a_pod
+from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
 from tests.scheduler.management.builders import NODE, PINNED, REAL, build_workload, edit, own, report
 from tests.what_if.manifests import deployment, running
@@ -155,6 +155,14 @@ def test_the_report_stands_alone_and_has_the_map_and_the_tried_fixes(browser, au
     assert page.count('class="wall-node"') == 8
     assert "6 of 6 replicas would be scheduled" in page
     assert not any(text in page for text in ("<script", "<link", 'href="/'))
+
+
+@pytest.mark.slow
+def test_the_report_of_a_large_cluster_lists_its_marked_nodes(browser):
+    cordoned = a_node("cordoned") | {"spec": {"unschedulable": True}}
+    services.cluster_create("c", [cordoned, *(a_node(f"n{number}") for number in range(60))])
+    page = b"".join(browser.get("/c/c/problems/report.html")).decode()
+    assert "cordoned" in page.partition("List the marked nodes")[2].partition("</details>")[0]
 
 
 @pytest.mark.slow
