@@ -18,7 +18,7 @@ export function routeWires({ active, backoff, unschedulable: waiting, in_flight:
   const between = (active.bottom + backoff.top) / 2;
   const [entry, heap, flushed] = [left + 32, (left + right) / 2, right - 56];
   const [westLane, eastLane] = [(right + 2 * bound.left) / 3, (bound.right + waiting.left) / 2];
-  const [errorY, retryY, waitY] = [backoff.top + 56, bound.bottom + 14, backoff.bottom - 28];
+  const [errorY, retryY, waitY] = [backoff.top + 56, bound.bottom + 14, bound.bottom + 34];
   /** @type {(align: Wire['align'], label: Point, ...points: Point[]) => Wire} */
   const wire = (align, label, ...points) => ({ align, label, points });
   /** @type {(from: number, height: number, to: number) => Wire} */
