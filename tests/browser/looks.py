@@ -156,14 +156,17 @@ def violations_in_both(page: Page) -> list[str]:
     return found + [f"in dark: {one}" for one in violations(page, IN_DARK)]
 
 
+def find_overflow(page: Page) -> list[str]:
+    """Report if the page is wider than its window, or its head is, which the frame would cut."""
+    wide, width = page.evaluate(WIDE), page.viewport_size["width"]
+    return [f"{wide} px wide on {width}"] if wide > width else []
+
+
 def too_wide(page: Page, widths: tuple[int, ...] = WIDTHS) -> list[str]:
-    """The page itself, and its head, which the frame would cut."""
     found = []
     for width in widths:
         page.set_viewport_size({"width": width, "height": 900})
-        wide = page.evaluate(WIDE)
-        if wide > width:
-            found.append(f"{wide} px wide on {width}")
+        found += find_overflow(page)
     return found
 
 

@@ -9,6 +9,7 @@ from playwright.sync_api import Page
 
 from scheduler.models import Node, Pod, Profile
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, OBSCURED, TALL, WCAG, headings, too_wide, violations
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster
@@ -68,7 +69,7 @@ def overtaken(page: Page, address: str) -> str:
 
 def looked_at(page: Page, address: str) -> list[str]:
     """What is wrong with the page that is open; it is left on a desk."""
-    found = headings(page)
+    found = headings(page) + find_layout_faults(page)
     page.set_viewport_size(TALL)  # so that the bar of buttons lies on nothing
     found += violations(page, WCAG)
     page.emulate_media(color_scheme="dark")
@@ -92,6 +93,7 @@ def test_every_sort_of_page_of_the_admin_is_accessible_and_fits_a_phone(visit, c
     found += [f"1000 px: {one}" for one in page.evaluate(OBSCURED)]
     node = f"/admin/scheduler/node/{elsewhere(first, Node, cluster)}/change/"
     for name in chain(asked(page, cluster), (overtaken(one, node) for one in [page])):
+        found += [f"{name}: {one}" for one in find_layout_faults(page)]
         page.set_viewport_size(TALL)
         found += [f"{name}: {one}" for one in violations(page, WCAG) + headings(page) + too_wide(page, (320,))]
         page.set_viewport_size(DESK)

@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.services.workloads import workloads_scale
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations, violations_in_both
 from tests.dashboard.dock.builders import WEB, an_owned_pod, create_settled
 from tests.saved_runs import save_run
@@ -17,6 +18,7 @@ def test_the_keyboard_reaches_a_daemon_pod_and_cordons_its_node(visit, writer):
     dock, node = page.locator("selection-dock"), page.locator("[data-select='node:node-0']")
     node.click()
     dock.get_by_label("More").press("Enter")
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     for key in ("Escape", "Tab", "ArrowRight", "Enter"):
         page.keyboard.press(key)

@@ -11,6 +11,7 @@ from scheduler.services.imports import cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.drawer import PRODUCTION, choose_on_board, create_users, find_field, find_save, save_in_drawer
+from tests.browser.layout import find_layout_faults
 from tests.browser.pages import press_and_wait
 from tests.scheduler.admin.admin_page import ZONE
 from tests.scheduler.builders import a_cluster
@@ -90,6 +91,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     find_field(page, "subsets-replicas").fill("50%")
     expect(page.locator(".subset-note")).to_contain_text("every min and max is cleared")
     expect(find_field(page, "subsets-minReplicas")).to_have_value("")
+    assert find_layout_faults(page) == []
     assert looks.violations_in_both(page) == []
     find_field(page, "subsets-replicas").fill("")
     expect(find_field(page, "subsets-minReplicas")).to_have_value("1")

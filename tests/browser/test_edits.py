@@ -10,6 +10,7 @@ from scheduler.services.imports import DEMOS, cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.drawer import PRODUCTION
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import WCAG
 from tests.browser.pages import run_to_end
 from tests.scheduler.builders import a_cluster
@@ -48,6 +49,7 @@ def test_edits_tell_one_story_and_reset_restores_the_import(visit, writer, runne
     expect(page.locator(f"[data-node='{NODE}'] .wall-facts")).to_contain_text("cordoned edit 1")
     header.get_by_text("2 edits").click()
     expect(header.get_by_role("listitem")).to_contain_text(["14 Sep", "Cordon", "Scale from 5 to 12", "Start"])
+    assert find_layout_faults(page) == []
     assert looks.violations(page) == []
 
     click_and_load(header.get_by_role("link", name="Compare with snapshot"))

@@ -9,6 +9,7 @@ from playwright.sync_api import Page, expect
 from scheduler import services
 from scheduler.models import Cluster
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations
 from tests.scheduler.builders import a_cluster, a_pod
 
@@ -45,6 +46,7 @@ def test_the_table_holds_every_figure(visit, cluster, site):
     lines = zip(*filter(None, rows["normalized"]), rows["totals"], strict=True)
     figures = [re.compile(f"(^|→ ){figure}$") for line in lines for figure in line]
     expect(page.locator("score-table td")).to_have_text(figures)
+    assert find_layout_faults(page) == []
     assert violations(page) == []
 
 

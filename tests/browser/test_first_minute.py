@@ -9,6 +9,7 @@ from scheduler import services
 from scheduler.services.imports import DEMOS
 from scheduler.services.login_links import create_token
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, keep, violations
 from tests.scheduler.builders import a_cluster, a_pod
 
@@ -31,6 +32,7 @@ def test_the_login_link_and_one_key_lead_to_a_heatmap_with_folded_timings(visit,
         expect(page.locator(".rows-plugin", has_text=name)).to_be_in_viewport(ratio=1)
     expect(page.locator("[data-state=placed][data-pod$=payments-hotfix]").first).to_be_in_viewport(ratio=1)
     keep(page, "first-minute")
+    assert find_layout_faults(page) == []
     page.get_by_role("button", name="Details").click()
     expect(page.locator("task-gantt")).to_be_visible()
 

@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.services import cluster_create
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations
 from tests.scheduler.builders import START_US, a_node, a_pod
 
@@ -38,6 +39,7 @@ def test_a_fix_is_simulated_looked_at_and_tried_by_keys_alone(visit, writer, fra
     page.keyboard.press("Enter")
     diff = first.get_by_label("Pod big, before and after")
     expect(diff).to_contain_text("+        cpu: '3'")
+    assert find_layout_faults(page) == []
     assert violations(page) == []
     page.keyboard.press("Tab")
     expect(first.get_by_role("button", name="Copy commands")).to_be_focused()

@@ -9,6 +9,7 @@ from scheduler import services
 from scheduler.services.imports import DEMOS
 from tests.browser import looks
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.pages import choose_speed
 from tests.scheduler.run_stories import begin_rollout, change, finish, lose_zone
 
@@ -130,4 +131,5 @@ def test_a_lost_zone_is_followed_by_subset_across_a_shortened_wait(visit, writer
         page.keyboard.press(key)
     expect(page.locator("a.lanes-name")).to_have_count(6)
     expect(page.locator(".lanes-name[tabindex='0']")).to_be_focused()
+    assert find_layout_faults(page) == []
     assert looks.violations_in_both(page) == []

@@ -5,6 +5,7 @@ from typing import Any
 from playwright.sync_api import expect
 
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import PHONE, settle, too_wide, violations
 from tests.scheduler.builders import a_cluster, a_pod
 
@@ -22,7 +23,7 @@ def test_a_moment_is_saved_as_a_case_and_presented(visit: Any, writer: Any) -> N
     page.keyboard.press("p")
     expect(page.get_by_text("Question · 1 of 5")).to_be_visible()
     expect(page.locator(".topbar")).to_have_count(0)
-    found += settle(page) + violations(page)
+    found += find_layout_faults(page) + violations(page)
     page.keyboard.press("PageDown")
     expect(page.get_by_text("Filter · 2 of 5")).to_be_visible()
     expect(page.get_by_role("heading", name="The cluster")).not_to_be_visible()
@@ -74,7 +75,7 @@ def test_the_first_two_lessons_use_the_queue_diagram_and_the_heatmap(visit: Any)
     for place in ("active", "unschedulable", "backoff"):
         expect(page.locator(f"[data-box={place}] [data-pod]")).to_contain_text("shop/web")
         page.get_by_role("button", name="Next move").click()
-    found = violations(page)
+    found = find_layout_faults(page) + violations(page)
     visitor.open("/learn/map-reduce-select/?guess=a-1")
     page.get_by_role("gridcell", name="c-1, InterPodAffinity: raw 10, reduced 100").click()
     expect(page.get_by_role("dialog", name="Calculation")).to_contain_text("100 × 2")

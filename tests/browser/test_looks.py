@@ -11,6 +11,7 @@ from dashboard.urls import urlpatterns
 from scheduler import services
 from scheduler.services.imports import autoscaled_create, rollout_create
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import WINDOWS, find_layout_faults
 from tests.browser.looks import (
     DESK,
     MOVING,
@@ -64,20 +65,18 @@ def addresses(patterns: list[Any], before: str = "/") -> Iterator[str]:
                 yield address
 
 
-def pages(page: Page, url: str) -> list[str]:
+def list_pages(page: Page, url: str, candidates: list[str]) -> list[str]:
     """Addresses that answer with a page; those of data, parts, commands and of what is not there are left out."""
-    asked = {address: page.request.get(url + address, max_redirects=0) for address in (*addresses(urlpatterns), *MORE)}
+    asked = {address: page.request.get(url + address, max_redirects=0) for address in candidates}
     shown = {
         at: answer for at, answer in asked.items() if "attachment" not in answer.headers.get("content-disposition", "")
     }
-    html = [at for at, answer in shown.items() if answer.ok and answer.body()[:9].lower() == b"<!doctype"]
-    assert len(html) >= 18, {address: answer.status for address, answer in asked.items()}
-    return html
+    return [at for at, answer in shown.items() if answer.ok and answer.body()[:9].lower() == b"<!doctype"]
 
 
 def looked_at(page: Page, address: str) -> list[str]:
     """All that is held of a page. It is left as it was found: on a desk, in light."""
-    found = settle(page)
+    found = find_layout_faults(page, WINDOWS if IS_FULL else (WINDOWS[0], WINDOWS[-1]))
     keep(page, f"{address} light")
     found += headings(page) + page.evaluate(OBSCURED) + page.evaluate(MOVING)
     page.set_viewport_size(TALL)
@@ -105,8 +104,8 @@ def looked_at(page: Page, address: str) -> list[str]:
 
 
 def check_briefly(page: Page, address: str) -> list[str]:
-    """Check a page's structure, focus and narrowest layout. Colours and print styles are mostly shared."""
-    found = settle(page) + headings(page) + page.evaluate(MOVING)
+    """Check a page's structure, text, focus and narrowest layout. Colours and print styles are mostly shared."""
+    found = find_layout_faults(page) + headings(page) + page.evaluate(MOVING)
     if address != "/patterns/":  # as long as ten other pages, whose components it repeats
         found += page.evaluate(OBSCURED)
         page.set_viewport_size(TALL)
@@ -117,14 +116,22 @@ def check_briefly(page: Page, address: str) -> list[str]:
     return [f"{address}: {one}" for one in found]
 
 
-def test_every_page_is_accessible_and_fits_the_screen(visit, cluster):
+def test_every_page_is_accessible_and_fits_the_screen(visit, cluster, writer):
     elsewhere(rollout_create)
     elsewhere(autoscaled_create)
     visitor = visit(color_scheme="light", reduced_motion="reduce")
     found: list[str] = []
-    for address in pages(visitor.page, visitor.site.url):
+    candidates = [*addresses(urlpatterns), *MORE]
+    public = list_pages(visitor.page, visitor.site.url, candidates)
+    assert len(public) >= 18, public
+    for address in public:
         check = looked_at if IS_FULL or address in IN_EVERY_LAYOUT else check_briefly
         found += check(visitor.open(address), address)
+    others = [address for address in candidates if address not in public]
+    private = list_pages(visitor.log_in().page, visitor.site.url, others)
+    assert "/tokens/" in private
+    for address in (*private, "/api/v1/docs"):
+        found += [f"{address}: {one}" for one in find_layout_faults(visitor.open(address))]
     assert not found, "\n".join(found)
 
 

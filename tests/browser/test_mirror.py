@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from scheduler.services.mirrors import create_mirror
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.scheduler.builders import a_pod
 from tests.scheduler.mirror.feed import NO_CPU, failing
@@ -29,6 +30,8 @@ def test_a_new_pending_pod_and_its_cause_appear_without_a_reload(visit, writer, 
     for page in (board, problems):
         expect(page.locator("#mirror-status")).to_contain_text("Stale mirror")
         assert page.evaluate("window.notReloaded")
+    problems.goto(f"{visitor.site.url}/c/prod/mirror/")
+    assert find_layout_faults(problems) == []
     problems.close()
     board.locator(".topbar").get_by_role("button", name="Step", exact=True).click()
     expect(board).to_have_url(re.compile(r"/c/prod-at-\d+/$"))

@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.models import Node
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -42,6 +43,7 @@ def test_every_view_is_quiet_accessible_and_fits_a_phone(visit, cluster):
         page.wait_for_load_state("networkidle")
         page.emulate_media(color_scheme="dark" if len(wide) % 2 else "light")
         found += [(path, one) for one in violations(page, but="target-size", skips_frame=True)]
+        found += [(path, one) for one in find_layout_faults(page)]
         begins.add(page.locator(".doc").bounding_box()["x"])
         page.set_viewport_size({"width": 390, "height": 844})
         wide.append(page.evaluate("document.documentElement.scrollWidth"))

@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from tests.browser.board_page import board
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import too_wide, violations_in_both
 from tests.dashboard.dock.builders import WEB, settle
 from tests.scheduler.builders import a_cluster, a_deployment
@@ -38,6 +39,7 @@ def test_a_zone_is_lost_by_keyboard_and_run_ends_on_its_forecast(visit, writer):
     expect(page.locator(".board-picture h2")).to_have_text("Forecast: when the run ends")
     assert cards.evaluate_all(BOXES) == at_rest
     forecast = bricks.evaluate_all(BOXES)
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     elsewhere(settle, cluster)
     expect(page.locator(".board-picture")).to_have_attribute("data-moment", "ended")

@@ -8,6 +8,7 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.services import cluster_create
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations_in_both
 from tests.scheduler.builders import START_US, a_node, a_pod
 
@@ -34,6 +35,7 @@ def test_candidates_victims_and_the_deciding_rule_are_shown(visit):
     expect(page.locator(".rows-measure")).to_have_text(["1", "0"])
     expect(page.locator("[data-state=victim] > span")).to_have_text(["run-1"])
     expect(page.locator(".rows-card[data-state=win] > p")).to_have_text(["1 Fewest budget violations", "0 against 1"])
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
 
 

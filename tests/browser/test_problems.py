@@ -6,6 +6,7 @@ from scheduler import store
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.dashboard.edits.forecasting import finish_run
 from tests.scheduler.management.builders import REAL
 
@@ -21,6 +22,7 @@ def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(vi
     expect(worst.locator(".problem-cause")).to_contain_text("It needs 11 cpu")
     expect(worst.locator(".problem-cause")).to_be_in_viewport()
     expect(worst.locator(".problem-fix")).to_contain_text("works in simulation", timeout=30_000)
+    assert find_layout_faults(page) == []
     worst.get_by_role("button", name="Try").first.click()
     expect(page.locator("#status-sentence")).to_contain_text("3 pods of batch/filler", timeout=30_000)
 

@@ -6,6 +6,7 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import keep, too_wide, violations_in_both
 from tests.what_if.manifests import deployment, node
 
@@ -25,6 +26,7 @@ def test_a_weight_is_tried_on_all_pods_and_made_an_edit(visit, writer):
     page.get_by_role("button", name="Run simulation").click()
     expect(page.get_by_role("row", name="Custom Changes plugin weights")).to_be_visible(timeout=90_000)
     expect(page.locator("plot-chart[data-drawn]")).to_have_count(3, timeout=15_000)
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     keep(page, "profile comparison")
     size = page.viewport_size

@@ -11,6 +11,7 @@ from scheduler import services, store
 from scheduler.engine.settings import Settings, set_version
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import LAPTOP, find_layout_faults
 from tests.browser.looks import DESK, settle, too_wide, violations_in_both
 from tests.scheduler.builders import START_US, a_cluster, a_node, a_pod
 
@@ -160,7 +161,12 @@ def test_the_demo_fits_the_screen_with_every_arrow_and_is_accessible(visit, site
     expect(page.locator(".qd-arrow")).to_have_count(len(arrows._ARROWS))
     assert page.evaluate("document.documentElement.scrollHeight") <= DESK["height"]
     assert page.evaluate(COVERED) == []
+    page.set_viewport_size(LAPTOP)
+    assert find_layout_faults(page) + page.evaluate(COVERED) == []
+    arrow, foot = (page.locator(part).bounding_box() for part in ("[data-arrow=wait]", ".foot"))
+    assert arrow["y"] + arrow["height"] <= foot["y"]
+    page.set_viewport_size(DESK)
     page.locator("[data-box=unschedulable] [data-pod]").first.click()
     expect(page.locator("pod-moves li").first).to_be_visible()
-    settle(page)
+    assert find_layout_faults(page) == []
     assert page.evaluate(COVERED) + violations_in_both(page) + too_wide(page, (320,)) == []

@@ -7,6 +7,7 @@ from playwright.sync_api import expect
 
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import violations
 from tests.browser.pages import press_and_wait
 from tests.sampling import IS_FULL
@@ -137,6 +138,7 @@ def test_markup_stays_text_and_every_control_works(open_file):
     lanes = page.locator(".lanes-row").count()
     page.locator("[data-fold=rest]").click()
     expect(page.locator(".lanes-row")).to_have_count(lanes + 2)
+    assert find_layout_faults(page) == []
     assert violations(page) == []
     assert not page.locator("img").count()
     page.locator("#status-toggle").click()

@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 from tests.browser import looks
 from tests.browser.conftest import click_and_load
 from tests.browser.drawer import choose_on_board, find_field, find_save, save_in_drawer
+from tests.browser.layout import find_layout_faults
 from tests.browser.pages import press_and_wait, run_to_end
 
 
@@ -36,6 +37,7 @@ def test_restart_keeps_a_built_cluster_and_reset_can_be_undone_after_a_reload(vi
     press_and_wait(page, "s")
     menu.get_by_text("2 edits").click()
     expect(menu.get_by_role("listitem")).to_contain_text(["Snapshot", "taints", "3 Pods", "Start"])
+    assert find_layout_faults(page) == []
     assert looks.violations_in_both(page) == []
     page.keyboard.press("Escape")
     page.get_by_role("button", name="Go to latest").click()

@@ -8,6 +8,7 @@ from playwright.sync_api import Page, expect
 from scheduler import services
 from scheduler.services import cluster_create
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import too_wide, violations, violations_in_both
 from tests.scheduler.builders import START_US, a_node, a_pod
 
@@ -53,6 +54,7 @@ def unfolded(page: Page) -> None:
     ledger = page.get_by_role("group", name="Steps of NodeResourcesFit")
     expect(ledger.locator(".formula-step", has_text="cpu").first).to_contain_text("1300m ≤ 1000m − 800m")
     expect(ledger.locator(".formula-step").last).to_contain_text("rejects")
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     fold.click()
     expect(ledger).to_have_count(0)

@@ -16,6 +16,7 @@ from scheduler.services.production_demo import create_production
 from scheduler.services.steps import take_step
 from scripts.record_animation import MAX_BYTES, Animation
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, settle, too_wide, violations_in_both
 from tests.browser.pages import press_and_wait
 from tests.scheduler.mirror.feed import Feed
@@ -113,6 +114,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
 
     open_section(page, next(phrases))
     expect(page.locator(".problem-fix", has_text="works in simulation")).to_have_count(3, timeout=20_000)
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     assert too_wide(page, (390,)) == []
     page.set_viewport_size(DESK)

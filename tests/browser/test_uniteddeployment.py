@@ -10,7 +10,8 @@ from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.services.imports import rollout_create
 from tests.browser.conftest import click_and_load, elsewhere
-from tests.browser.looks import DESK, MOVING, TALL, settle, too_wide, violations, violations_in_both
+from tests.browser.layout import find_layout_faults
+from tests.browser.looks import DESK, MOVING, TALL, too_wide, violations, violations_in_both
 from tests.sampling import IS_FULL
 from tests.scheduler.playing import run
 
@@ -60,7 +61,7 @@ def unfold(page: Page, *titles: str) -> None:
 )
 def test_the_page_is_quiet_accessible_and_fits_a_phone(visit, running, query):
     page = visit(color_scheme="light").open(ADDRESS + query)
-    assert settle(page) == []
+    assert find_layout_faults(page) == []
     page.set_viewport_size(TALL)  # so that the foot lies on no field
     in_both = IS_FULL or "image=" in query
     assert (violations_in_both(page) if in_both else violations(page, but="color-contrast")) == []

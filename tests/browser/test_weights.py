@@ -7,6 +7,7 @@ from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.models import Cluster
 from scheduler.services.imports import DEMOS
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import too_wide, violations_in_both
 from tests.scheduler.builders import a_cluster, a_node
 
@@ -27,6 +28,7 @@ def test_a_weight_is_previewed_discarded_and_tried_now_or_in_the_past(visit, wri
     field.press("ArrowUp")
     expect(line).to_contain_text("Unsaved: node-b1 would win")
     expect(first).to_have_text("node-b1")
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     page.keyboard.press("Escape")
     expect(first).to_have_text("node-a1")

@@ -9,6 +9,7 @@ from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.services.imports import cluster_import
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, keep, too_wide, violations, violations_in_both
 from tests.sampling import sample_cases
 from tests.what_if.manifests import ZONE, deployment
@@ -53,6 +54,7 @@ def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_
     expect(page.locator(".wall")).to_contain_text("replaced by new-4")
     page.get_by_role("button", name="shop/reviews 10").click()
     expect(page.locator(".wall-node[data-highlighted] [data-mark=stuck][data-highlighted]")).to_have_count(10)
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     assert too_wide(page, (390,)) == []
     page.set_viewport_size(DESK)

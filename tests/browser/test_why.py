@@ -9,6 +9,7 @@ from playwright.sync_api import Page, expect
 from scheduler import services
 from scheduler.services import cluster_create
 from tests.browser.conftest import elsewhere
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import too_wide, violations, violations_in_both
 from tests.dashboard.pods.explained import explain_attempt, run_demo
 from tests.sampling import sample_cases
@@ -41,6 +42,7 @@ def pods(site: Any) -> None:
 
 def no_faults(page: Page) -> None:
     """Beside what `test_looks` holds every page to: with its rows drawn and a part opened."""
+    assert find_layout_faults(page) == []
     assert violations_in_both(page) == []
     assert too_wide(page, (390, 1440)) == []
 
