@@ -98,6 +98,13 @@ def upsert(table: type[models.Model], rows: Iterable[models.Model], kept: Iterab
     insert(table, rows, f"ON CONFLICT ({', '.join(identity)}) DO UPDATE SET {changes}")
 
 
+def by_table(rows: Iterable[models.Model]) -> Iterator[tuple[type[models.Model], list[models.Model]]]:
+    tables: dict[type[models.Model], list[models.Model]] = {}
+    for row in rows:
+        tables.setdefault(type(row), []).append(row)
+    yield from tables.items()
+
+
 def chunks(items: Sequence[Any]) -> Iterator[list[Any]]:
     for start in range(0, len(items), BATCH):
         yield list(items[start : start + BATCH])

@@ -9,7 +9,7 @@ from django.db import models, transaction
 from django.db.models.signals import post_delete, pre_delete
 
 from scheduler.models.protection import refuse_dangling_keys, refuse_protected
-from scheduler.services.sql import execute_many
+from scheduler.services.sql import by_table, chunks, execute_many, identity_of, insert_with_ids
 
 _held_rows: ContextVar[list[models.Model] | None] = ContextVar("held_rows", default=None)
 
@@ -65,11 +65,30 @@ def hold_deletions() -> Iterator[None]:
 
 
 def _release_rows(held: list[models.Model]) -> None:
-    for row in list(dict.fromkeys(held)):
-        if type(row)._base_manager.filter(pk=row.pk).exists():
-            continue
-        with refuse_protected([row]):
-            models.Model.delete(row)  # its own `delete` would make an edit
+    absent = [row for row in dict.fromkeys(held) if not type(row)._base_manager.filter(pk=row.pk).exists()]
+    while absent:
+        by_name = {(type(row), *_read_name(row).values()): row for row in absent}  # namesakes take turns
+        _delete_absent_rows(list(by_name.values()))
+        deleted = set(by_name.values())
+        absent = [row for row in absent if row not in deleted]
+
+
+def _delete_absent_rows(rows: list[models.Model]) -> None:
+    """Store them once more, in place of any namesakes, because a receiver of `pre_delete` may read them."""
+    namesakes = [namesake for row in rows for namesake in type(row)._base_manager.filter(**_read_name(row))]
+    for table, members in by_table(namesakes):
+        _erase_rows(table, [row.pk for row in members])
+    for table, members in by_table(rows):
+        insert_with_ids(table, members)
+    for table, members in by_table(rows):
+        for ids in chunks([row.pk for row in members]):
+            delete_gone_rows(table, ids)
+    for table, members in by_table(namesakes):
+        insert_with_ids(table, members)
+
+
+def _read_name(row: models.Model) -> dict[str, Any]:
+    return {column: getattr(row, column) for column in identity_of(type(row))}
 
 
 def _erase_rows(table: type[models.Model], ids: list[int]) -> None:

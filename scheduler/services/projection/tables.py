@@ -12,7 +12,7 @@ from scheduler.models import KubeObject, Node, Pod, Profile, QueueEntry, UnitedD
 from scheduler.services.projection.changes import PodKey
 from scheduler.services.projection.deletions import are_deletions_held, has_dependents
 from scheduler.services.projection.row_ids import RowIds
-from scheduler.services.sql import chunks, execute_many, insert, insert_with_ids, overwrite, upsert
+from scheduler.services.sql import by_table, chunks, execute_many, insert, insert_with_ids, overwrite, upsert
 
 OBJECT_TABLES: dict[str, type[models.Model]] = {"Node": Node, "Pod": Pod, "UnitedDeployment": UnitedDeployment}
 PROJECTED: tuple[type[models.Model], ...] = (Node, Pod, UnitedDeployment, KubeObject, QueueEntry, Profile)
@@ -137,13 +137,6 @@ def _restore(ids: RowIds, table: type[models.Model], rows: Sequence[models.Model
 
 def _owned(table: type[models.Model], cluster_id: int) -> models.QuerySet[Any]:
     return table._base_manager.filter(cluster_id=cluster_id)
-
-
-def by_table(rows: Iterable[models.Model]) -> Iterator[tuple[type[models.Model], list[models.Model]]]:
-    tables: dict[type[models.Model], list[models.Model]] = {}
-    for row in rows:
-        tables.setdefault(type(row), []).append(row)
-    yield from tables.items()
 
 
 def by_namespace(keys: Iterable[tuple[str, ...]]) -> Iterator[tuple[str, list[str]]]:

@@ -6,7 +6,7 @@ import pytest
 from django.contrib.admin.models import LogEntry
 from django.core.management import CommandError, call_command
 from django.db.models import ProtectedError, RestrictedError
-from django.db.models.signals import post_delete
+from django.db.models.signals import post_delete, pre_delete
 
 from notes.models import Lock, Note
 from notes.references import lock_nodes, read_references, refer_to_everything
@@ -158,6 +158,25 @@ def test_on_delete_acts_for_an_object_that_an_edit_in_the_past_leaves_in_the_fut
     lock.delete()
     edit()
     assert (Note.objects.count(), deleted, differences(cluster.pk)) == (0, ["late"], [])
+
+
+def test_a_receiver_can_read_an_object_that_an_edit_in_the_past_replaces(cluster):
+    def record(instance, **_):
+        seen.append((instance.node.pk, instance.node.name))
+
+    def replace_node():
+        for _ in range(2):
+            services.node_delete(cluster.pk, "node-1")
+            cluster.nodes.create(name="node-1")
+
+    seen, old = [], Note.objects.create(node=cluster.nodes.get(name="node-1")).node
+    cordon(cluster)
+    pre_delete.connect(record, Note)
+    try:
+        edit_at(cluster.pk, cluster.seq, read_head(cluster), replace_node)
+    finally:
+        pre_delete.disconnect(record, Note)
+    assert (seen, Note.objects.count(), differences(cluster.pk)) == ([(old.pk, "node-1")], 0, [])
 
 
 def test_a_namesake_inherits_nothing(cluster):
