@@ -23,6 +23,11 @@ class WriteMarker(models.Model):
 _TABLE = WriteMarker._meta.db_table
 
 
+def has_marker_table() -> bool:
+    """Another app's data migration may write before Podium's own migration has added it."""
+    return _TABLE in connection.introspection.table_names()
+
+
 def add_marker(key: str, position: int) -> None:
     with connection.cursor() as cursor:
         cursor.execute(f"INSERT INTO {_TABLE} (transaction_key, position) VALUES (%s, %s)", (key, position))
