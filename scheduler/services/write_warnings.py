@@ -14,6 +14,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.service_addresses import derive_cluster_ip
 from scheduler.engine.state.write_checks import list_creation_errors, list_update_errors
 from scheduler.engine.validation.structs.storage import normalize_data_source
+from scheduler.engine.values.defaults import add_default_tolerations, fill_spec_defaults
 from scheduler.manifests.admit import Admission, kind_of
 from scheduler.manifests.reading import about
 from scheduler.services.api_requests import admit_pod, drop_ignored_fields
@@ -44,9 +45,7 @@ def _try_write(state: Simulation, manifest: Manifest, old: Manifest | None) -> N
     kind, sent = kind_of(manifest), drop_ignored_fields(state, manifest)
     if old is not None:
         _, admitted, _ = Admission(state, prepared=True).apply(copy_without_nulls(sent))
-        before = _add_lasting_defaults(kind, old)
-        after, _ = rebase_change(old, admitted, before)
-        errors = list_update_errors(state, kind, before, after, is_served=True)
+        errors = _list_edit_errors(state, kind, old, admitted)
     else:
         defaulted = admit_pod(state, sent) if kind == "Pod" else sent
         errors = list_creation_errors(state, kind, defaulted, is_served=True)
@@ -56,12 +55,24 @@ def _try_write(state: Simulation, manifest: Manifest, old: Manifest | None) -> N
         apply_manifests(state, [copy_without_nulls(manifest)], prepared=True)
 
 
+def _list_edit_errors(state: Simulation, kind: str, old: Manifest, new: Manifest) -> list[Invalid]:
+    """A client could send the edit as a replacement or as a patch, which keeps defaults. Either may succeed."""
+    served = _add_lasting_defaults(kind, old)
+    if not list_update_errors(state, kind, served, new, is_served=True):
+        return []
+    patched, _ = rebase_change(old, new, served)
+    return list_update_errors(state, kind, served, patched, is_served=True)
+
+
 def _add_lasting_defaults(kind: str, stored: Manifest) -> Manifest:
     """Return a copy with what an API server would have set at its creation, and keeps whatever else changes."""
     manifest: Manifest = copy_without_nulls(stored)
     spec = manifest.get("spec", {})
     if kind == "Pod":
         fill_pull_policies(spec)
+        add_default_tolerations(spec)
+    elif kind == "Job":
+        manifest["spec"] = fill_spec_defaults(kind, spec)
     elif kind == "PersistentVolumeClaim":
         manifest["spec"] = normalize_data_source(spec)
     elif kind == "Service" and spec.get("type") != "ExternalName":

@@ -1,7 +1,10 @@
 """The admin saves what Kubernetes would refuse, with a warning, and saves a form that is sent twice once."""
 
+import json
+
 import pytest
 
+from scheduler.engine.objects import merge_patch
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
 from tests.scheduler.admin.admin_page import edited, list_warnings, log_in_with, opened, page, paste_objects, save
 from tests.scheduler.builders import a_cluster
@@ -64,6 +67,24 @@ def test_no_unchanged_add_form_warns(admin_client, cluster, model):
 def test_an_old_fault_is_not_blamed_on_a_later_change(admin_client, cluster):
     pod = Pod.objects.create(cluster=cluster, manifest=build_pod(containers=[{"name": "app"}]))
     answer = save(admin_client, pod, labels=[("team", "a")])
+    assert (answer.status_code, list_warnings(answer)) == (302, [])
+
+
+JOB = {
+    "apiVersion": "batch/v1",
+    "kind": "Job",
+    "metadata": {"name": "new"},
+    "spec": {"template": {"spec": build_pod(restartPolicy="Never")["spec"]}},
+}
+
+
+@pytest.mark.parametrize(
+    ("model", "manifest", "spec"),
+    [(Pod, build_pod(), {"tolerations": [{"operator": "Exists"}]}), (KubeObject, JOB, {"parallelism": 2})],
+)
+def test_a_default_outlasts_a_change_of_the_field_that_it_came_from(admin_client, cluster, model, manifest, spec):
+    row = model.objects.create(cluster=cluster, manifest=manifest)
+    answer = save(admin_client, row, manifest=json.dumps(merge_patch(row.manifest, {"spec": spec})))
     assert (answer.status_code, list_warnings(answer)) == (302, [])
 
 
