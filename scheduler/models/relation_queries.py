@@ -3,7 +3,7 @@
 # django-stubs does not declare the methods for select masks.
 # mypy: disable-error-code="misc"
 
-from typing import Any, Self, TypeVar
+from typing import Any, Self, TypeVar, cast
 
 from django.db import models
 from django.db.models.sql import Query
@@ -14,6 +14,8 @@ _Row = TypeVar("_Row", bound=models.Model)
 
 
 class _RelationQuery(Query):
+    member_key: dict[str, Any] = {}  # kept here, because derived querysets copy their query
+
     def trim_start(self, names_with_path: Any) -> tuple[str, bool]:
         """Tie the subquery of `exclude(pods__name=…)` to the outer row's ID. Django would compare only the cluster."""
         self.set_select([self.get_meta().pk.get_col(self.get_initial_alias())])
@@ -37,12 +39,14 @@ class _RelationQuery(Query):
 class RelationQuerySet(models.QuerySet[_Row]):
     """The queryset of a model with a `NameRelation`. For `prefetch_related()`, it also acts as the related manager."""
 
-    # A queryset that is derived from this one inherits neither.
-    _member_key: dict[str, Any] = {}
-    _is_prefetched = False
+    _is_prefetched = False  # a queryset that is derived from this one is not
 
     def __init__(self, model: Any = None, query: Any = None, using: Any = None, hints: Any = None) -> None:
         super().__init__(model, query or _RelationQuery(model), using, hints)
+
+    @property
+    def _member_key(self) -> dict[str, Any]:
+        return getattr(self.query, "member_key", {})
 
     def all(self) -> Self:
         return self if self._is_prefetched and self._result_cache is not None else super().all()
@@ -51,8 +55,8 @@ class RelationQuerySet(models.QuerySet[_Row]):
         return self.filter(**key)._as_members(key)
 
     def _as_members(self, key: dict[str, Any]) -> Self:
-        """Mark these rows as one side of a relation. `key` has the columns that they share."""
-        self._member_key = key
+        """Mark these rows as one side of a relation. `key` has the lookups that select its members."""
+        cast(_RelationQuery, self.query).member_key = key
         return self
 
     def get_queryset(self) -> Self:

@@ -4,7 +4,7 @@ from collections.abc import Collection, Sequence
 from functools import partial
 from typing import Any
 
-from django.core.exceptions import NON_FIELD_ERRORS, ValidationError
+from django.core.exceptions import NON_FIELD_ERRORS
 
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
@@ -15,6 +15,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.admit import InvalidObject, kind_of
 from scheduler.manifests.paths import found
 from scheduler.models.objects import KubeObject, ObjectModel
+from scheduler.models.writes import CleaningScope
 from scheduler.services.commit import check_writable
 from scheduler.services.model_manifests import check_columns, find_column
 from scheduler.services.model_plans import (
@@ -30,18 +31,15 @@ from scheduler.services.projection.tables import load_manifest
 from scheduler.store.visibility import reveal_values
 
 
-def list_row_errors(row: ObjectModel, excluded: Collection[str]) -> dict[str, list[str]]:
-    """Return messages by field. An error in one of the `excluded` fields, which a form lacks, belongs to none."""
-    try:
-        row.clean_fields(excluded)
-    except ValidationError:  # `full_clean()` has these already
-        return {}
+def list_row_errors(row: ObjectModel, scope: CleaningScope) -> dict[str, list[str]]:
+    """Return messages by field. An error in an excluded field, which a form lacks, belongs to none."""
+    excluded = scope.excluded
     is_new = row.pk is None or row._state.adding
     awaited = _list_awaited_fields(row, excluded) if is_new else set()
     try:
         with reveal_values():
             if is_new:
-                _try_creation(row, awaited)
+                _try_creation(row, awaited, checks_uniqueness=scope.checks_uniqueness and not awaited)
             else:
                 _try_update(row)
     except InvalidObject as error:
@@ -68,7 +66,7 @@ def _list_awaited_fields(row: ObjectModel, excluded: Collection[str]) -> set[str
     return {field.name for field in fields if not field.value_from_object(row)}
 
 
-def _try_creation(row: ObjectModel, awaited: set[str]) -> None:
+def _try_creation(row: ObjectModel, awaited: set[str], *, checks_uniqueness: bool) -> None:
     values = clean_new_values(row, row._read_new_values())
     if "name" in awaited:
         values["name"] = "unnamed"
@@ -82,7 +80,7 @@ def _try_creation(row: ObjectModel, awaited: set[str]) -> None:
         exists = state.cluster.get(*key) is not None
     if not exists:
         _try_manifest(row.cluster_id, manifest, values)
-    elif not awaited:
+    elif checks_uniqueness:
         raise Invalid(f"{key[0]} {key[2]} already exists.", "name")
 
 

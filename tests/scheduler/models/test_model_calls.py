@@ -70,6 +70,8 @@ def test_a_change_through_two_relations_is_saved(pod):
 
 def test_unsaved_changes_end_with_a_refresh_or_with_their_object(cluster, pod):
     pod.node.unschedulable = True
+    Node.objects.update(milli_cpu=1234)
+    assert (pod.node.unschedulable, pod.node.milli_cpu) == (True, 1234)
     pod.refresh_from_db()
     assert not pod.node.unschedulable
     pod.node.unschedulable = True
@@ -82,7 +84,7 @@ def test_unsaved_changes_end_with_a_refresh_or_with_their_object(cluster, pod):
 @pytest.mark.parametrize("prefetched", [(), ("pods",), (Prefetch("pods", Pod.objects.order_by("name")),)])
 def test_a_nodes_pods_creates_pods_on_it(cluster, prefetched):
     node = Node.objects.prefetch_related(*prefetched).get(name="b")
-    node.pods.create(name="w")
+    node.pods.filter(priority=0).create(name="w")
     node.pods.create(cluster=cluster, name="x")
     assert [node.pods.get_or_create(name="y")[1] for _ in range(2)] == [True, False]
     assert [node.pods.update_or_create(name="z")[1] for _ in range(2)] == [True, False]
@@ -94,7 +96,7 @@ def test_a_relation_creates_a_member_or_nothing(cluster, pod):
         (pod.node.pods, {"node_name": "b"}),
         (pod.node.pods, {"node": None}),
         (pod.controller.controlled_pods, {}),
-        (pod.workload.pods, {"cluster": cluster}),
+        (pod.workload.pods.all(), {"cluster": cluster}),
         (pod.workload.pods, {"manifest": a_pod("x")}),
     ]:
         with pytest.raises(Refused):
@@ -168,6 +170,7 @@ def bind_form(model, data, instance=None):
         (Pod, {"name": "new", "namespace": "No"}, "namespace"),
         (Pod, {"name": "new", "manifest": '{"spec": {"containers": 1}}'}, "manifest"),
         (Pod, {"name": "new", "manifest": "[1]"}, "manifest"),
+        (Pod, {"name": "new", "manifest": '"x"'}, "manifest"),
     ],
 )
 def test_a_form_shows_once_what_save_would_refuse(cluster, model, data, field):
@@ -180,6 +183,12 @@ def test_a_change_is_checked_against_the_stored_object(pod):
     pod.manifest["spec"]["nodeName"] = "b"
     with pytest.raises(ValidationError, match="immutable"):
         pod.clean()
+
+
+def test_clean_checks_values_alone_and_obeys_the_options_of_full_clean(cluster):
+    with pytest.raises(ValidationError, match="milli_cpu"):
+        Node(cluster=cluster, name="c", milli_cpu="lots").clean()
+    Node(cluster=cluster, name="a").full_clean(validate_constraints=False)
 
 
 def test_a_view_may_supply_what_its_form_lacks(cluster):
