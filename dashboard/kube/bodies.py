@@ -16,7 +16,9 @@ from dashboard.kube.selection import dig
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.schema import Field, Struct, find_struct, has_type
+from scheduler.engine.validation.definitions import find_version_flood
 from scheduler.engine.values import quantity
 from scheduler.manifests.fields import MAX_FIELDS, MAX_NAME_LENGTH, type_of, unknown_fields
 from scheduler.manifests.file_errors import FileError
@@ -27,7 +29,6 @@ from scheduler.manifests.yaml_reader import read_yaml
 APPLY_TYPE = "application/apply-patch+yaml"
 _MAX_BODY_BYTES = 3 << 20
 _MAX_OBJECT_BYTES = 3 << 19
-_MAX_LIST_ITEMS = 100_000  # each can cost several errors; more fit into an object only at under 16 bytes each
 _MAX_DEPTH = 50
 _MAX_DEFINITION_DEPTH = 90  # a schema has two levels for each that it describes, and an export may have 100
 _JSON, _PROTOBUF = "application/json", "application/vnd.kubernetes.protobuf"
@@ -90,21 +91,9 @@ def refuse_depth(limit: int = _MAX_DEPTH) -> StatusError:
     return StatusError(400, f"the request is nested more than {limit} levels deep")
 
 
-def _check_list_items(data: Any) -> None:
-    pending, count = [data], 0
-    while pending:
-        value = pending.pop()
-        if isinstance(value, dict):
-            pending += value.values()
-        elif isinstance(value, list):
-            count += len(value)
-            if count > _MAX_LIST_ITEMS:
-                raise StatusError(413, f"Request entity too large: Podium allows {_MAX_LIST_ITEMS:,} list items in all")
-            pending += value
-
-
 def check_size(data: Any) -> None:
-    _check_list_items(data)
+    if dig(data, "kind") == DEFINITION and (error := find_version_flood(data)):
+        raise refuse_invalid(DEFINITION, "apiextensions.k8s.io", dig(data, "metadata.name", ""), error)
     check_depth(data)
     if len(msgspec.json.encode(data)) > _MAX_BODY_BYTES:
         raise StatusError(413, f"Request entity too large: limit is {_MAX_BODY_BYTES}")

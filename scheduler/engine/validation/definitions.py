@@ -13,6 +13,7 @@ from scheduler.engine.values import syntax
 
 _APPROVAL = "api-approved.kubernetes.io"
 _MAX_ITEMS = 32  # of versions, short names and categories, whose product every discovery lists
+_MAX_READ_VERSIONS = 10_000  # take about a tenth of a second
 
 
 @lru_cache(maxsize=1024)
@@ -34,6 +35,17 @@ def validate_definition(manifest: Manifest) -> Iterator[Invalid]:
     is_protected = f".{definition.group}".endswith((".k8s.io", ".kubernetes.io"))
     if is_protected and not get_nested(manifest, "metadata", "annotations").get(_APPROVAL):
         yield required(f"metadata.annotations[{_APPROVAL}]", "a group of the Kubernetes project needs it")
+
+
+def find_version_flood(manifest: Manifest) -> Invalid | None:
+    """Return the error of an unchecked definition with so many versions that even reading them would be slow."""
+    versions = get_nested(manifest, "spec").get("versions")
+    is_flood = isinstance(versions, list) and len(versions) > _MAX_READ_VERSIONS
+    return _refuse_count("spec.versions") if is_flood else None
+
+
+def _refuse_count(path: str) -> Invalid:
+    return forbidden(path, f"Podium allows at most {_MAX_ITEMS}")
 
 
 def _validate_spec(name: str, definition: Definition) -> Iterator[Invalid]:
@@ -72,7 +84,7 @@ def _validate_names(names: DefinedNames) -> Iterator[Invalid]:
 
 def _validate_labels(path: str, texts: tuple[str, ...], field: str = "") -> Iterator[Invalid]:
     if len(texts) > _MAX_ITEMS:
-        yield forbidden(path, f"Podium allows at most {_MAX_ITEMS}")
+        yield _refuse_count(path)
     for index, text in enumerate(texts[:_MAX_ITEMS]):
         yield from check_syntax(f"{path}[{index}]{field}", text, _check_label)
 

@@ -273,14 +273,10 @@ def test_an_export_with_the_deepest_schema_can_be_imported(kube, tmp_path):
     assert KubeObject.objects.get(cluster__name="copy", kind="Backup").name == "nightly"
 
 
-@pytest.mark.parametrize(
-    ("path", "spec"),
-    [(DEFINITIONS, {"versions": [{}] * 350_000}), (PODS, {"containers": [{"env": [{}] * 60_000}] * 2})],
-)
-def test_a_flood_of_list_items_is_refused_before_it_is_validated(kube, path, spec):
-    response = kube.send("POST", path, build("flood", **spec))
-    assert response.status_code == 413
-    assert "100,000 list items" in response.json()["message"]
+def test_a_flood_of_versions_is_refused_before_it_is_read(kube):
+    response = kube.send("POST", DEFINITIONS, merge_patch(build_definition(), {"spec": {"versions": [{}] * 350_000}}))
+    (cause,) = response.json()["details"]["causes"]
+    assert (response.status_code, cause["field"]) == (422, "spec.versions")
 
 
 def test_versions_beyond_the_limit_add_no_errors():
