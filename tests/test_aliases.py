@@ -21,7 +21,7 @@ def test_every_moved_module_offers_the_names_of_its_successor():
         module = import_module(old)
         moved_away = load_aliases()["names"].get(old, {})
         for name, value in vars(import_module(new)).items() if new else ():
-            if getattr(value, "__module__", None) == new and name not in moved_away:
+            if getattr(value, "__module__", None) == new and name not in (*moved_away, "__annotate__"):
                 assert getattr(module, name) is value, f"{old}.{name}"
 
 

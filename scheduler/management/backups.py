@@ -108,7 +108,7 @@ def use_database(file: Path) -> Iterator[None]:
 
 def _unpack_backup(backup: IO[bytes], name: str, copy: Path, progress: Progress) -> None:
     try:
-        with gzip.GzipFile(fileobj=backup) as source, copy.open("wb") as file:
+        with gzip.GzipFile(fileobj=backup, mode="rb") as source, copy.open("wb") as file:
             if source.read(len(SQLITE_HEADER)) != SQLITE_HEADER:
                 raise CommandError(f"{name} is not a Podium backup.")
             file.write(SQLITE_HEADER)

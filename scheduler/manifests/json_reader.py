@@ -226,6 +226,7 @@ def _malformed(name: str, data: Data, view: memoryview, start: int, error: msgsp
         message = NO_BREAK_SPACE
     elif "trailing comma" in str(error):
         message = "trailing commas are not allowed in JSON"
+        offset = int(at[1]) if at else offset  # Python's parser names the comma or the bracket, by its version
     if is_truncated:
         message = "unexpected end of file" + (f", {message}" if message.startswith("expected") else "")
     return FileError(InputProblem(name, line_at(data, start + offset), f"malformed JSON: {message}"))

@@ -166,7 +166,7 @@ def _spooled(source: Source, blocks: Iterable[bytes], budget: Budget, look: Insp
 def _inflated(source: Source, stream: IO[bytes], compressed_size: int, limits: Limits) -> Iterator[bytes]:
     allowed = max(limits.gzip_free_bytes, compressed_size * limits.gzip_ratio)
     try:
-        with gzip.GzipFile(fileobj=stream) as inflated:
+        with gzip.GzipFile(fileobj=stream, mode="rb") as inflated:
             while block := inflated.read(MIB):
                 if inflated.tell() > allowed:
                     message = f"expands to more than {limits.gzip_ratio} times its size; if you trust it, gunzip it"

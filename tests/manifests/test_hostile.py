@@ -34,7 +34,9 @@ def nested(levels):
     ("content", "fault"),
     [
         pytest.param(LAUGHS, "bad:5: too many aliases, expected at most 1000 with 100000 values", id="billion laughs"),
-        pytest.param("[" * 20_000, "bad:1: nested too deeply, expected at most 100 levels", id="brackets only"),
+        pytest.param(
+            "[" * 20_000 + "]" * 20_000, "bad:1: nested too deeply, expected at most 100 levels", id="brackets only"
+        ),
         pytest.param("a: " + "[" * 500 + "]" * 500, "bad:1: nested too deeply, expected at most 100 levels", id="deep"),
         pytest.param(
             "a: " + "[" * 20_000,

@@ -12,7 +12,10 @@ from scheduler.what_if.analysis import Analysis
 from scripts.busy_cluster import ZONE, build_cluster
 from tests.scheduler.commands import run, written
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="other systems use one process")
+pytestmark = [
+    pytest.mark.skipif(sys.platform != "linux", reason="other systems use one process"),
+    pytest.mark.filterwarnings("ignore:This process .* is multi-threaded"),  # `ask` hides those threads
+]
 OUTAGE = ("outage", "--each", ZONE, "--seeds=2")
 
 
