@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.layout import find_layout_faults
 from tests.browser.looks import DESK, too_wide, violations_in_both
 from tests.scheduler.builders import a_node, a_pod
 
@@ -27,6 +28,7 @@ def home(settings: Any, tmp_path: Any) -> None:
 
 def is_accessible_and_fits_a_phone(page: Any) -> None:
     assert violations_in_both(page) == []
+    assert find_layout_faults(page) == []
     assert too_wide(page, (390,)) == []
     page.set_viewport_size(DESK)
 
