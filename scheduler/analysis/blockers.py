@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import cast
 
+from scheduler.analysis.capacity import MAX_SCHEDULED_REPLICAS, count_on_nodes
 from scheduler.analysis.causes import RootCause as RootCause
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.workloads import list_owners
@@ -16,8 +17,11 @@ from scheduler.engine.formatting import list_names
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import CSIDriver, Deployment, Pod
 from scheduler.engine.objects.base import get_key, namespace_of
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.objects.selectors import PodAffinity, PodAffinityTerm
 from scheduler.engine.objects.storage import STARTER_PROVISIONER
+from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.listing import is_known, is_missing
 from scheduler.engine.state.owners import controller_of
@@ -49,30 +53,55 @@ def trace_rollout(state: SimulationState, pod: Pod) -> Iterator[RootCause]:
     if not isinstance(deployment, Deployment) or (deployment.spec.strategy or {}).get("type") == "Recreate":
         return
     placed = [
-        one
-        for one in cast(list[Pod], state.list_namespace("Pod", key[1]))
-        if is_ready(state, one) and key in list_owners(state, get_key("Pod", one))
+        other
+        for other in cast(list[Pod], state.list_namespace("Pod", key[1]))
+        if other.node_name and key in list_owners(state, get_key("Pod", other))
     ]
-    old = [one for one in placed if controller_of(one) != controller_of(pod)]
+    ready = [other for other in placed if is_ready(state, other)]
+    old = [other for other in ready if controller_of(other) != controller_of(pod)]
     if not (blockers := find_blockers(state, pod, old)):
         return
     replicas = 1 if deployment.spec.replicas is None else deployment.spec.replicas
     unavailable = resolve_rollout_limits(deployment.spec.strategy or {}, replicas).unavailable
-    if len(placed) <= replicas - unavailable:
-        found = find_blocker(state.new_cycle(pod, all_nodes=True).run_filters())
-        why = f" ({found.constraint.reason.summary})" if found and found.constraint.reason.summary else ""
-        names = list_names(one.name for one in blockers)
-        yield RootCause(
+    if len(ready) > replicas - unavailable:
+        return
+    found = find_blocker(state.new_cycle(pod, all_nodes=True).run_filters())
+    why = f" ({found.constraint.reason.summary})" if found and found.constraint.reason.summary else ""
+    if shortage := _describe_shortage(state, pod, placed, replicas):
+        title = f"Rollout of {format_key(top)} is stuck"
+        text = f"{shortage}{why}, even when the old pods of Deployment `{key[2]}` are gone."
+    else:
+        title = f"Rollout of {format_key(top)} is deadlocked"
+        text = (
             f"The rollout of Deployment `{key[2]}` blocks itself: the new pod needs the place of "
-            f"{names}{why}, but maxUnavailable resolves to {unavailable}, so no old pod "
-            "is removed until a new one is ready.",
-            f"Set maxUnavailable to at least {unavailable + 1} on the {top[0]}, or use the Recreate strategy. "
-            "Both reduce availability during a rollout.",
-            code="rollout-deadlock",
-            subject=top,
-            title=f"Rollout of {format_key(top)} is deadlocked",
-            source="simulated",
+            f"{list_names(other.name for other in blockers)}{why}, but maxUnavailable resolves to {unavailable}, "
+            "so no old pod is removed until a new one is ready."
         )
+    yield RootCause(text, code="rollout-deadlock", subject=top, title=title, source="simulated")
+
+
+def _describe_shortage(state: SimulationState, pod: Pod, placed: list[Pod], replicas: int) -> str:
+    """Say how many pods of this one's revision fit once the others in `placed` are gone. Return "" if all may."""
+    new = {other.key for other in placed if controller_of(other) == controller_of(pod) and is_active(other)}
+    needed = replicas - len(new)
+    if needed <= 1:  # the pod itself is known to fit
+        return ""
+    without = fork(cast(Simulation, state))
+    for other in placed:
+        if other.key not in new:
+            without.cluster.delete(*get_key("Pod", other))
+    try:
+        capacity = count_on_nodes(without, pod, min(needed, MAX_SCHEDULED_REPLICAS))
+    except Invalid:
+        return ""
+    room = capacity.replicas.total()
+    # No room at all means that the copies lack something of the pod's own, such as an ephemeral claim.
+    if capacity.method == "at least" or not 0 < room < needed:
+        return ""
+    fitting = len(new) + room
+    text = f"Only {fitting:,} of {replicas:,} new pods {'fits' if fitting == 1 else 'fit'}"
+    may_preempt = any(other.node_name and other.priority < pod.priority for other in state.pods.values())
+    return f"{text} without preemption" if may_preempt else text
 
 
 def list_affinity_terms(affinity: PodAffinity | None) -> list[PodAffinityTerm]:
@@ -151,16 +180,13 @@ def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
 
 
 def describe_absent_nodes(state: SimulationState, pods: Iterable[Pod]) -> str:
-    """Say which of these pods name a node that the cluster lacks, and what to do. Return "" if none does."""
+    """Say which of these pods name a node that the cluster lacks. Return "" if none does."""
     nodes = {node.name for node in state.objects("Node")}
     strays = [pod for pod in pods if pod.node_name and pod.node_name not in nodes and not pod.is_finished]
     if not strays:
         return ""
     names, absent = sorted(pod.key for pod in strays), sorted({pod.node_name for pod in strays})
-    return (
-        f"Bound to a missing node ({list_names(absent)}): {list_names(names)}. "
-        "Add that node, or create the pod without `nodeName`."
-    )
+    return f"Bound to a missing node ({list_names(absent)}): {list_names(names)}. Check `nodeName`."
 
 
 def qualify_missing(state: SimulationState, conflict: Conflict) -> Conflict:

@@ -59,7 +59,7 @@ def count_schedulable_replicas(simulation: Simulation, pod: Pod, *variants: Pod,
     `Invalid` if the scheduling attempt fails with an error. `max_tried` lowers the limit of the search.
     """
     limit = min(max_tried or MAX_SCHEDULED_REPLICAS, MAX_SCHEDULED_REPLICAS)
-    found, room = [_count_on_nodes(simulation, sample, limit) for sample in (pod, *variants)], Counter[str]()
+    found, room = [count_on_nodes(simulation, sample, limit) for sample in (pod, *variants)], Counter[str]()
     for capacity in found:
         room |= capacity.replicas
     capacity = next((capacity for capacity in found if capacity.method == "at least"), found[0])
@@ -122,7 +122,7 @@ def _take_replicas(room: Counter[str], number: int) -> Counter[str]:
     return +taken
 
 
-def _count_on_nodes(simulation: Simulation, pod: Pod, limit: int) -> Capacity:
+def count_on_nodes(simulation: Simulation, pod: Pod, limit: int) -> Capacity:
     """Count replicas of the pod, leaving room for nominated pods as the scheduler does."""
     claims = dict(simulation.cluster.objects.get(CLAIM, {}))
     replica, snapshot = _add_claims(_make_replica(pod, 0), simulation.cluster.peek_snapshot(), claims)
