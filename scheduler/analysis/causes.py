@@ -136,8 +136,8 @@ class RootCause:
     """The end of a chain of causes, which `text` states about the object `subject`.
 
     `path` has the links that lead to it, the symptom's side first. `title` is a heading that does not depend on the
-    symptom: symptoms whose causes have the same `identity` are one finding. `advice` says what to check or do, and is
-    not verified. `since_us` is when the cause began, if known. `allows_search` is false if changing the pod or adding
+    symptom: symptoms whose causes have the same `identity` are one finding. `advice` says what to look at: a change
+    is a remedy. `since_us` is when the cause began, if known. `allows_search` is false if changing the pod or adding
     nodes would only distract from the cause: pass it where the row of `code` in `cause_codes` does not say so already.
     `variant` tells apart causes with the same code and subject.
     `requirement` names what a subset asks for and no node has. Subsets with the same one share a finding.
@@ -204,7 +204,8 @@ class RootCause:
         if not self.has(Trait.CONFLICT) or not self.allows_search:
             return self.prepend(link)
         name = format_key(link.subject)
-        text, advice = f"It waits for {name}, which cannot be scheduled: {self.title}.", f"Get {name} scheduled first."
+        text = f"It waits for {name}, which cannot be scheduled: {self.title}."
+        advice = f"Look at {name} first."
         return replace(self, text=text, advice=advice, allows_search=False).prepend(link)
 
     def prepend(self, *links: Link) -> Self:

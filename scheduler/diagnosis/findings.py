@@ -100,6 +100,11 @@ class Symptom:
         return format_replicas(self.ready, self.desired, self.standing.is_desired_known)
 
     @property
+    def awaits_pod(self) -> bool:
+        """Whether it has no affected pods, and borrows the conflict of a pod that it waits for."""
+        return not self.affected and not self.cause.allows_search and self.cause.has(Trait.CONFLICT)
+
+    @property
     def is_unapplied(self) -> bool:
         """Whether the workload is only a manifest so far, and so has no replicas to lose."""
         return self.problem is not None and self.problem.is_unapplied
@@ -208,11 +213,12 @@ class Finding:
     def heading(self) -> str:
         """The title or, for pods that fit nowhere, only whose they are: `describe_briefly` says why."""
         first = self.symptoms[0]
-        if not self.cause.has(Trait.CONFLICT):
+        if not self.cause.has(Trait.CONFLICT) or first.awaits_pod:
             return self.title
-        if first.subject[0] == "Pod" and len(self.symptoms) == 1:
+        titles = [symptom.title for symptom in self.symptoms if not symptom.awaits_pod]
+        if first.subject[0] == "Pod" and len(titles) == 1:
             return f"{first.title} is {first.state}"
-        return f"{list_some((symptom.title for symptom in self.symptoms), 2)}: {self.impact}"
+        return f"{list_some(titles, 2)}: {self.impact}"
 
     def describe_briefly(self) -> str:
         """Return the cause, and what it affects beyond the objects that `heading` names."""
@@ -246,7 +252,7 @@ class Finding:
     @property
     def _has_unequal_pods(self) -> bool:
         """Whether the cause's figures hold only for the first pod. Each pod of a DaemonSet has a node of its own."""
-        texts = {symptom.cause.text for symptom in self.symptoms if not symptom.cause.variant}
+        texts = {symptom.cause.text for symptom in self.symptoms if not (symptom.cause.variant or symptom.awaits_pod)}
         return len(texts) > 1 or self.symptoms[0].subject[0] == "DaemonSet"
 
     def describe_doubt(self) -> str:
@@ -434,8 +440,11 @@ def _rank(symptom: Symptom) -> tuple[int, bool, bool, float, int, ObjectKey]:
 def _build_finding(symptoms: list[Symptom], now_us: int) -> Finding:
     ranked = tuple(sorted(symptoms, key=_rank))
     since_us = min((symptom.cause.since_us for symptom in ranked if symptom.cause.since_us), default=None)
-    title, subjects = ranked[0].cause.title, dict.fromkeys(symptom.subject for symptom in ranked)
-    if ranked[0].cause.has(Trait.CONFLICT):
+    title = ranked[0].cause.title
+    if ranked[0].awaits_pod:
+        title = f"{format_key(ranked[0].subject)} waits for a pod that cannot be scheduled"
+    elif ranked[0].cause.has(Trait.CONFLICT):
+        subjects = dict.fromkeys(symptom.subject for symptom in ranked if not symptom.awaits_pod)
         cause = ranked[0].cause
         subsets = sorted({symptom.cause.variant for symptom in ranked} - {""})
         if others := [subset for subset in subsets if subset != cause.variant]:
