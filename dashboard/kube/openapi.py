@@ -1,5 +1,9 @@
 """The OpenAPI documents: v3 for a group version, with the schemas of `kubectl explain`, and v2 for all of them."""
 
+import json
+from functools import cache
+from pathlib import Path
+
 from dashboard.kube.resources import Resource
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.schema import Field, Struct, find_struct
@@ -62,6 +66,12 @@ def _identify_kind(resource: Resource) -> Manifest:
     return {"group": resource.group, "version": resource.api_version.rpartition("/")[2], "kind": resource.api_kind}
 
 
+@cache
+def _load_enums() -> dict[str, list[str]]:
+    """Return the fields' allowed values, as a 1.34.3 API server lists them. `make test-cluster` compares the two."""
+    return dict(json.loads(Path(__file__).with_name("enums.json").read_bytes()))
+
+
 class _Schemas:
     """The schemas of built-in resources and of the types that they hold, as OpenAPI v3 has them."""
 
@@ -86,15 +96,17 @@ class _Schemas:
         """Return the name of its schema."""
         name = self._name_struct(struct)
         if name not in self.by_name:
-            properties = {member.name: self._describe_field(member) for member in struct.by_name.values()}
+            properties = {member.name: self._describe_field(struct, member) for member in struct.by_name.values()}
             is_kind = "metadata" in properties and not struct.name.endswith(("TemplateSpec", "VolumeClaimTemplate"))
             properties |= dict.fromkeys(("apiVersion", "kind") if is_kind else (), _STRING)
             required = [member.name for member in struct.by_name.values() if member.is_required]
             self.by_name[name] = _OBJECT | {"properties": properties, "required": required}
         return name
 
-    def _describe_field(self, member: Field) -> Manifest:
+    def _describe_field(self, struct: Struct, member: Field) -> Manifest:
         value = self._describe_value(member)
+        if allowed := _load_enums().get(f"{struct.package}.{struct.name}.{member.name}"):
+            value = value | {"enum": allowed}
         if member.container == "%":
             return {"type": "object", "additionalProperties": value}
         return {"type": "array", "items": value} if member.container else value

@@ -62,6 +62,8 @@ def test_only_explain_gets_schemas(kube):
     assert kube.get("openapi/v3/apis/apps/v1")["components"]["schemas"] == {}
     schemas = kube.get("openapi/v3/apis/apps/v1", **explain)["components"]["schemas"]
     assert schemas["core.PodSpec"]["required"] == ["containers"]
+    assert schemas["core.Toleration"]["properties"]["operator"]["enum"] == ["Equal", "Exists"]
+    assert "ReadWriteOnce" in schemas["core.PersistentVolumeClaimSpec"]["properties"]["accessModes"]["items"]["enum"]
     assert schemas["core.PodSpec"]["properties"]["nodeSelector"]["additionalProperties"] == {"type": "string"}
     assert schemas["apps.StatefulSetSpec"]["required"] == ["selector", "template"]  # JSON always has serviceName too
     assert "no schema" in kube.send("GET", "openapi/v3/apis/apps.kruise.io/v1beta1", **explain)["Warning"]
