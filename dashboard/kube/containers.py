@@ -8,7 +8,7 @@ from scheduler.engine.objects import get_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.manifests.commands import Outcome, foresee_outcome
-from scheduler.models import Event, KubeObject, Node
+from scheduler.models import KubeObject, Node
 
 _SPEC_PATHS = {"Pod": "spec", "CronJob": "spec.jobTemplate.spec.template.spec"}
 _BACKOFF_RESET_SECONDS = 600  # a kubelet delays the restart of a container that ends sooner
@@ -40,12 +40,8 @@ def _list_images(manifest: Manifest) -> list[str]:
 
 
 def _iterate_image_warnings(cluster_id: int, kind: str, before: Manifest) -> Iterator[str]:
-    """Warn when an object leaves the images that it was created with, unless its namespace has the annotation."""
+    """A namespace with the annotation needs no warning."""
     key = key_of(kind, before)
-    creations = Event.objects.filter(cluster_id=cluster_id, kind="ObjectAdded", object_key="/".join(key))
-    created = creations.order_by("seq").values_list("payload", flat=True).last()
-    if _list_images(dig(created, "manifest", {})) != _list_images(before):
-        return
     namespace = KubeObject.objects.filter(cluster_id=cluster_id, kind="Namespace", name=key[1]).first()
     if namespace is None or FAILING_IMAGES not in dig(namespace.manifest, "metadata.annotations", {}):
         yield (

@@ -31,11 +31,11 @@ def evict(kube, name):
     return kube.send("POST", f"{PODS}/{name}/eviction", eviction).status_code
 
 
-def test_the_first_change_of_an_image_says_how_to_make_one_fail(kube):
+def test_each_change_of_an_image_says_how_to_make_one_fail(kube):
     assert "Warning" not in kube.send("POST", DEPLOYMENTS, build_deployment("web", image="broken"))
     assert not set_image(kube, "broken")
     assert "kubectl annotate namespace default podium.dev/failing-images=IMAGE" in set_image(kube, "app:2")
-    assert not set_image(kube, "broken")
+    assert "every image starts" in set_image(kube, "broken")
     fail_images(kube, "")
     assert not set_image(kube, "app:3")
 
