@@ -6,7 +6,7 @@ Only a deletion in the log makes garbage, because an owner that the input lacks 
 from collections.abc import Collection, Iterator
 
 from scheduler.engine.cluster.dependents import CONTROLLED_KINDS
-from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, ObjectKey, Pod, get_kind, kind_of
+from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, ObjectKey, Pod, api_kind, get_kind, kind_of
 from scheduler.engine.objects.base import OwnerReference, get_controller, get_key
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.state import SimulationState
@@ -21,6 +21,8 @@ def list_dependents(state: SimulationState, key: ObjectKey, owner: KubernetesObj
     """Return the objects that name this owner and that the garbage collector deals with, its controller's first."""
     controlled = _list_controlled(state, key) if key[0] in MANAGED else []
     candidates = state.cluster.dependents.get_dependents(key[0], key[2])
+    if "." in key[0]:  # the index knows a group only if Podium itself has a kind of that name
+        candidates = [*candidates, *state.cluster.dependents.get_dependents(api_kind(key[0]), key[2])]
     if not candidates:
         return controlled
     others = sorted(set(candidates).difference(controlled))
@@ -42,6 +44,9 @@ def _is_collected_with(state: SimulationState, key: ObjectKey, owner_key: Object
     dependent = state.cluster.get(*key)
     if dependent is None or key[0] in _MACHINES:
         return False
+    references = list(_select_references(state, dependent, owner_key))
+    if not references:
+        return False
     if owner_key[0] == "Node":
         is_evicted = isinstance(dependent, Pod) and dependent.node_name == owner.name
         if is_evicted or key[0] in _REGISTERED_BY_KUBELET:
@@ -50,16 +55,36 @@ def _is_collected_with(state: SimulationState, key: ObjectKey, owner_key: Object
         return True
     # A custom resource without a namespace is stored in "default". Only its UID shows that it is meant.
     may_be_global = not get_kind(owner_key[0]).is_stored and owner_key[1] == "default"
-    return may_be_global and any(_has_uid(owner, reference) for reference in _select_references(dependent, owner_key))
+    return may_be_global and any(_has_uid(owner, reference) for reference in references)
 
 
 def names_owner(reference: OwnerReference, owner: ObjectKey) -> bool:
     """Return whether the reference has the owner's group, kind and name."""
-    return reference.name == owner[2] and kind_of(reference.api_version, reference.kind) == owner[0]
+    if reference.name != owner[2]:
+        return False
+    return kind_of(reference.api_version, reference.kind) == owner[0] or _qualify_kind(reference) == owner[0]
 
 
-def _select_references(dependent: KubernetesObject, owner: ObjectKey) -> Iterator[OwnerReference]:
-    return (reference for reference in dependent.metadata.owner_references or () if names_owner(reference, owner))
+def resolves_to_owner(state: SimulationState, reference: OwnerReference, owner: ObjectKey) -> bool:
+    """Like `names_owner`, for an owner that may be a custom resource whose kind another group defines too.
+
+    One of those groups stores its objects as `Kind`, so their keys do not tell the group. The others use `Kind.group`.
+    """
+    if not names_owner(reference, owner):
+        return False
+    qualified = _qualify_kind(reference)
+    return qualified == owner[0] or not state.cluster.objects.get(qualified)
+
+
+def _qualify_kind(reference: OwnerReference) -> str:
+    return f"{reference.kind}.{reference.api_version.rpartition('/')[0]}"
+
+
+def _select_references(
+    state: SimulationState, dependent: KubernetesObject, owner: ObjectKey
+) -> Iterator[OwnerReference]:
+    references = dependent.metadata.owner_references or ()
+    return (reference for reference in references if resolves_to_owner(state, reference, owner))
 
 
 def _has_uid(owner: KubernetesObject, reference: OwnerReference) -> bool:
@@ -75,7 +100,7 @@ def list_deleted_owners(state: SimulationState, key: ObjectKey) -> Collection[Ob
     return [
         owner
         for owner in owners
-        if any(not _is_back(state, owner, reference) for reference in _select_references(dependent, owner))
+        if any(not _is_back(state, owner, reference) for reference in _select_references(state, dependent, owner))
     ]
 
 

@@ -25,7 +25,7 @@ from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.state.attachments import ClaimUsers
 from scheduler.engine.state.claim_retention import STATEFUL_KINDS, sync_claim_owners
 from scheduler.engine.state.definitions import is_in_group, list_defined_objects
-from scheduler.engine.state.garbage import list_deleted_owners, list_dependents, names_owner
+from scheduler.engine.state.garbage import list_deleted_owners, list_dependents, names_owner, resolves_to_owner
 from scheduler.engine.state.objects import discard, patch, replace_owners
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import iter_claim_names
@@ -128,7 +128,7 @@ def _collect(
     cause, by = _OWNER_DELETED, f"{owner[0]}/{owner[2]}"
     if is_held_claim(dependent):
         cause, by = dependent.annotations[DELETION_CAUSE], dependent.annotations.get(DELETED_BY, by)
-    elif _outlives_owner(dependent, owner):
+    elif _outlives_owner(state, dependent, owner):
         replace_owners(state, key[0], dependent, [owner])
         return []
     if dependent.metadata.finalizers and "orphan" in read_field(dependent.metadata.finalizers, list[str], []):
@@ -142,11 +142,12 @@ def _collect(
     return _remove_one(state, key, dependent, cause, by)
 
 
-def _outlives_owner(dependent: KubernetesObject, owner: ObjectKey) -> bool:
+def _outlives_owner(state: SimulationState, dependent: KubernetesObject, owner: ObjectKey) -> bool:
     """Another owner keeps an object, unless its kind is gone."""
     if owner[0] == DEFINITION and is_in_group(dependent, owner[2].partition(".")[2]):
         return False
-    return not all(names_owner(reference, owner) for reference in dependent.metadata.owner_references or ())
+    references = dependent.metadata.owner_references or ()
+    return not all(resolves_to_owner(state, reference, owner) for reference in references)
 
 
 def orphan_dependents(state: SimulationState, key: ObjectKey) -> None:
