@@ -14,7 +14,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.uids import renew_uid
 from scheduler.manifests.check import validate_manifest
 
-_KIND_LENGTH = 63
+_KIND_LENGTH, _GROUP_LENGTH = 63, 253
 
 
 class InvalidObject(Invalid):
@@ -107,6 +107,9 @@ def kind_of(manifest: Manifest) -> str:
     if not isinstance(version, str):
         raise Invalid("must be a string, such as v1 or apps/v1", "apiVersion")
     kind = objects.kind_of(version, kind)
-    if len(kind) > _KIND_LENGTH:
+    name, _, group = kind.partition(".")
+    if len(group) > _GROUP_LENGTH:
+        raise Invalid(f"its group must be no more than {_GROUP_LENGTH} characters", "kind")
+    if len(name) > _KIND_LENGTH:
         raise Invalid(f"must be no more than {_KIND_LENGTH} characters", "kind")
     return kind

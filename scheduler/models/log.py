@@ -18,7 +18,7 @@ class Event(GuardedModel):
     kind = models.CharField(max_length=32)
     version = models.PositiveSmallIntegerField(default=1)
     payload = OrderedJSONField()
-    object_key = models.CharField(max_length=400, blank=True, help_text="Kind/namespace/name of the affected object.")
+    object_key = models.CharField(max_length=635, blank=True, help_text="Kind/namespace/name of the affected object.")
     cycle = models.BigIntegerField(null=True)
     outcome = models.CharField(
         max_length=16, blank=True, help_text="Result of a finished cycle: bound, unschedulable or error."
