@@ -65,7 +65,7 @@ def complete_objects(resource: Resource, rows: Sequence[tuple[Manifest, int]], m
             _COMPLETERS[resource.kind](shaped, moment)
         hide_derived(shaped)
         completed.append(shaped)
-    add_generations(resource.kind, completed, moment)
+    add_generations(resource.kind, completed, moment, is_defined=resource.defined_names is not None)
     _add_creation_times(resource.kind, completed, moment)
     return completed
 

@@ -15,11 +15,13 @@ from scheduler.engine.controllers.deployments import DESIRED_REPLICAS_ANNOTATION
 from scheduler.engine.objects import get_kind, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import remove_managers
+from scheduler.engine.objects.kinds import is_custom_kind
 from scheduler.models import Event
 from scheduler.services.sql import chunks
 from scheduler.store.cache import LRUCache
 
 _COUNTS = ("replicas", "desiredNumberScheduled")
+_UNCOUNTED_FIELDS = ("apiVersion", "kind", "metadata", "status")
 _IS_UPDATE = Q(kind="ObjectUpdated")
 _PATCHES_SPEC = Q(kind="ObjectPatched", payload__contains='"spec":')
 _PATCHES_ANNOTATIONS = Q(kind="ObjectPatched", payload__contains='"annotations":')
@@ -50,11 +52,14 @@ def read_generated_part(kind: str, manifest: Manifest) -> object:
     """Return what an update must change to make a new generation."""
     if kind == "Pod":
         return {**dig(manifest, "spec", {}), "nodeName": None}
+    if is_custom_kind(kind):
+        return {name: value for name, value in manifest.items() if name not in _UNCOUNTED_FIELDS}
     return manifest.get("spec"), kind == "Deployment" and dig(remove_managers(manifest), "metadata.annotations", {})
 
 
-def add_generations(kind: str, manifests: list[Manifest], moment: Moment) -> None:
-    if not (get_kind(kind).is_workload or kind in ("Pod", "PodDisruptionBudget")):
+def add_generations(kind: str, manifests: list[Manifest], moment: Moment, *, is_defined: bool = False) -> None:
+    """With `is_defined`, a definition adds the kind, and only the user's operator says what it has observed."""
+    if not (is_defined or get_kind(kind).is_workload or kind in ("Pod", "PodDisruptionBudget")):
         return
     for chunk in chunks(manifests):
         by_key = {"/".join(key_of(kind, manifest)): manifest for manifest in chunk}
@@ -67,7 +72,7 @@ def add_generations(kind: str, manifests: list[Manifest], moment: Moment) -> Non
             generation = max(stored, (history.first_generation or stored) + changes)
             manifest["metadata"]["generation"] = generation
             status = manifest.get("status")
-            if not isinstance(status, dict) or kind in ("Job", "CronJob", "Pod"):
+            if is_defined or not isinstance(status, dict) or kind in ("Job", "CronJob", "Pod"):
                 continue
             if kind == "PodDisruptionBudget":
                 _observe_budget(manifest, generation)
