@@ -7,7 +7,10 @@ from dashboard.kube.stored import select_kind
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.definitions import DEFINITION, DefinedNames, Definition
 from scheduler.engine.state.definitions import find_known_kind, read_definition
+from scheduler.models import Event
+from scheduler.models.edit import Edit
 
 _CONDITIONS = (
     {"type": "NamesAccepted", "reason": "NoConflicts", "message": "no conflicts found"},
@@ -34,12 +37,24 @@ def describe_defined_kind(name: str) -> str:
     return f"Podium stores {name} unchecked, and runs no operator for them"
 
 
-def list_creation_warnings(manifest: Manifest) -> list[str]:
+def list_creation_warnings(manifest: Manifest, *, is_repeated: bool = False) -> list[str]:
     if not (definition := read_definition(manifest["metadata"]["name"], manifest.get("spec"))):
         return []
     if kind := find_known_kind(definition):
         return [f"Podium itself {_name_treatment(kind)} {definition.name}, so their definition changes nothing"]
-    return [describe_defined_kind(definition.name)]
+    return [] if is_repeated else [describe_defined_kind("the objects of new kinds")]
+
+
+def follows_new_kind(cluster_id: int, session: str, seq: int) -> bool:
+    """Return whether a command has added a kind before event `seq`. Helm would print the same warning for each."""
+    if not session or not (first := Edit.objects.filter(cluster_id=cluster_id, session=session).first()):
+        return False
+    added = Event.objects.filter(cluster_id=cluster_id, kind="ObjectAdded", seq__range=(first.first_seq, seq - 1))
+    for key in added.filter(object_key__startswith=f"{DEFINITION}/").values_list("object_key", flat=True):
+        plural, _, group = key.rpartition("/")[2].partition(".")
+        if not find_known_kind(Definition(group=group, names=DefinedNames(plural=plural))):
+            return True
+    return False
 
 
 def list_deletion_warnings(cluster_id: int, manifest: Manifest) -> list[str]:

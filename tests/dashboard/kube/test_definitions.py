@@ -14,7 +14,7 @@ from scheduler.models.edit import Edit
 from scheduler.services.branch import cluster_branch
 from scheduler.services.objects import object_delete, objects_apply
 from scheduler.services.undo import undo, undo_to
-from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, require_success
+from tests.dashboard.kube.client import CONFIG_MAPS, DEPLOYMENTS, PODS, KubeClient, build_deployment, require_success
 from tests.dashboard.kube.watches import Watch, run_watching, summarize, switch_controllers
 from tests.dashboard.roles import create_user
 from tests.sensitive import CANARY
@@ -37,6 +37,12 @@ def build_definition(kind="Backup", group="example.com", scope="Namespaced", ver
 
 def build(name, **spec):
     return {"metadata": {"name": name}, "spec": spec}
+
+
+def own(manifest, *owners):
+    fields = ("apiVersion", "kind", "name", "uid")
+    references = [{name: (owner | owner["metadata"])[name] for name in fields} for owner in owners]
+    return merge_patch(manifest, {"metadata": {"ownerReferences": references}})
 
 
 def list_names(kube, path):
@@ -161,10 +167,6 @@ def test_custom_writes_are_inert_and_go_back_with_undo_and_branches(kube, cluste
 
 
 def test_what_custom_objects_own_goes_with_their_definition(kube, cluster):
-    def own(manifest, owner):
-        reference = {name: (owner | owner["metadata"])[name] for name in ("apiVersion", "kind", "name", "uid")}
-        return merge_patch(manifest, {"metadata": {"ownerReferences": [reference]}})
-
     switch_controllers(cluster.pk, True)
     kube.create(DEFINITIONS, build_definition())
     backup = kube.create(BACKUPS, own(build("nightly"), kube.create(DEPLOYMENTS, build_deployment("operator"))))
@@ -282,3 +284,54 @@ def test_a_flood_of_versions_is_refused_before_it_is_read(kube):
 def test_versions_beyond_the_limit_add_no_errors():
     few, many = (list(validate_definition(build("flood", versions=[{}] * number))) for number in (33, 1_000))
     assert len(few) == len(many)
+
+
+def test_a_generation_counts_changes_outside_the_metadata_and_the_status(kube):
+    kube.create(DEFINITIONS, build_definition())
+    answers = [kube.create(BACKUPS, build("a", keep=1))]
+    for change in ({"spec": {"keep": 2}}, {"metadata": {"labels": {"a": "b"}}}, {"size": 1}):
+        answers.append(require_success(kube.patch(f"{BACKUPS}/a", change, "merge")))
+    assert [answer["metadata"]["generation"] for answer in answers] == [1, 2, 2, 3]
+
+
+def test_a_write_of_the_status_changes_nothing_else(kube):
+    kube.create(DEFINITIONS, build_definition())
+    created, status = kube.create(BACKUPS, build("a", keep=1)), {"status": {"replicas": 1}}
+    others = {"metadata": {"labels": {"a": "b"}}, "spec": {"keep": 2}, "size": 1}
+    answer = require_success(kube.patch(f"{BACKUPS}/a/status", others | status, "merge"))
+    created["metadata"]["resourceVersion"] = answer["metadata"]["resourceVersion"]
+    assert answer == created | status
+
+
+@pytest.mark.parametrize(("first", "second"), ["ab", "ba"])
+def test_owners_that_differ_only_in_their_group_keep_their_dependents_apart(kube, cluster, first, second):
+    switch_controllers(cluster.pk, True)
+    paths, owners = {group: BACKUPS.replace("example", group) for group in "ab"}, []
+    for group, path in paths.items():
+        kube.create(DEFINITIONS, build_definition(group=f"{group}.com"))
+        owners.append(kube.create(path, build("main")))
+        kube.create(CONFIG_MAPS, own({"metadata": {"name": group}}, owners[-1]))
+    kube.create(CONFIG_MAPS, own({"metadata": {"name": "shared"}}, *owners))
+    kube.send("DELETE", f"{paths[first]}/main")
+    assert list_names(kube, CONFIG_MAPS) == [second, "shared"]
+    kube.send("DELETE", f"{paths[second]}/main")
+    assert list_names(kube, CONFIG_MAPS) == []
+
+
+def test_a_kind_that_is_stored_with_its_group_may_have_the_longest_names(kube):
+    group, name = ".".join(["g" * 61] * 4), "n" * 253
+    kube.create(DEFINITIONS, build_definition("Job", group))
+    path = f"apis/{group}/v1/namespaces/default/jobs"
+    dependent = own({"metadata": {"name": "owned"}}, kube.create(path, build(name)))
+    dependent["metadata"]["ownerReferences"][0]["controller"] = True
+    kube.create(CONFIG_MAPS, dependent)
+    assert KubeObject.objects.get(name="owned").controller.name == name
+    require_success(kube.send("DELETE", f"{path}/{name}"))
+
+
+def test_a_command_warns_of_its_new_kinds_once(kube):
+    def warns(session, *names):
+        return "Warning" in kube.send("POST", DEFINITIONS, build_definition(*names), **{"kubectl-session": session})
+
+    assert warns("first", "CloneSet", "apps.kruise.io")
+    assert [warns("first", "Backup"), warns("first", "Restore"), warns("second", "Plan")] == [True, False, True]

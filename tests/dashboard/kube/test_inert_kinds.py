@@ -233,3 +233,13 @@ def test_a_failure_of_the_server_is_a_status(kube, monkeypatch, media_type, erro
     status = kube.send("POST", SECRETS, build_secret(), media_type).json()
     assert (status["kind"], status["code"]) == ("Status", code)
     assert text in status["message"]
+
+
+@pytest.mark.parametrize(("plural", "field"), [("configmaps", "data"), ("secrets", "stringData")])
+def test_a_stored_scheduler_configuration_points_to_profiles(kube, plural, field):
+    path = f"api/v1/namespaces/default/{plural}"
+    body = {"metadata": {"name": "packing"}, field: {"config": "kind: KubeSchedulerConfiguration"}}
+    assert "Profiles" in kube.send("POST", path, body)["Warning"]
+    assert "Warning" not in kube.patch(f"{path}/packing", {field: {"note": "See KubeSchedulerConfiguration"}})
+    as_json = {field: {"config": '{"kind":"KubeSchedulerConfiguration"}'}}
+    assert "Profiles" in kube.patch(f"{path}/packing", as_json)["Warning"]
