@@ -23,6 +23,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.manifests.demo.tour import TOUR_NAME
 from scheduler.manifests.kinds import DUMP
 from scheduler.models import Cluster, Job, Node, Pod, QueueEntry
+from scheduler.models.access import Ownership
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.inventory import get_pools, get_workloads
 from scheduler.selectors.past import rows_of
@@ -57,6 +58,8 @@ def home(request: HttpRequest) -> HttpResponse:
         for cluster in map(correct_run_state, get_visible_clusters(request.user))
     ]
     rows.sort(key=lambda row: row["cluster"].name != TOUR_NAME)  # newcomers start there
+    own_copies = set(Ownership.objects.filter(user_id=request.user.pk or 0).values_list("cluster_id", flat=True))
+    rows.sort(key=lambda row: row["cluster"].pk not in own_copies)
     may_edit = may_write(request.user) or may_delete(request.user)
     few = len(rows) <= FEW
     own_jobs = get_visible_jobs(request.user).filter(user__id=request.user.pk or 0)

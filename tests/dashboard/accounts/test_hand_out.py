@@ -194,3 +194,10 @@ def test_bad_arguments_change_nothing(group, arguments, message):
     with pytest.raises(CommandError, match=message):
         hand_out(*arguments, group=group)
     assert (User.objects.count(), Restriction.objects.count(), Group.objects.count()) == (0, 0, 3)
+
+
+def test_a_users_own_copy_comes_first(client):
+    a_cluster(1, 0, 0, "another")
+    hand_out("--add", "ann")
+    client.force_login(User.objects.get(username="ann"))
+    assert [row["cluster"].name for row in client.get("/").context["rows"]] == ["lab-ann", "another"]
