@@ -13,29 +13,46 @@ from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
 _IMAGES = {
     KARPENTER: re.compile(r"(^|/)karpenter(/controller|-controller)?([:@]|$)"),
-    CLUSTER_AUTOSCALER: re.compile(r"(^|[/-])cluster-autoscaler(-(amd64|arm64|rhel\d+))?([:@]|$)"),
+    # RKE2's hardened-cluster-autoscaler is cluster-proportional-autoscaler, which scales DNS and adds no nodes.
+    CLUSTER_AUTOSCALER: re.compile(r"(^|[/-])(?<!hardened-)cluster-autoscaler(-(amd64|arm64|rhel\d+))?([:@]|$)"),
 }
+_PROPORTIONAL = re.compile(r"cluster-proportional-autoscaler|--target(?![\w-])")
 
 
 def list_own_pods(state: SimulationState, autoscaler: ObjectKey) -> list[Pod]:
     """Return the pods that run the autoscaler. One that the cloud provider manages has none."""
     pods = state.cluster.select("Pod", _runs_autoscaler)
-    return [pod for pod in pods if _has_own_image(autoscaler, pod) and is_active(pod)]
+    if not pods:
+        return []
+    others = _find_proportional_images(state)
+    return [pod for pod in pods if _has_own_image(autoscaler, pod, others) and is_active(pod)]
+
+
+def _find_proportional_images(state: SimulationState) -> set[str]:
+    """Return the images that only look like a node autoscaler's. Templates have the command, which pods lack here."""
+    deployments = state.cluster.select("Deployment", _deploys_autoscaler)
+    containers = (container for deployment in deployments for container in _list_containers(deployment))
+    return {str(container.get("image")) for container in containers if _is_proportional(container)}
+
+
+def _is_proportional(container: Manifest) -> bool:
+    return bool(_PROPORTIONAL.search(f"{container.get('command')} {container.get('args')}"))
 
 
 def _runs_autoscaler(pod: Pod) -> bool:
     return any(identify_autoscaler(container.image or "") for container in pod.spec.containers or ())
 
 
-def _has_own_image(autoscaler: ObjectKey, pod: Pod) -> bool:
-    return any(_is_own_image(autoscaler, container.image) for container in pod.spec.containers or ())
+def _has_own_image(autoscaler: ObjectKey, pod: Pod, others: set[str]) -> bool:
+    images = {container.image for container in pod.spec.containers or ()} - others
+    return any(_is_own_image(autoscaler, image) for image in images)
 
 
 def list_own_containers(state: SimulationState, autoscaler: ObjectKey) -> Iterator[tuple[Workload, Manifest]]:
     """Yield each Deployment that runs the autoscaler, with the container of its template that does."""
     for deployment in state.cluster.select("Deployment", _deploys_autoscaler):
         for container in _list_containers(deployment):
-            if _is_own_image(autoscaler, str(container.get("image"))):
+            if _is_own_image(autoscaler, str(container.get("image"))) and not _is_proportional(container):
                 yield deployment, container
 
 
