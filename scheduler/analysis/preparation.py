@@ -8,13 +8,15 @@ from typing import Literal
 import msgspec
 
 from scheduler.analysis.caveats import Caveat
+from scheduler.analysis.due_bindings import find_due_bindings
 from scheduler.analysis.workloads import build_sample_pod, find_controller, find_top_owner, has_current_template
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES, assign_identity
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers import injection
+from scheduler.engine.controllers.volumes import build_binding_patches
 from scheduler.engine.events import Event
-from scheduler.engine.objects import ObjectKey, Pod, Workload
+from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
@@ -30,7 +32,7 @@ PreparingAction = Literal["add", "patch"]
 
 
 class Preparation:
-    """Restores missing PriorityClasses, and records unseen quota usage and what webhooks add to pods.
+    """Restores missing PriorityClasses, binds due claims, and records unseen quota usage and what webhooks add to pods.
 
     `change` must write to `state`.
     `samples` has a typical pod of each controller, and `injected` the top-level owners whose pods have additions.
@@ -53,6 +55,7 @@ class Preparation:
         if pods is None:
             self._restore_priority_classes()
             self._record_unseen_usage()
+            self._bind_due_claims()
         for owner, pod in self.samples.items():
             self._learn_injection(owner, pod)
 
@@ -69,6 +72,15 @@ class Preparation:
             self._change("add", key, assign_identity(key[0], manifest, to_rfc3339(self._state.now_us)))
             text = f"PriorityClass {name} is not in the input. Its pods' priority is used."
             self.caveats.append(Caveat.assumption("restored-priority", text, subject=key))
+
+    def _bind_due_claims(self) -> None:
+        for key, volume in find_due_bindings(self._state, self._state.start_us).items():
+            claim = self._state.cluster.get(*key)
+            assert isinstance(claim, PersistentVolumeClaim)
+            for patched, patch in build_binding_patches(claim, volume).items():
+                self._change("patch", patched, patch)
+            text = f"This assumes that the Pending claim {key[1]}/{key[2]} will be bound to volume {volume.name}."
+            self.caveats.append(Caveat.assumption("claim-binds", text, subject=key))
 
     def _record_unseen_usage(self) -> None:
         state = self._state

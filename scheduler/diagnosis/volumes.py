@@ -7,6 +7,7 @@ from typing import Any, cast
 import numpy as np
 
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
+from scheduler.analysis.due_bindings import find_due_bindings
 from scheduler.analysis.evidence import REACTION_US, STARTUP_US, Evidence, get_created_us, quote
 from scheduler.analysis.reasons import Meaning, classify_event
 from scheduler.analysis.reported import Report, list_conditions, read_scheduled_condition
@@ -109,6 +110,8 @@ def trace_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> RootCause |
     if claim.status and claim.status.phase == "Lost":
         text = f"{format_key(key)} has lost its volume `{claim.spec.volume_name}`."
         return replace(cause, text=text, title=f"{format_key(key)} is Lost", advice=classify_event("ClaimLost").advice)
+    if waiting := _trace_due_binding(evidence, cause):
+        return waiting
     if claim.spec.volume_name:
         return None
     classes = cast(list[StorageClass], list(state.objects("StorageClass")))
@@ -132,6 +135,15 @@ def trace_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> RootCause |
     if faults:
         return _quote_fault(cause, faults[0])
     return _trace_provisioner(evidence, claim, found, cause)
+
+
+def _trace_due_binding(evidence: Evidence, unbound: RootCause) -> RootCause | None:
+    due = evidence.remember("due bindings", lambda: find_due_bindings(evidence.state, evidence.now_us))
+    if (volume := due.get(unbound.subject)) is None:
+        return None
+    text = f"Volume `{volume.name}` matches claim `{unbound.subject[2]}`. Such a pair is usually bound within 15 s."
+    title = f"{format_key(unbound.subject)} waits to be bound"
+    return replace(unbound, text=text, title=title, progress=Progress.WAITING, allows_search=False)
 
 
 def _trace_absent_storage(state: SimulationState, claim: PersistentVolumeClaim, cause: RootCause) -> RootCause:
@@ -208,6 +220,8 @@ def trace_unused_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> Root
     cause = RootCause(
         "", code="claim-unbound", subject=key, title=f"{format_key(key)} is not bound", since_us=get_created_us(claim)
     )
+    if waiting := _trace_due_binding(evidence, cause):
+        return waiting
     if found and found.volume_binding_mode == claims.WAIT_FOR_FIRST_CONSUMER:
         text = f"Its StorageClass `{found.name}` binds it only when a pod that names it is scheduled, and none does."
         return replace(cause, text=text, code="claim-unused", advice="Create the pod.", progress=Progress.NOTE)

@@ -36,6 +36,8 @@ _DECIDING = (
     "missing-namespace",
     "manifest-warning",
     "abandoned-claims",
+    "claim-binds",
+    "partial-gang",
     "held-rollout",
     "reserved-pods",
     "helm-deletes",

@@ -127,26 +127,40 @@ def sync_claim(state: SimulationState, key: ObjectKey, *, is_new: bool = False) 
     claim = cast(PersistentVolumeClaim, state.cluster.get(*key))
     if is_bound(claim) or claim.metadata.deletion_timestamp:
         return
-    if name := claim.spec.volume_name:
-        if (volume := get_volume(state, name)) is not None and _can_bind(claim, volume):
-            bind_claim(state, claim, name)
+    if claim.spec.volume_name:
+        if list_bindable_volumes(state, claim):
+            bind_claim(state, claim, claim.spec.volume_name)
         return
     has_class = claim.spec.storage_class_name is not None or CLASS in claim.annotations
     if not has_class and (name := default_class(cast(Iterable[StorageClass], state.objects("StorageClass")))):
         patch(state, CLAIM, claim, {"spec": {"storageClassName": name}})
         claim, is_new = cast(PersistentVolumeClaim, state.cluster.get(*key)), True
+    if volumes := list_bindable_volumes(state, claim):
+        bind_claim(state, claim, volumes[0].name)
+        return
+    storage_class = cast(StorageClass | None, state.cluster.get("StorageClass", "", class_name(claim)))
+    if not is_new or storage_class is None or storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER:
+        return
+    if node := _choose_provisioning_node(state, claim, storage_class):
+        bind_claim(state, claim, "", node)
+
+
+def list_bindable_volumes(state: SimulationState, claim: PersistentVolumeClaim) -> list[PersistentVolume]:
+    """Return the volumes to which the controller may bind an unbound claim without a pod, its choice first."""
+    if claim.spec.volume_name:
+        named = get_volume(state, claim.spec.volume_name)
+        return [named] if named is not None and _can_bind(claim, named) else []
     storage_class = cast(StorageClass | None, state.cluster.get("StorageClass", "", class_name(claim)))
     is_delayed = storage_class is not None and storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER
     try:
         prebound, free = find_candidate_volumes(state.cluster.peek_snapshot(), claim)
     except Invalid:  # an invalid selector
-        return
-    if volumes := prebound or ([] if is_delayed else free):
-        bind_claim(state, claim, min(volumes, key=lambda one: len(one.spec.access_modes or ())).name)
-    elif (
-        is_new and storage_class and not is_delayed and (node := _choose_provisioning_node(state, claim, storage_class))
-    ):
-        bind_claim(state, claim, "", node)
+        return []
+    return sorted(prebound or ([] if is_delayed else free), key=lambda volume: len(volume.spec.access_modes or ()))
+
+
+def build_binding_patches(claim: PersistentVolumeClaim, volume: PersistentVolume) -> dict[ObjectKey, dict[str, Any]]:
+    return {get_key(VOLUME, volume): _volume_patch(volume, claim), get_key(CLAIM, claim): _claim_patch(volume, {})}
 
 
 def _can_bind(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
