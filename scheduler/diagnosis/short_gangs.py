@@ -10,6 +10,7 @@ from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us
 from scheduler.analysis.gangs import find_gang, place_members, read_min_members
 from scheduler.analysis.moves import Moves
 from scheduler.analysis.own_schedulers import get_scheduler_name
+from scheduler.analysis.partial_gangs import GANG_REASON, list_partial_gangs
 from scheduler.diagnosis.gangs import describe_shortfall, waits_in_permit
 from scheduler.diagnosis.pods import Diagnosis, Outcome
 from scheduler.engine.errors import PluginError
@@ -27,12 +28,13 @@ class _Gang:
 
 
 class ShortGangs:
-    """The groups that have no member on a node, and fewer than their minimum at the end of `run`."""
+    """The groups that have no member on a real node, and fewer than their minimum at the end of `run`."""
 
     def __init__(self, evidence: Evidence, run: DryRun, diagnose: Callable[[Pod], Diagnosis | None]) -> None:
         self._evidence, self._run, self._diagnose = evidence, run, diagnose
         self._causes: dict[str, RootCause] = {}  # by member
         self._holding: list[tuple[_Gang, RootCause]] = []
+        self._held = {pod.key for gang in list_partial_gangs(evidence.state) for pod in gang.bound}
         is_cut_short = run.is_exhausted and bool(run.decisions)  # a run with nothing to do gets no steps
         gangs = [] if is_cut_short else self._list_incomplete()
         moves = Moves(run.after, (pod for gang in gangs for pod in gang.members))
@@ -49,7 +51,7 @@ class ShortGangs:
 
     def _is_incomplete(self, gang: _Gang) -> bool:
         bound = [pod for pod in gang.members if pod.node_name]
-        return len(bound) < gang.needed and all(pod.key in self._run.bound for pod in bound)
+        return len(bound) < gang.needed and all(pod.key in self._run.bound or pod.key in self._held for pod in bound)
 
     def _try_gang(self, moves: Moves, gang: _Gang) -> None:
         """A group that starts keeps its room. If no member fits, each one's own cause says more."""
@@ -78,6 +80,12 @@ class ShortGangs:
         unplaced = (self._diagnose(pod) for pod in gang.members if not pod.node_name)
         return any(diagnosis and diagnosis.awaits_node for diagnosis in unplaced)
 
+    def diagnose_held(self, pod: Pod) -> Diagnosis | None:
+        """Diagnose a pod that an earlier simulation has bound, if its group cannot start."""
+        if pod.key not in self._held or pod.key not in self._causes:
+            return None
+        return self.correct(pod, Diagnosis(Outcome.SCHEDULABLE, ""))
+
     def correct(self, pod: Pod, diagnosis: Diagnosis) -> Diagnosis:
         """Return the diagnosis with a group as its cause, if the pod belongs to one or lacks the room that it holds."""
         own = diagnosis.cause
@@ -89,7 +97,7 @@ class ShortGangs:
         diagnosis = replace(diagnosis, cause=cause, root_causes=(cause,))
         if diagnosis.outcome not in (Outcome.SCHEDULABLE, Outcome.UNSCHEDULABLE):
             return diagnosis
-        reason = "Unschedulable: its PodGroup cannot start"
+        reason = f"Unschedulable: {GANG_REASON}"
         return replace(diagnosis, outcome=Outcome.UNSCHEDULABLE, reason=reason, simulated=cause.text, awaits_gang=True)
 
     def _trace_held_room(self, pod: Pod, diagnosis: Diagnosis) -> RootCause | None:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from scheduler.analysis.idle import describe_blocked_drains
+from scheduler.analysis.partial_gangs import GANG_REASON
 from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -89,8 +90,13 @@ def format_run(run: Run, lines: list[Line]) -> list[str]:
         *format_workloads(workloads),
         *_nodes(run),
         "",
+        *_describe_gangs(run),
         _summary(run, sum(workload["not_created"] for workload in workloads)),
     ]
+
+
+def _describe_gangs(run: Run) -> list[str]:
+    return [f"{text} They took up room in these attempts." for text in dict.fromkeys(run.held.values())]
 
 
 def _format_moves(run: Run) -> list[str]:
@@ -147,6 +153,8 @@ def list_run_notes(run: Run) -> Iterator[str]:
 def _format_diagnoses(run: Run, *, overriding: bool) -> list[str]:
     groups: dict[tuple[str, ...], list[str]] = {}
     for key, one in run.diagnoses.items():
+        if key in run.held:  # the summary explains them
+            continue
         if one.overrides_simulation == overriding and (overriding or one.root_causes or one.warnings):
             groups.setdefault((strip_controls(one.reason), *format_details(one, simulated=overriding)), []).append(key)
     lines = []
@@ -192,7 +200,7 @@ def _why(run: Run, key: str) -> str:
     """Return why a pod is not scheduled at the end of the run, or "" if it is."""
     pod, queued = run.simulation.pod(key), run.simulation.queued(key)
     if pod is not None and pod.node_name:
-        return ""
+        return GANG_REASON if key in run.held else ""
     if key not in run.journal.nodes and pod is None:
         return "arrives after the end of the run"
     if pod is None:

@@ -19,6 +19,7 @@ from scheduler.analysis.expansion import (
     start_controllers,
 )
 from scheduler.analysis.operators import plan_unapplied
+from scheduler.analysis.partial_gangs import GANG_REASON, list_partial_gangs
 from scheduler.analysis.preparation import Preparation, prepare_object
 from scheduler.analysis.reported import is_pending
 from scheduler.analysis.settling import Ending
@@ -31,20 +32,22 @@ from scheduler.analysis.workloads import (
     summarize_workloads,
 )
 from scheduler.diagnosis.failures import list_rejected
-from scheduler.diagnosis.pods import Diagnoser, Diagnosis
+from scheduler.diagnosis.pods import Diagnoser, Diagnosis, Outcome
 from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects, LoadScenario
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
+from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import KINDS, ObjectKey, Pod, decode, key_of
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.queue.entry import GATED
-from scheduler.engine.settings import set_version
+from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import SETTINGS, iterate_attempts, list_queued_pods
 from scheduler.engine.simulation.driver import Wait
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.operator_pods import find_pod_operator
@@ -88,6 +91,8 @@ class Run:
     scripted_objects: set[ObjectKey] = field(default_factory=set)
     ending: Ending | None = None  # unless the user has chosen when the run ends
     positions: dict[ObjectKey, int] = field(default_factory=dict)  # how many pending pods precede each owner
+    held: dict[str, str] = field(default_factory=dict)  # for each bound pod of a gang that cannot start, why not
+    input_settings: Settings = SETTINGS
 
     @property
     def is_cut_short(self) -> bool:
@@ -123,7 +128,9 @@ class Run:
     @property
     def running(self) -> dict[str, str]:
         """The node of each pod that this run has scheduled and that still runs, by pod key."""
-        pods = (self.simulation.pod(key) for key in self.keys if key not in self.journal.phases)
+        pods = (
+            self.simulation.pod(key) for key in self.keys if key not in self.journal.phases and key not in self.held
+        )
         return {
             pod.key: pod.node_name for pod in pods if pod is not None and pod.node_name and pod.key not in self.unknown
         }
@@ -135,6 +142,18 @@ class Run:
             if (key in keys or is_pending(pod)) and not pod.is_terminating and not pod.is_finished:
                 self.diagnoses[key] = diagnoser.diagnose(pod)
         self.unknown = {key for key, one in self.diagnoses.items() if one.is_described}
+        if any(self.simulation.objects("PodGroup")):
+            self._hold_gangs(keys - self.unknown)
+
+    def _hold_gangs(self, known: set[str]) -> None:
+        state = fork(self.simulation)
+        state.settings = replace(state.settings, coverage=self.input_settings.coverage)  # it names unknown plugins
+        gangs = list_partial_gangs(state)
+        self.held = {pod.key: strip_markup(gang.text) for gang in gangs for pod in gang.bound if pod.key in known}
+        for key, text in self.held.items():
+            self.diagnoses[key] = Diagnosis(
+                Outcome.UNSCHEDULABLE, f"Unschedulable: {GANG_REASON}", text, awaits_gang=True
+            )
 
     def has_pending_pods(self) -> bool:
         """Return whether any pod is, or may be, Pending, forbidden, preempted or missing. Call `diagnose` first."""
@@ -162,7 +181,15 @@ class Run:
             completed = completions[report["kind"], report["namespace"], report["name"]]
             report["desired"] += completed
             report["unknown" if "unknown" in report else "scheduled"] += completed
-        return complete_reports(self.simulation, reports)
+        return self._discount_held(complete_reports(self.simulation, reports))
+
+    def _discount_held(self, reports: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        by_owner = {(report["kind"], report["namespace"], report["name"]): report for report in reports}
+        for key in self.held:
+            if report := by_owner.get(find_top_owner(self.simulation, get_key("Pod", self.simulation.pods[key]))):
+                report["scheduled"] -= 1
+                report["pending"] += 1
+        return reports
 
     def _count_completions(self) -> Counter[ObjectKey]:
         """Count the succeeded pods of Jobs by top owner. For other controllers, the replacement counts."""
@@ -217,7 +244,7 @@ def prepare(
     if not settings.pop_from_backoff:  # only the flush brings a pod back from backoff
         settings = replace(settings, backoff_flush_us=SECOND_US)
     simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, settings)
-    run = Run(simulation, {}, journal=Journal(start_us))
+    run = Run(simulation, {}, journal=Journal(start_us), input_settings=source)
     for kind, manifest in given.admit_objects():
         if kind == "Pod" and _is_pending(manifest):
             run.arriving["/".join(key_of(kind, manifest)[1:])] = manifest

@@ -6,6 +6,7 @@ from functools import partial
 from typing import NamedTuple
 
 from scheduler import store
+from scheduler.analysis.partial_gangs import explain_gang
 from scheduler.analysis.run_obstacles import explain_shortage
 from scheduler.analysis.settling import Ending
 from scheduler.analysis.workload_changes import WorkloadChange, is_updated, list_waiting
@@ -137,6 +138,8 @@ def _explain_harm(state: Simulation, rows: list[Row]) -> str:
     ends = [row.edited for row in rows if row.is_harmed and row.edited and not row.preemptions]
     if not ends:
         return ""
+    if gang := explain_gang(state, ends[0].pods):
+        return gang
     if not ends[0].pending:
         return join_causes([(end.key, end) for end in ends], partial(_explain_missing, state))
     pods = [pod for end in ends for pod in end.pending]

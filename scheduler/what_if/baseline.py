@@ -12,6 +12,8 @@ from scheduler.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.availability import CoveringBudget, measure_budget
 from scheduler.analysis.caveats import Caveat, Level, format_title, list_texts
+from scheduler.analysis.due_bindings import find_due_bindings
+from scheduler.analysis.partial_gangs import PartialGang, list_partial_gangs
 from scheduler.analysis.preparation import Preparation
 from scheduler.analysis.reported import ReportIndex
 from scheduler.analysis.workloads import (
@@ -25,7 +27,7 @@ from scheduler.engine.cluster.pod_groups import get_group, list_grouped_pods
 from scheduler.engine.commands import CancelScenario, CompleteDeletions, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, is_described, is_unsupported
-from scheduler.engine.formatting import count, join_words, list_some
+from scheduler.engine.formatting import count, join_words, list_some, strip_markup
 from scheduler.engine.framework.fixes.change import Clone
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, Workload, get_kind, merge_patch
@@ -37,6 +39,7 @@ from scheduler.engine.state import disruption
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.engine.state.work import NODE_REMOVERS
+from scheduler.engine.volumes.claims import iter_claim_names
 from scheduler.fixes.edits import build_commands
 from scheduler.what_if.amendment import Amendment, ClusterEdit
 from scheduler.what_if.nodes import add_nodes
@@ -89,7 +92,7 @@ class Baseline:
         run.check_demand(summarize_workloads(self.state).values())
         run.settle()
         self._compare_reports()
-        self._placed_anyway = len(run.bound)
+        self._placed_anyway = len(run.bound.keys() - _find_held_pods(self.state))
         self.amended: dict[ObjectKey, dict[str, Any]] = {}
         for amendment in amendments:
             if amendment.edits and not run.is_exhausted:
@@ -142,6 +145,10 @@ class Baseline:
     def budgets(self) -> list[CoveringBudget]:
         index = disruption.PodIndex(self.state)
         return [measure_budget(self.state, budget, index) for budget in disruption.list_budgets(self.state)]
+
+    @cached_property
+    def partial_gangs(self) -> list[PartialGang]:
+        return list_partial_gangs(self.state)
 
     @cached_property
     def is_large(self) -> bool:
@@ -233,6 +240,13 @@ class Baseline:
     def _reports(self) -> ReportIndex:
         return ReportIndex(self.source)
 
+    @cached_property
+    def _due_claims(self) -> set[tuple[str, str]]:
+        return {key[1:] for key in find_due_bindings(self.source, self.source.start_us)}
+
+    def _awaits_binding(self, pod: Pod) -> bool:
+        return any((namespace_of(pod), name) in self._due_claims for name, _ in iter_claim_names(pod))
+
     def _compare_reports(self) -> None:
         """Note the workloads whose pods the cluster does not create or schedule, although Podium does."""
         source, state, run, reports = self.source, self.state, self.run, self._reports
@@ -243,6 +257,7 @@ class Baseline:
                 and not pod.nominated_node_name
                 and source.cluster.get("Node", "", run.bound[key])
                 and reports.find_scheduling_failure(pod)
+                and not self._awaits_binding(pod)
             ):
                 top = find_pod_controller(state, pod)
                 self.disputed.add(top)
@@ -266,6 +281,9 @@ class Baseline:
             yield Caveat.unknown("described-input", f"{DESCRIBE_OMITS}. Use kubectl get -o json.")
         if groups := list_some(_list_undecided_groups(state, self._reports)):
             yield Caveat.unknown("pod-group", f"Where the Pending pods of the group {groups} go is not simulated.")
+        for gang in self.partial_gangs:
+            text = f"Before the change, {strip_markup(gang.text)} Here they still take up room."
+            yield Caveat.assumption("partial-gang", text, subject=gang.key)
         if placed := self._placed_anyway:
             text = f"{count(placed, 'pod')} that the input lacks or has as Pending would be scheduled anyway."
             yield Caveat.assumption("settled-first", f"{text} The result is compared with the cluster after that.")
@@ -282,9 +300,9 @@ class Baseline:
 
 def measure_changes(source: Simulation, settled: Simulation) -> BaselineChanges:
     """Return what settling has changed in a fork of `source`."""
-    changes = BaselineChanges()
+    changes, held = BaselineChanges(), _find_held_pods(settled)
     for kind, namespace, name in sorted(settled.changes.objects):
-        if kind == "Pod":
+        if kind == "Pod" and f"{namespace}/{name}" not in held:
             earlier, later = (state.pod(f"{namespace}/{name}") for state in (source, settled))
             old, new = (pod.node_name if pod and not pod.is_finished else "" for pod in (earlier, later))
             came_with_node = later is not None and is_node_bound(later) and not source.cluster.get("Node", "", new)
@@ -293,6 +311,10 @@ def measure_changes(source: Simulation, settled: Simulation) -> BaselineChanges:
         elif kind == "Node" and settled.cluster.get(kind, "", name) and not source.cluster.get(kind, "", name):
             changes.nodes_added.append(name)
     return changes
+
+
+def _find_held_pods(state: Simulation) -> set[str]:
+    return {pod.key for gang in list_partial_gangs(state) for pod in gang.bound}
 
 
 def _list_undecided_groups(state: Simulation, reports: ReportIndex) -> list[str]:

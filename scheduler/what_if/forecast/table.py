@@ -10,6 +10,7 @@ from weakref import WeakKeyDictionary
 from scheduler.analysis.caveats import format_parts, format_shared
 from scheduler.analysis.health import Health
 from scheduler.analysis.lives.causes import describe_eviction
+from scheduler.analysis.partial_gangs import discount_gangs
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner, list_short_workloads, summarize_workloads
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Node, ObjectKey
@@ -147,7 +148,8 @@ class TableBuilder:
         old, self._state = fork(without.after), fork(edited.after)  # requests share the runs
         self._lives, self._old_state = edited.lives, without.after
         self._failed = edited.lives.failed - without.lives.failed
-        self._old, self._new = summarize_workloads(old), summarize_workloads(self._state)
+        self._old = discount_gangs(old, summarize_workloads(old))
+        self._new = discount_gangs(self._state, summarize_workloads(self._state))
         self._ends = compare_nodes(old, self._state)
         self.rows: dict[ObjectKey, Row] = {}
         for name, end in sorted(self._ends.items()):
