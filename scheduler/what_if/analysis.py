@@ -22,6 +22,7 @@ from scheduler.engine.validation.pods import drops_restart_policies
 from scheduler.what_if import drain, outage, profile, scale_up
 from scheduler.what_if.assessment import TaskResult, list_all_workloads, list_existing_problems
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.deleted_claims import mention_deleted_claims
 from scheduler.what_if.fixing.search import add_fixes
 from scheduler.what_if.headings import mention_omissions, mention_quiet_pool
 from scheduler.what_if.over_time import comparison
@@ -220,6 +221,7 @@ class Analysis:
             result.verdict = verdict
             mention_omissions(result, are_gaps=self._has_only_gaps(result))
         result.condition = result.describe_new_nodes() if result.verdict == "ok" else ""
+        mention_deleted_claims(result)
         mention_quiet_pool(result)
         if not (result.pictures.before or baseline.run.stop or self.question.is_over_time):
             if self._records_nodes and not result.pictures.after:

@@ -5,6 +5,7 @@ from msgspec import Struct
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.engine.formatting import join_sentences, list_some, name_objects
 from scheduler.engine.objects import ObjectKey
+from scheduler.what_if.deleted_claims import DELETED_CLAIMS
 from scheduler.what_if.edit_assessment import EditAssessment
 from scheduler.what_if.releases.dips import REPLICAS_CUT
 from scheduler.what_if.result import (
@@ -75,7 +76,7 @@ def list_caveat_texts(result: Result) -> list[str]:
     if names := list_some(name_objects(subject.key for subject in later)):
         texts.append(f"Also in doubt: {names}.")
     texts += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
-    texts += [caveat.text for caveat in result.caveats if caveat.code == "abandoned-claims"]
+    texts += [caveat.text for caveat in result.caveats if caveat.code in (DELETED_CLAIMS, "abandoned-claims")]
     texts += [caveat.text for caveat in result.caveats if caveat.code == "ignored-fields" and caveat.subject]
     return texts + [f"Assumed: {caveat.text}" for caveat in result.caveats if caveat.code == "switchover"]
 

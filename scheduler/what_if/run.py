@@ -133,7 +133,7 @@ class Run(SettlingRun):
     ) -> None:
         super().__init__(simulation, max_steps=max_steps, autoscalers=True)
         self.seed, self.stage, self._progress = seed, stage, progress
-        self.start_us = simulation.now_us
+        self.source, self.start_us = simulation, simulation.now_us
         self.stop: Caveat | None = None
         self._is_too_large = False
         self.steps: list[Step] = []

@@ -39,7 +39,7 @@ class ForecastRun(Run):
             assumptions=AS_RUN,
             load_facts=load_facts,
         )
-        self.source, self.load_facts, self.lives = source, load_facts, PodLives(source, self.after)
+        self.load_facts, self.lives = load_facts, PodLives(source, self.after)
         self.last_seq, self.end_us = source.seq, source.now_us
 
     def replay(self, events: Sequence[Event]) -> None:
