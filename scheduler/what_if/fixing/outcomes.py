@@ -69,7 +69,8 @@ def _measure_gain(question: Question, old: Result, new: Result) -> tuple[str, Ta
         if seconds := max(whole[row.key].down_seconds or 0 for row in restored):
             gain = f"{gain[:-1]}, but {'some ' if restored[1:] else ''}would be {describe_time_down(seconds)}."
         return gain, Tally(len(restored), len(failing), "workloads fixed")
-    interrupted = [row for row in old.workloads if row.down_seconds]
+    least_seconds = 0 if question.kind == "apply" else 1  # a release's gap is the start of a pod, which is not timed
+    interrupted = [row for row in old.workloads if row.down_seconds is not None and row.down_seconds >= least_seconds]
     if kept := [row for row in interrupted if row.key in whole and whole[row.key].down_seconds is None]:
         gain = f"{name_workloads(kept)} would stay up."
         return gain, Tally(len(kept), len(interrupted), "workloads kept up")

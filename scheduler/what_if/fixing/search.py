@@ -11,7 +11,7 @@ from scheduler.fixes.ranking import rank_change
 from scheduler.what_if.assessment import TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.fixing import drains, outages
-from scheduler.what_if.fixing.dips import propose_replicas
+from scheduler.what_if.fixing.dips import propose_partitions, propose_replicas
 from scheduler.what_if.fixing.outcomes import judge_fix
 from scheduler.what_if.fixing.proposals import Variants, build_proposal
 from scheduler.what_if.question import Question
@@ -83,6 +83,8 @@ def _propose(
     if question.kind == "drain":
         yield from drains.propose_surge(question, result)
     yield from _propose_from_rules(baseline, question, result)
+    if question.kind == "apply":
+        yield from propose_partitions(baseline.state, result)
     if question.kind not in ("apply", "outage"):
         return
     searched = _search_shortfalls(question, result, replay)

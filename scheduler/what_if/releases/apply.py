@@ -8,7 +8,7 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.more_replicas import count_more_replicas, list_pod_makers
 from scheduler.analysis.subsets import list_parts
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count, join_sentences, list_some
+from scheduler.engine.formatting import count, format_name, join_sentences, list_some
 from scheduler.engine.objects import api_kind, select_kinds
 from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.simulation.simulation import Simulation
@@ -18,7 +18,7 @@ from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.durations import describe_duration
 from scheduler.what_if.headings import count_failing, describe_downtime, name_workloads, summarize_failure
 from scheduler.what_if.question import Question
-from scheduler.what_if.releases.dips import DIP_CODES, Dips
+from scheduler.what_if.releases.dips import DIP_CODES, Dips, list_interrupted_composites
 from scheduler.what_if.releases.guesses import combine_guesses, plan_guesses
 from scheduler.what_if.releases.installation import Installation
 from scheduler.what_if.releases.pod_changes import count_pod_changes, describe_pod_changes
@@ -120,7 +120,10 @@ def _summarize(assessment: Assessment, result: Result) -> str:
     effect = describe_pod_changes(sum(changes.values(), Counter()))
     preemption = f", preempting {count(len(result.preempted), 'pod')}" if result.preempted else ""
     if downtime := describe_downtime(result):
-        return f"The release fits{effect and f' and {effect}'}{preemption}, but {downtime}."
+        heading = f"The release fits{effect and f' and {effect}'}{preemption}, but {downtime}."
+        composites = list_interrupted_composites(assessment.run.before, result)
+        names = list_some(format_name(composite.summary.key) for composite in composites)
+        return join_sentences(heading, names and f"OpenKruise updates all subsets of {names} at the same time.")
     changed = name_workloads([row for row in merge_by_owner(result.workloads) if row.key in changes])
     return f"The release fits, and {f'{effect} for {changed}' if effect else 'changes no pods'}{preemption}."
 

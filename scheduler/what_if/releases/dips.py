@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Mapping
 from itertools import accumulate
 
 from scheduler.analysis.caveats import Caveat
-from scheduler.analysis.subsets import list_parts
+from scheduler.analysis.subsets import CompositeWorkload, find_composite, list_parts
 from scheduler.analysis.workloads import count_desired, get_workload, summarize_workload
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.state.state import SimulationState
@@ -96,6 +96,15 @@ class Dips:
             ready = steps[-1]
             counts.append(min(steps) if min(steps) < steps[0] else ready)
         return [*counts, ready]
+
+
+def list_interrupted_composites(state: SimulationState, result: Result) -> Iterator[CompositeWorkload]:
+    """Yield the UnitedDeployments of the `state` before a release that it takes down although several subsets run."""
+    for row in result.workloads:
+        is_interrupted = row.status == "updated" and row.down_seconds is not None
+        composite = find_composite(state, row.key) if is_interrupted else None
+        if composite and sum(subset.scheduled > 0 for subset in composite.subsets) > 1:
+            yield composite
 
 
 def describe_cut(applied: int, restored: int) -> str:
