@@ -175,3 +175,25 @@ def test_scale_ups_are_not_kept_and_each_replica_set_keeps_its_scale_down():
     assert report("Deployment", "x", "ScalingReplicaSet", 1, "Scaled up replica set x to 2") is None
     assert report("HorizontalPodAutoscaler", "h", "SuccessfulRescale", 1, "New size: 9; reason: q above target") is None
     assert scale_down("x to 2")["metadata"] == scale_down("x to 1")["metadata"] != scale_down("y to 0")["metadata"]
+
+
+@pytest.mark.parametrize(
+    ("message", "is_own"),
+    [("default/x-0 on node a", True), ("pod own-uid on node a", True), ("default/x-0 on node b", False)],
+)
+def test_a_node_that_preemption_chose_is_not_put_down_to_the_filters(message, is_own):
+    event = {"apiVersion": "v1", "kind": "Event", "metadata": {"name": "e", "namespace": "default"}}
+    event |= {"reason": "Preempted", "message": f"Preempted by {message}", "lastTimestamp": format_minute(10)}
+    event |= {"involvedObject": {"kind": "Pod", "name": "spare"}}
+    placed = with_metadata(start_pod("x-0", "a", "1"), uid="own-uid", creationTimestamp=format_minute(10))
+    summary = summarize([node(), node("b", cpu="500m"), placed, event])
+    assert ("preemption chose the node, and evicted `default/spare`" in summary.headline) == is_own
+    assert ("the filters" in " ".join((summary.headline, *summary.details))) != is_own
+
+
+def test_pods_that_a_negated_affinity_attracts_point_to_its_owner():
+    selector = {"matchExpressions": [{"key": "app", "operator": "NotIn", "values": ["api"]}]}
+    term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": selector}
+    affinity = {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    summary = summarize([node(), node("b"), start_pod("api", "a", minute=1, affinity=affinity), *start_bare("aa")])
+    assert any("`default/api` has a negated selector" in text for text in summary.details)

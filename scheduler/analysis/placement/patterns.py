@@ -9,6 +9,7 @@ from functools import cached_property
 from msgspec.structs import replace
 
 from scheduler.analysis.placement.pods import describe_origin
+from scheduler.analysis.placement.preemptions import mark_preemptions
 from scheduler.analysis.placement.replay import Replay, replay_replicas
 from scheduler.analysis.placement.replicas import group_replicas
 from scheduler.analysis.placement.turns import Turn
@@ -177,6 +178,7 @@ def find_patterns(state: Simulation, pods: Iterable[Pod]) -> list[Pattern]:
             continue
         with suppress(Refused, PluginError):
             replay = replay_replicas(state, members)
+            replay.turns = mark_preemptions(state, replay.turns)
             cycle = _run_first_cycle(state, members, replay.turns[-1].pod)
             if not (cycle.error or cycle.unsupported_feature or uses_described(cycle)):
                 patterns.append(Pattern(state, title, members, replay, cycle))

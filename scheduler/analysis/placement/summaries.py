@@ -8,6 +8,7 @@ from typing import Any
 
 from scheduler.analysis.evidence import find_start_us, get_created_us
 from scheduler.analysis.placement.history import Fact, list_facts, list_newer_nodes, list_past_causes, was_crowded
+from scheduler.analysis.placement.negations import find_attracting_pod, find_negations
 from scheduler.analysis.placement.patterns import (
     NODE_AFFINITY_PLUGINS,
     POD_AFFINITY_PLUGINS,
@@ -109,7 +110,10 @@ def summarize_patterns(
 def _summarize_pattern(pattern: Pattern) -> PatternSummary:
     replay, facts = pattern.replay, list_past_causes(pattern)
     is_supported = 4 * len(replay.differing) <= len(replay.turns)  # otherwise the agreeing turns may be chance
-    flaws = [idle.text for idle in find_idle_rules(pattern) if is_breached(pattern, idle)]
+    preemptors = [turn for turn in replay.turns if turn.victims]
+    flaws = [_describe_preemptions(pattern, preemptors)] if preemptors else []
+    flaws += [negation.text for negation in find_negations(pattern)]
+    flaws += [idle.text for idle in find_idle_rules(pattern) if is_breached(pattern, idle)]
     flaws += [label.text for label in find_missing_labels(pattern)]
     causes: list[str] = []
     if is_supported:
@@ -117,6 +121,13 @@ def _summarize_pattern(pattern: Pattern) -> PatternSummary:
         causes += [*_describe_missing_requests(pattern), *_describe_outweighed(pattern)]
     is_notable = bool(flaws or facts or causes or replay.differing or pattern.is_uneven)
     headline, *details = _describe_causes(pattern, flaws, facts, causes)
+    if preemptors:
+        details.insert(0, "Preemption compares nodes by their victims, and ignores preferences and scores.")
+    if attracting := find_attracting_pod(pattern):
+        details.append(
+            f"The pod affinity of `{attracting.key}` has a negated selector, so it attracts unrelated pods. "
+            f"Look at that first: `podium explain {attracting.key} --fixes`."
+        )
     if was_crowded(pattern):
         details += [f"Also, {fact.text}." for fact in list_newer_nodes(pattern)]
     if is_supported and not facts:
@@ -127,6 +138,11 @@ def _summarize_pattern(pattern: Pattern) -> PatternSummary:
     details += [*_describe_profile(pattern), *_describe_limits(pattern)]
     headline = f"{pattern.title}: {headline}" if pattern.title else capitalize(headline)
     return PatternSummary(pattern, headline, tuple(details), is_notable)
+
+
+def _describe_preemptions(pattern: Pattern, turns: list[Turn]) -> str:
+    victims = list_names(sorted({victim for turn in turns for victim in turn.victims}))
+    return f"preemption chose the node{_format_share(pattern, len(turns))}, and evicted {victims}"
 
 
 def _describe_causes(pattern: Pattern, flaws: list[str], facts: list[Fact], causes: list[str]) -> Iterator[str]:
@@ -197,11 +213,12 @@ def _find_only_zone(pattern: Pattern, nodes: Collection[str]) -> str:
 
 def _describe_filters(pattern: Pattern) -> Iterator[str]:
     replay = pattern.replay
-    forced = [turn.pod for turn in replay.turns if turn.outcome == "only-node"]
+    forced = [turn.pod for turn in replay.turns if turn.outcome == "only-node" and not turn.victims]
     is_forced = 2 * len(forced) > len(replay.turns)
     may_span_zones = len(pattern.pods) > 1 and not get_subset_name(pattern.newest)
+    may_span_zones &= not any(turn.victims for turn in replay.turns)
     is_one_zone = may_span_zones and _find_only_zone(pattern, replay.feasible)
-    rejections = replay.rejections["only-node" if is_forced else replay.turns[0].outcome]
+    rejections = replay.rejections.get("only-node" if is_forced else replay.turns[0].outcome)
     if not rejections or not (is_forced or is_one_zone):
         return
     if any(map(partial(_is_tied, pattern), forced or pattern.pods)):
@@ -329,7 +346,7 @@ def _describe_scores(pattern: Pattern) -> Iterator[str]:
     if pattern.is_uneven and (turn := _find_allocation_win(pattern)):
         yield _compare_nodes(pattern, turn.pod.node_name, _find_emptiest(pattern, turn.rival))
         if pattern.lacks_requests:
-            yield "Set requests near their usage, so that the scheduler counts their load."
+            yield "Without requests, the scheduler does not count their load."
     winners = {name for turn in replay.turns for name in (turn.plugin, *turn.outweighed.values())}
     if not winners.isdisjoint(IMAGE_PLUGINS):
         yield "The image score holds only if the node had the image by then. It may have pulled it for these pods."
@@ -342,7 +359,8 @@ def _describe_preference(pattern: Pattern) -> Iterator[str]:
     """Yield an unmet preference: from the replay, or on today's cluster if that has other nodes or results."""
     replay, cycle = pattern.replay, pattern.cycle
     if not (replay.differing or replay.absences) and replay.joined_after.keys().isdisjoint(pattern.usable):
-        yield from (f"`{name}`: {texts[0]}" for name, texts in replay.preferences.items())
+        preemptors = {turn.pod.name for turn in replay.turns if turn.victims}
+        yield from (f"`{name}`: {texts[0]}" for name, texts in replay.preferences.items() if name not in preemptors)
         return
     constraints = list_constraints(cycle)
     for node, turns in pattern.rows[:_MAX_ROWS]:

@@ -20,7 +20,7 @@ class Turn:
     `plugin` put its node ahead of `rival`, the best node with a lower total. If the node was "outscored", `rival` is
     the winner. `outweighed` maps each plugin that preferred a losing node to the plugin that prevailed.
     `image_breaks_tie` if the node wins its tie once image scores count. `deficit` is the points by which it lost.
-    The plugin `is_decisive` if another node would catch up without it.
+    The plugin `is_decisive` if another node would catch up without it. With `victims`, preemption chose the node.
     """
 
     pod: Pod
@@ -31,6 +31,7 @@ class Turn:
     image_breaks_tie: bool = False
     deficit: int = 0
     is_decisive: bool = True
+    victims: tuple[str, ...] = ()
 
     @property
     def is_reproduced(self) -> bool:
@@ -38,6 +39,8 @@ class Turn:
 
     @property
     def label(self) -> str:
+        if self.victims:
+            return "preemption"
         if not self.is_reproduced:
             return "not reproduced"
         if self.outcome == "tie":
