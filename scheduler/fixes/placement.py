@@ -31,6 +31,7 @@ from scheduler.fixes.kubectl import format_kubectl, write_commands
 from scheduler.fixes.original_rules import find_breaches
 from scheduler.fixes.patches import get_path
 from scheduler.fixes.placement_candidates import (
+    INVERT_AFFINITY,
     RESTARTED_AT,
     Proposal,
     propose_changes,
@@ -183,6 +184,10 @@ class _Trials:
 
     def _review_result(self, fix: Fix, result: Result) -> Tried:
         result = replace(result, is_placement=True)
+        if fix.kind == INVERT_AFFINITY:  # leaving the pods that the old rule sought is its purpose
+            ends = tuple(f"`{negation.rule.term.selector}`." for negation in self._causes.negations)
+            breaches = [breach for breach in result.effects.breaches if not breach.text.endswith(ends)]
+            result = replace(result, effects=replace(result.effects, breaches=breaches))
         group = f"{self._pattern.title} is shown." if self._pattern.title else ""
         fix = msgspec.structs.replace(fix, note=join_sentences(fix.note, group, "A tie can fall on another node."))
         risks = assess_risks(self._state, self._pod, fix, result)
@@ -190,6 +195,10 @@ class _Trials:
             risks += tuple(self._assess_restart())
         elif fix.kind == "correct-rule" and any(idle.rule.is_required for idle in self._causes.idle_rules):
             risks += (Risk(Level.LOW, "A pod that cannot meet the rule stays Pending."),)
+        elif fix.kind == INVERT_AFFINITY and any(
+            rule.is_required and rule.repels for rule in list_rules(self._measure_result(result))
+        ):
+            risks += (Risk(Level.LOW, "A pod that cannot meet the anti-affinity stays Pending."),)
         tried = Tried(0, fix, result, risks, tuple(self._write_commands(result.plan)))
         return _add_drawbacks(tried, *self._causes.describe_remains(self._measure_result(result)))
 

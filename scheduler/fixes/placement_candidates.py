@@ -9,6 +9,7 @@ from math import ceil
 import msgspec
 
 from scheduler.analysis.placement.history import list_rules_across_revisions
+from scheduler.analysis.placement.negations import Negation
 from scheduler.analysis.placement.patterns import NODE_AFFINITY_PLUGINS, POD_AFFINITY_PLUGINS, SPREAD_PLUGINS, Pattern
 from scheduler.analysis.placement.rules import IdleRule, MissingLabel, Rule, measure_breach
 from scheduler.analysis.placement.selectors import list_unused_labels
@@ -53,6 +54,8 @@ _REQUIRED, _PREFERRED = (f"{word}DuringSchedulingIgnoredDuringExecution" for wor
 _HARD = {"whenUnsatisfiable": "DoNotSchedule", "nodeTaintsPolicy": "Honor"}
 _PREFER_EMPTY = ("NodeResourcesFit", "LeastRequestedPriority")
 _JOB_LABELS = ("controller-uid", "job-name")
+_POSITIVE_OPERATORS = {"NotIn": "In", "DoesNotExist": "Exists"}
+INVERT_AFFINITY = "invert-affinity"
 RESTARTED_AT = "kubectl.kubernetes.io/restartedAt"
 _Measure = Callable[[Sequence[str]], int]
 
@@ -89,6 +92,9 @@ def propose_corrections(pattern: Pattern, causes: Causes) -> Iterator[Proposal]:
     """Yield changes of the fields that the causes name."""
     if causes.idle_rules:
         yield from _correct_rules(pattern, causes.idle_rules)
+    for negation in causes.negations:
+        if variants := list(_invert_affinity(pattern, negation)):
+            yield Proposal(variants, partial(negation.count_sharing, pattern))
     for label in causes.missing_labels:
         yield _label_nodes(pattern, label)
     rules = list_rules_across_revisions(pattern) if causes.is_rollout else []
@@ -194,6 +200,33 @@ def _correct_rule(pattern: Pattern, idle: IdleRule) -> tuple[str, list[Put]] | N
     )
     title = f"Correct the selector of its {rule.name} to `{corrected}`"
     return title, [Put(path, _rewrite_selector(written, rule.term.selector, meant.selector))]
+
+
+def _invert_affinity(pattern: Pattern, negation: Negation) -> Iterator[Fix]:
+    """Yield the affinity's replacement by an anti-affinity to the pods that it excludes: as strict, then preferred."""
+    rule, manifest = negation.rule, pattern.state.get_manifest(pod_key(pattern.newest))
+    written = get_path(manifest, rule.path)
+    if not written or written.get("mismatchLabelKeys"):  # the template lacks the selector that they add
+        return
+    terms = [
+        written | {"labelSelector": {"matchExpressions": [expression | {"operator": operator}]}}
+        for expression in written["labelSelector"]["matchExpressions"]
+        if (operator := _POSITIVE_OPERATORS.get(expression["operator"]))
+    ]
+    item_path = rule.path if rule.is_required else rule.path[:-1]
+    has_others = len(get_path(manifest, item_path[:-1])) > 1
+    removal = Put(item_path if has_others else item_path[:-1], None)
+    weight = get_path(manifest, item_path).get("weight", max(_WEIGHTS))
+    variants = [("required", _REQUIRED, terms)] if rule.is_required else []
+    variants.append(("preferred", _PREFERRED, [{"weight": weight, "podAffinityTerm": term} for term in terms]))
+    selectors = list_names(str(term.selector) for term in negation.excluded)
+    for strength, field, items in variants:
+        path = ("spec", "affinity", "podAntiAffinity", field)
+        addition = Put(path, [*(get_path(manifest, path) or ()), *items])
+        title = (
+            f"If it should avoid the pods with {selectors}, replace its pod affinity with a {strength} anti-affinity"
+        )
+        yield _change_pod(pattern, INVERT_AFFINITY, title, removal, addition, is_conditional=True)
 
 
 def _rewrite_selector(written: Manifest, old: Selector, new: Selector) -> Manifest:

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from functools import cached_property
 
 from scheduler.analysis.placement.history import list_past_causes, list_rules_across_revisions
+from scheduler.analysis.placement.negations import find_negations
 from scheduler.analysis.placement.patterns import Pattern
 from scheduler.analysis.placement.rules import (
     Rule,
@@ -23,6 +24,7 @@ class Causes:
     def __init__(self, pattern: Pattern) -> None:
         self._pattern = pattern
         self.idle_rules = [idle for idle in find_idle_rules(pattern) if idle.meant or is_breached(pattern, idle)]
+        self.negations = list(find_negations(pattern))
         self.missing_labels = list(find_missing_labels(pattern))
         self.facts = list_past_causes(pattern)
 
@@ -50,7 +52,12 @@ class Causes:
             for rule in list_rules_across_revisions(after)[:1]:
                 yield f"Its {rule.name} still counts old pods in a rollout."
         meant = {idle.rule.path: idle.meant for idle in self.idle_rules}
-        for rule in list_rules(self._pattern):
+        negated = {negation.rule.path for negation in self.negations}
+        for negation in self.negations:
+            if negation.count_sharing(after, after.nodes):
+                selectors = list_names(str(term.selector) for term in negation.excluded)
+                yield f"A replica then still shares its `{negation.rule.term.key}` with a pod with {selectors}."
+        for rule in (rule for rule in list_rules(self._pattern) if rule.path not in negated):
             yield from self._check_rule(after, rule, meant.get(rule.path, rule.term))
 
     def _check_rule(self, after: Pattern, rule: Rule, term: Term | None) -> Iterator[str]:

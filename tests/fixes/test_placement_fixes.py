@@ -7,6 +7,7 @@ import pytest
 from scheduler.engine.objects.patch import merge_patch
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.placement import find_placement_fixes
+from scheduler.fixes.risk_levels import list_drawbacks
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from tests.engine.scenario import with_metadata
@@ -194,3 +195,18 @@ def test_an_unused_profile_is_named_with_its_choice(capsys, tmp_path, strategy, 
     text = explain_with_profiles(capsys, tmp_path, profiles, manifests)
     assert sentence in text if sentence else "No pod uses" not in text
     assert ("set schedulerName to that" in text) is ("would choose" in sentence)
+
+
+@pytest.mark.parametrize("strength", ["required", "preferred"])
+@pytest.mark.parametrize("negation", [{"operator": "NotIn", "values": ["x"]}, {"operator": "DoesNotExist"}])
+def test_a_negated_affinity_becomes_an_anti_affinity(strength, negation):
+    term = {"topologyKey": HOST, "labelSelector": {"matchExpressions": [{"key": "app", **negation}]}}
+    item = term if strength == "required" else {"weight": 100, "podAffinityTerm": term}
+    affinity = {"podAffinity": {f"{strength}DuringSchedulingIgnoredDuringExecution": [item]}}
+    other = with_metadata(pod("other", "10m", nodeName="a"), labels={})
+    state = load([node(), node("b"), node("c"), other, workload(cpu="10m", replicas=2, affinity=affinity)])
+    replica = next(pod for pod in state.pods.values() if pod.name != "other")
+    (tried,) = find_placement_fixes(state, replica, ["invert-affinity"])
+    assert tried.fix.title.endswith(f"with a {strength} anti-affinity")
+    assert len(set(tried.result.nodes)) == 2
+    assert not list_drawbacks(tried.risks)
