@@ -34,8 +34,7 @@ def add_gang_facts(evidence: Evidence, cause: RootCause, group: Opaque) -> RootC
         fact = f"The nodes have room for its {count(len(pending), 'Pending pod')}, so {holder} holds it back."
         advice = f"Compare its requests with the queue's share: {command}" if queue else f"Read its Events: {command}"
     else:
-        lower = "its minMember or requests" if needed > 1 else "its requests"
-        return replace(cause, advice=f"Its pods start only together. Make room for them, or lower {lower}.")
+        return replace(cause, advice="Its pods start only together. Compare their requests with the free room.")
     return replace(cause, text=fact, advice=advice, source="simulated", path=cause.chain)
 
 
@@ -49,12 +48,11 @@ def describe_shortfall(members: list[Pod], needed: int, room: Room | None, bound
     """Return a statement and advice if a group lacks members or room. `bound` counts those that have a node."""
     if len(members) < needed:
         fact = f"Only {len(members)} of the {needed} pods that it needs {'exists' if len(members) == 1 else 'exist'}."
-        return fact, "Create the missing pods, or lower its minMember."
+        return fact, "Compare its minMember with the size of its workloads."
     if room is None or needed < 2 or (fitting := bound + len(room.placed)) >= needed:
         return None
     fact = f"There is room for {fitting:,} of the {count(needed, 'pod')} that must start together (minMember)."
-    advice = f"Make room for {count(needed - fitting, 'more pod')}"
-    advice += f", or lower its minMember to {fitting:,}." if fitting else "."
+    advice = f"It lacks room for {count(needed - fitting, 'more pod')}. Check what fills the nodes, and its minMember."
     return f"{fact} The next finds no node. {room.obstacle}", advice
 
 

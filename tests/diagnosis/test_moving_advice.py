@@ -26,7 +26,7 @@ def stack_replicas(**spec):
 @pytest.mark.parametrize("rule", RULES)
 def test_an_uneven_spread_names_what_fills_the_empty_node(answer, rule):
     text = answer([*stack_replicas(**RULES[rule]), FILLER])
-    assert re.search(r"cannot move to n2: .*cpu.*default/db.*\n +Next: Make room there first", text)
+    assert re.search(r"cannot move to n2: .*cpu.*default/db.*\n +Next: Look at what fills those nodes", text)
     assert not re.search("DoNotSchedule|descheduler|Delete|Restart", text)
 
 
@@ -91,5 +91,5 @@ def test_recreating_pods_needs_room_in_their_subset(answer, is_full):
     spec = {"targetRef": target, "subsets": [{"name": "second", "requiredNodeSelectorTerm": term}]}
     spread = build("apps.kruise.io/v1alpha1", "WorkloadSpread", "web", spec=spec)
     text = answer([*stack_replicas(), spread, *[FILLER] * is_full], "diagnose --all")
-    assert ("Recreate the pods" in text) != is_full
-    assert ("Make room in a subset" in text) == is_full
+    assert ("A new one goes to the first subset" in text) != is_full
+    assert ("Check the room in the subsets" in text) == is_full

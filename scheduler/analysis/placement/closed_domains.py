@@ -58,4 +58,4 @@ def _explain_label(state: SimulationState, pods: Sequence[Pod], label: str, allo
     domains = list_names(sorted(set(behind.values())))
     text = f"`{pod.name}` cannot move to {domains}: {describe_obstacles(cycle, behind)}"
     lacks_room = groups[0].level in (Distance.IN_USE, Distance.TOO_SMALL)
-    return _Closure(text, "Make room there first." if lacks_room else "First give it a node there that it can use.")
+    return _Closure(text, "Look at what fills those nodes." if lacks_room else "Look at what rules out those nodes.")

@@ -35,9 +35,9 @@ def list_subset_notes(state: SimulationState, composite: CompositeWorkload) -> I
         pods, nodes = list_names(pod.name for pod in strays), list_names(sorted({pod.node_name for pod in strays}))
         names = format_subsets(sorted(set(map(get_subset_name, strays))))
         text = f"Outside the nodes of {names}: {pods}, on {nodes}."
-        advice = "Nothing moves a running pod. Correct the nodes' labels, or delete the pods once the selector works."
+        advice = "Nothing moves a running pod. Compare the nodes' labels with the subset's nodeSelectorTerm."
         if not _fit_their_subsets(state, composite):
-            advice = "Not all of them fit on their subset's nodes. Correct the nodes' labels, or make room there."
+            advice = "Not all of them fit on their subset's nodes. Check the nodes' labels and free room."
         yield build_note("outside-subset", key, f"has {count(len(strays), 'pod')} on the wrong nodes", text, advice)
     if _is_reconciled(state, composite):
         yield from _compare_templates(composite)
@@ -78,7 +78,7 @@ def _compare_templates(composite: CompositeWorkload) -> Iterator[RootCause]:
         fields = list_names(dict.fromkeys(path for paths in differing.values() for path in paths))
         text = f"In {format_subsets(list(differing))}, the workload differs from the template in {fields}."
         advice = (
-            "OpenKruise before 1.7.5 does not copy every field: upgrade it, or set them on each workload. "
+            "OpenKruise before 1.7.5 does not copy every field: check its version. "
             "Otherwise, an edit or a webhook has changed the workload."
         )
         yield build_note("template-not-applied", composite.summary.key, "differs from its workloads", text, advice)

@@ -101,9 +101,9 @@ def _count_spread(state: SimulationState, summary: WorkloadSummary, name: str, s
     elif not is_exceeded:
         return _SpreadCount(text, None)
     which = "without a subset" if unassigned else "over a limit"
-    advice = f"Recreate the pods {which}: each new pod goes to the first subset that is below its limit, if any is."
+    advice = "Nothing moves a running pod. A new one goes to the first subset that is below its limit, if any is."
     if not _can_recreate(state, spec, pods, assigned, total):
-        advice = f"Make room in a subset that is below its limit: not all of the pods {which} would find a node."
+        advice = f"Check the room in the subsets below their limits: not all of the pods {which} would find a node."
     note = build_note("subset-over-limit", summary.key, "does not follow its WorkloadSpread", text, advice, name)
     return _SpreadCount(text, note)
 
