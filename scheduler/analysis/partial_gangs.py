@@ -1,7 +1,7 @@
 """Finds the PodGroups of which a simulation has bound a part. It schedules their pods one by one."""
 
 from collections import defaultdict
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Container, Iterable
 from dataclasses import dataclass, replace
 
 from scheduler.analysis.causes import format_key
@@ -77,8 +77,8 @@ def _has_always_waited(gang: PartialGang) -> bool:
 
 
 def discount_gangs(
-    state: SimulationState, summaries: Mapping[ObjectKey, WorkloadSummary]
-) -> Mapping[ObjectKey, WorkloadSummary]:
+    state: SimulationState, summaries: dict[ObjectKey, WorkloadSummary]
+) -> dict[ObjectKey, WorkloadSummary]:
     """Return the summaries of top-level owners, in which no pod of a partial gang is scheduled or ready."""
     gangs = list_partial_gangs(state)
     if not gangs:

@@ -55,7 +55,7 @@ def build_deletion_caveat(run: Run, claims: list[PersistentVolumeClaim]) -> Cave
         for fate, texts in _FATES.items()
         if (names := by_fate[fate])
     )
-    return Caveat.assumption(DELETED_CLAIMS, join_sentences(*sentences))
+    return Caveat.assumption("deleted-claims", join_sentences(*sentences))
 
 
 def mention_deleted_claims(result: Result) -> None:
