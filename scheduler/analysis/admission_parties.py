@@ -62,6 +62,20 @@ def parse_exceeded_quota(message: str) -> ExceededQuota | None:
     return ExceededQuota(match[1], *(dict(re.findall(r"([^=,]+)=([^,]+)", text)) for text in match.groups()[1:]))
 
 
+def shorten_quota_message(text: str) -> str:
+    """Reword an exceeded quota in the text so that it names each resource once."""
+    match = _EXCEEDED.search(text)
+    message = match[0].removesuffix(".") if match else ""
+    quota = parse_exceeded_quota(message)
+    if quota is None or not quota.requested.keys() == quota.used.keys() == quota.limited.keys():
+        return text
+    amounts = "; ".join(
+        f"{name}: {quota.used[name]} of {quota.limited[name]} used, {requested} more needed"
+        for name, requested in quota.requested.items()
+    )
+    return text.replace(message, f"exceeded quota: {quota.name} ({amounts})")
+
+
 def find_admission_parties(state: SimulationState, namespace: str, rejection: Rejected) -> list[Party]:
     """Return the objects behind a simulated or reported rejection in `namespace`, most important first.
 

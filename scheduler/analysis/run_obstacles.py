@@ -1,5 +1,6 @@
 """Says in a clause what keeps a workload from its goal when a run has ended. It is "" if that is not known."""
 
+from scheduler.analysis.admission_parties import shorten_quota_message
 from scheduler.analysis.workloads import WorkloadSummary, find_obstacle, summarize_workload
 from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.objects import Workload
@@ -25,5 +26,5 @@ def _explain_refusal(state: Simulation, summary: WorkloadSummary) -> str:
     for controller in (*refused, summary):
         obstacle = find_obstacle(state, controller)
         if obstacle and obstacle.code != "ordered":  # that is an effect of a pod's own problem
-            return obstacle.cause.removesuffix(".")
+            return shorten_quota_message(obstacle.cause).removesuffix(".")
     return ""

@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 
+from scheduler.analysis.admission_parties import shorten_quota_message
 from scheduler.engine.formatting import capitalize, count, join_sentences
 from scheduler.engine.framework.reasons import ReasonCode, decode_fit_error
 from scheduler.what_if.result import WorkloadResult
@@ -49,6 +50,7 @@ def _explain_fit_error(message: str) -> str:
 
 def describe_cause(row: WorkloadResult) -> str:
     text = explain_fit_errors(row.reason or row.explanation or row.cause).removesuffix(".")
+    text = shorten_quota_message(text)
     return f"{capitalize_phrase(text) if row.reason else text}." if text else ""
 
 

@@ -29,7 +29,7 @@ def read_ending(kube, client):
             "resourcequotas",
             {"hard": {"pods": 2}},
             {"spec": {"replicas": 3}},
-            "has 2 of 3 replicas ready. Exceeded quota: q",
+            "has 2 of 3 replicas ready. Exceeded quota: q (pods: 2 of 2 used, 1 more needed).",
         ),
         ("limitranges", {"limits": [{"type": "Pod", "min": {"cpu": 1}}]}, NEW_IMAGE, "old pods: minimum cpu"),
     ],
