@@ -4,6 +4,7 @@ from dashboard.cycles.schemas import Phase, PhaseState, PluginColumn, PluginStat
 from scheduler.engine.cycle.phases import PHASES, SCORING_PHASES, UNSCHEDULABLE_PHASES
 from scheduler.engine.explain.plugin_names import abbreviate_plugin, describe_plugin
 from scheduler.engine.formatting import count
+from scheduler.engine.plugins.node_resources_fit import NodeResourcesFit
 from scheduler.execution.ranges import parse_range
 from scheduler.selectors.attempts import Attempt
 
@@ -104,7 +105,7 @@ def list_plugin_columns(made: Attempt) -> list[PluginColumn]:
             {
                 "name": name,
                 "short": abbreviate_plugin(name),
-                "title": describe_plugin(name),
+                "title": _choose_title(name, plugin),
                 "weight": made.weight(name),
                 "lower_is_better": plugin is not None and plugin.lower_is_better,
                 "whole_list": plugin is None or plugin.whole_list,
@@ -114,6 +115,13 @@ def list_plugin_columns(made: Attempt) -> list[PluginColumn]:
             }
         )
     return columns
+
+
+def _choose_title(name: str, plugin: object) -> str:
+    """Name a strategy that is not the default. A heading has room for two short lines."""
+    if isinstance(plugin, NodeResourcesFit) and plugin.type != "LeastAllocated":
+        return "fit (most allocated)" if plugin.type == "MostAllocated" else "fit (by ratio)"
+    return describe_plugin(name)
 
 
 def _column_state(made: Attempt, name: str, normalizes: bool) -> PluginState:

@@ -66,3 +66,8 @@ def test_invalid_weights_are_refused_and_save_nothing(admin_client, browser):
         assert message in post_weights(admin_client, weights, **options).json()["error"]
     assert post_weights(browser, {"ImageLocality": 2}).status_code in (401, 403)
     assert read_state(admin_client)["cluster"]["seq"] == before["seq"]
+
+
+def test_a_column_names_a_strategy_that_is_not_the_default(admin_client):
+    services.cycle_step(a_cluster(name="demo", configuration=CONFIGURATION).pk)
+    assert "fit (most allocated)" in [column["title"] for column in read_state(admin_client)["cycle"]["algorithms"]]
