@@ -26,6 +26,8 @@ def _build_storage_class(now_us: int) -> Manifest:
 
 def _build_node(name: str, zone: str, cores: int, now_us: int) -> Manifest:
     labels = {
+        "beta.kubernetes.io/arch": "amd64",  # deprecated, but real nodes still get both
+        "beta.kubernetes.io/os": "linux",
         "kubernetes.io/arch": "amd64",
         "kubernetes.io/hostname": name,
         "kubernetes.io/os": "linux",
