@@ -14,6 +14,7 @@ from dashboard.kube.moment import Moment
 from dashboard.kube.selection import Selection, dig
 from dashboard.kube.versions import Stage, Version
 from scheduler.engine.clock import SECOND_US, format_second, parse_time, to_rfc3339
+from scheduler.engine.controllers.node_lifecycle import TAINT_EVICTION, TAINT_NOT_TOLERATED
 from scheduler.engine.events import parse_subject_key
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
@@ -111,6 +112,10 @@ def _select_recorded(rows: QuerySet[Event], name: str) -> QuerySet[Event]:
 
 def _read_record(record: Record, subject: Manifest) -> Iterator[Report]:
     payload, when = record.payload, (record.seq, record.at_us)
+    if payload.get("reason") in (TAINT_EVICTION, TAINT_NOT_TOLERATED):
+        message = f"Marking for deletion Pod {record.key[1]}/{record.key[2]}"
+        yield Report(*when, record.key, "Normal", TAINT_EVICTION, message, "taint-eviction-controller")
+        return
     if record.kind == "EventRecorded":
         source = name_controller(record.key[0])
         yield Report(*when, record.key, payload["type"], payload["reason"], payload["message"], source)

@@ -33,6 +33,8 @@ from scheduler.engine.values.taints import NO_EXECUTE
 
 TAINT_EVICTION = "TaintManagerEviction"
 """The reason of the event that is recorded when a pod's toleration ends."""
+TAINT_NOT_TOLERATED = "TaintNotTolerated"
+"""The reason instead if a new taint evicts a pod at once. Undo takes that back together with the taint."""
 NODE_NOT_READY, NODE_READY = "NodeNotReady", "NodeReady"
 """The reasons of the Ready condition of a pod whose node has gone down, and has come back."""
 DELETION_REFUSED = "podium.dev/deletion-refused"
@@ -96,8 +98,7 @@ def _end_toleration(state: SimulationState, pod: Pod) -> None:
         state.emit(EvictionPlanned(pod.key))
         record_event(state, key, "Warning", "FailedDelete", denial)
         return
-    record_event(state, key, "Normal", TAINT_EVICTION, f"Evicted for a NoExecute taint of {pod.node_name}.")
-    _evict(state, pod)
+    _evict(state, pod, TAINT_EVICTION)
 
 
 def _check_nodes(state: SimulationState) -> None:
@@ -186,7 +187,7 @@ def _check_tolerations(state: SimulationState, node: Node, pods: list[Pod], *, i
                 state.emit(EvictionPlanned(pod.key))
         elif not seconds and not is_arrival and not _leaves_late(state, pod):
             if not explain_staying(state, pod, is_eviction=False):
-                _evict(state, pod)
+                _evict(state, pod, TAINT_NOT_TOLERATED)
         elif not is_planned:
             due_us = state.now_us + max(seconds * SECOND_US, state.settings.controller_us, 1)
             state.emit(EvictionPlanned(pod.key, due_us, repeats=is_arrival and get_controller(pod) is not None))
@@ -197,8 +198,9 @@ def _leaves_late(state: SimulationState, pod: Pod) -> bool:
     return state.has_grace_periods and not termination.get_grace_seconds(pod)
 
 
-def _evict(state: SimulationState, pod: Pod) -> None:
+def _evict(state: SimulationState, pod: Pod, reason: str) -> None:
     """Evict a pod. On an unreachable node it stays Terminating, even where pods stop at once."""
+    record_event(state, get_key("Pod", pod), "Normal", reason, f"Evicted for a NoExecute taint of {pod.node_name}.")
     if pod.key in state.removable_pods or not termination.is_cut_off(state, pod):
         termination.evict_pods(state, [pod], OWN_GRACE_PERIOD, _DISRUPTION)
         return

@@ -147,3 +147,13 @@ def test_only_a_pods_own_events_are_sought_beyond_the_recent_log(kube, monkeypat
     assert list_events(kube, "") == []
     (event,) = list_events(kube, "involvedObject.name=early,metadata.namespace=default")
     assert kube.get(f"api/v1/namespaces/default/events/{event['metadata']['name']}")["reason"] == "Scheduled"
+
+
+def test_a_taint_reports_each_pod_that_it_evicts_once(kube):
+    toleration = {"operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 5}
+    kube.create(PODS, build_pod("now", nodeName="node-0"))
+    kube.create(PODS, build_pod("later", nodeName="node-0", tolerations=[toleration]))
+    change(kube, "api/v1/nodes/node-0", {"spec": {"taints": [{"key": "repair", "effect": "NoExecute"}]}})
+    events = list_events(kube, "reason=TaintManagerEviction,source=taint-eviction-controller")
+    expected = [(f"Marking for deletion Pod default/{name}", 1) for name in ("now", "later")]
+    assert [(event["message"], event["count"]) for event in events] == expected
