@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, cast
 from scheduler.analysis.causes import Link, Progress, RootCause, format_key
 from scheduler.analysis.evidence import MINUTE_US, STARTUP_US, Evidence, find_start_us, get_created_us, quote
 from scheduler.analysis.reported import Report, find_binding_us
-from scheduler.analysis.workloads import summarize_workload
+from scheduler.analysis.workloads import build_sample_pod, summarize_workload
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.explain.pending.conflict import Conflict
@@ -18,13 +18,14 @@ from scheduler.engine.formatting import age, count, join_sentences, list_names, 
 from scheduler.engine.objects import ObjectKey, Pod, PriorityClass, Workload
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.events import Event, InvolvedObject
-from scheduler.engine.objects.pods import has_failed, is_active
+from scheduler.engine.objects.pods import has_failed, holds_spare_room, is_active
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.other_kinds import HIGHEST_USER_PRIORITY
 
-_RECREATE = "If it had no controller, nothing recreates it: run it from a Job or a Deployment."
+_RECREATE = "If it had no controller, nothing recreates it."
+_GAVE_WAY = "A placeholder gave way, as intended."
 _RECENT_US = 60 * MINUTE_US
 _CLOCK_SLACK_US = 2 * SECOND_US  # creation times are rounded down, and the Event is sent after the deletion
 _MAX_FOLLOWED = 50
@@ -79,20 +80,30 @@ def explain_absent_pod(evidence: Evidence, name: str) -> AbsentPod | None:
         _describe_protected(evidence, removal),
         "" if owner[0] == "Pod" else _describe_return(evidence, owner),
     )
-    advice = join_sentences(_describe_prevention(evidence, removal), _RECREATE if owner[0] == "Pod" else "")
+    advice = join_sentences(_advise_on_priorities(evidence, removal), _RECREATE if owner[0] == "Pod" else "")
     return AbsentPod(name, text, advice, events)
 
 
-def _describe_prevention(evidence: Evidence, disruption: _Disruption) -> str:
-    if not disruption.node:
+def _is_placeholder(evidence: Evidence, disruption: _Disruption) -> bool:
+    """Return whether a preemption's victim only held spare room. It may be gone, so its workload tells."""
+    if not disruption.is_preemption:
+        return False
+    owner = find_named_owner(evidence, disruption.pod)
+    summary = evidence.workloads.get(owner)
+    sample = summary.pods[0] if summary and summary.pods else build_sample_pod(evidence.state, owner)
+    return sample is not None and holds_spare_room(sample)
+
+
+def _advise_on_priorities(evidence: Evidence, disruption: _Disruption) -> str:
+    if not disruption.node or _is_placeholder(evidence, disruption):
         return ""
     preemptor = evidence.state.pod(disruption.preemptor)
     if preemptor and preemptor.priority > HIGHEST_USER_PRIORITY:
-        return "To prevent it, leave room for the preemptor: only a system PriorityClass ranks as high."
+        return "Check why the preemptor lacked room: only a system PriorityClass ranks as high."
     level = f"{preemptor.priority:,}" if preemptor else "the preemptor's"
     return (
-        f"To prevent it, give the victim a priority of at least {level}, "
-        "or the preemptor a PriorityClass with preemptionPolicy: Never."
+        f"Check which of the two should wait: the victim's priority was below {level}, "
+        "and the preemptor's preemptionPolicy is not Never."
     )
 
 
@@ -141,6 +152,11 @@ def trace_displacement(evidence: Evidence, pod: Pod, conflict: Conflict) -> Root
         return None
     chain = _follow_preemptions(evidence, preemption)
     links = tuple(Link(f"Pod `{step.pod}` was {step.how}.") for step in chain)
+    if holds_spare_room(pod):
+        owner = evidence.find_owner(pod)
+        title = f"{format_key(owner)} has given up spare room"
+        text = f"{_GAVE_WAY} Its spare room is used up, and its replacement fits nowhere: {conflict.summary}."
+        return RootCause(text, code="displaced", subject=owner, title=title, path=links)
     if first := chain[-1].preemptor:
         subject = find_named_owner(evidence, first)
         title = f"{format_key(subject)} began preemptions that leave pods Pending"
@@ -156,7 +172,7 @@ def trace_displacement(evidence: Evidence, pod: Pod, conflict: Conflict) -> Root
     needed = preemptor.priority if preemptor else pod.priority + 1
     if pod.priority >= needed:
         return cause
-    cause = replace(cause, advice=_describe_prevention(evidence, preemption))
+    cause = replace(cause, advice=_advise_on_priorities(evidence, preemption))
     if pod.spec.priority_class_name or needed > HIGHEST_USER_PRIORITY:
         return cause  # the order is deliberate, so only room is lacking
     return replace(cause, recheck=partial(_recheck_priority, evidence.find_owner(pod), needed))
@@ -197,6 +213,8 @@ def _find_origin(evidence: Evidence, disruption: _Disruption) -> ObjectKey | Non
 
 
 def _describe_preemptor(evidence: Evidence, disruption: _Disruption) -> str:
+    if _is_placeholder(evidence, disruption):
+        return _GAVE_WAY
     first = _follow_preemptions(evidence, disruption)[-1]
     origin = "" if first is disruption else f"The preemptions began with `{first.preemptor}`."
     return join_sentences(_describe_priority(evidence, disruption.preemptor), origin)
@@ -244,7 +262,7 @@ def list_disruption_notes(evidence: Evidence) -> Iterator[RootCause]:
         recreate = _RECREATE if owner[0] == "Pod" and not evidence.state.cluster.get(*owner) else ""
         yield RootCause(
             join_sentences(f"Pod `{latest.pod}` was {latest.how}.", detail, earlier, _describe_return(evidence, owner)),
-            recreate or _describe_prevention(evidence, latest),
+            recreate or _advise_on_priorities(evidence, latest),
             code="was-preempted" if latest.is_preemption else "was-evicted",
             subject=owner,
             title=title,

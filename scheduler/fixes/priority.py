@@ -15,7 +15,7 @@ HIGHEST = 1_000_000_000
 def higher_priority(near: NearMisses) -> list[Candidate]:
     """Suggest existing higher PriorityClasses, lowest first, or else new ones just above running pods' priorities."""
     cycle, pod = near.cycle, near.cycle.pod
-    if not near.may_preempt:
+    if not near.may_preempt or holds_spare_room(pod.pod):  # a placeholder has to stay below real work
         return []
     if pod.pod.spec.preemption_policy == "Never":
         return [(_may_preempt(near),)] if _is_below(near) else []

@@ -59,17 +59,17 @@ def test_events_that_are_not_kept_are_still_in_the_input(capsys, tmp_path, event
     ("allowed", "options", "is_named"),
     [(0, {}, True), (1, {}, False), (0, {"age": 5}, False), (0, {"priority": 9}, False)],
 )
-def test_a_victim_is_told_of_prevention_and_of_a_protected_pod(explain, allowed, options, is_named):
+def test_a_victim_is_told_of_its_priority_and_of_a_protected_pod(explain, allowed, options, is_named):
     protection = merge(budget(minAvailable=1), status={"disruptionsAllowed": allowed})
     pods = [assigned(priority=9), assigned("kept", nodeName="n2", **options)]
     text = explain([node(), node("n2"), *pods, protection, PREEMPTION], "low")
     assert f"is gone: at {ago(60)} it was preempted" in text
-    assert "a priority of at least 9," in text
+    assert "priority was below 9," in text
     assert ("one now protects default/kept" in text) == is_named
 
 
 def test_no_priority_is_advised_against_a_system_pod(explain):
-    assert "leave room for the preemptor" in explain([node(), assigned(priority=2 * 10**9), PREEMPTION], "low")
+    assert "why the preemptor lacked room" in explain([node(), assigned(priority=2 * 10**9), PREEMPTION], "low")
 
 
 def test_the_retry_stands_below_the_short_answer(explain):
