@@ -75,7 +75,7 @@ class Trait(Flag):
     MESSAGE = auto()  # its text has the scheduler's message
     FOREIGN = auto()  # the pod passed the built-in filters, so no other cause says more
     NO_PRIORITY = auto()  # a simulated replacement would get a priority that a real one does not
-    PREVENTION = auto()  # its advice prevents a repeat, and does not schedule the pod
+    PREVENTION = auto()  # its advice is about a repeat, and does not schedule the pod
     ADD_ON = auto()  # nodes wait for an add-on, as a new or restarted one would too
 
 
@@ -115,7 +115,7 @@ _PENDING = (
               search=SearchRole.NEVER),
     CauseType("awaits-room", "The pod does not fit yet, but gets a node when the simulation goes on without a change.",
               search=SearchRole.NEVER, traits=Trait.NODE_COMING),
-    CauseType("starved", "No scheduler has tried the pod, probably because it keeps retrying pods of higher priority.",
+    CauseType("starved", "No scheduler has tried the pod, probably because of a backlog or the retries of other pods.",
               search=SearchRole.NEVER, traits=Trait.UNTRIED),
     CauseType("no-scheduler", "No scheduler has tried the pod, so its scheduler is probably down or misconfigured.",
               traits=Trait.UNTRIED),
@@ -229,7 +229,7 @@ _WORKLOADS = (
     CauseType("rollout", "A workload's pods are healthy, but some have an old revision: it rolls out, or has stopped."),
     CauseType("rollout-held", "A rollout is held by a pause, a partition or OnDelete, or a scale-down has not begun."),
     CauseType("rollout-deadlock", "A Deployment's new pod needs the place or volume of an old pod that waits for it.",
-              search=SearchRole.DIRECT, traits=Trait.NO_ROLLBACK),
+              search=SearchRole.DIRECT, trial=Trial.WORKLOADS, traits=Trait.NO_ROLLBACK),
     CauseType("stale-revision", "A StatefulSet does not replace an unready pod that has an old revision.",
               search=SearchRole.NEVER, traits=Trait.OLD_TEMPLATE),
     CauseType("hpa", "A HorizontalPodAutoscaler has the condition AbleToScale=False or ScalingActive=False."),

@@ -1,5 +1,6 @@
 """Says what a Pending pod that fits waits for in the scheduler's queues. A dump shows only signs of that."""
 
+from bisect import bisect_right
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from itertools import chain
@@ -8,6 +9,7 @@ from typing import NamedTuple
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause, format_key
 from scheduler.analysis.evidence import REACTION_US, Evidence, find_condition, get_created_us
+from scheduler.analysis.own_schedulers import get_scheduler_name
 from scheduler.analysis.reported import Report, find_binding_us
 from scheduler.diagnosis.disputes import has_foreign_reason, list_reasons
 from scheduler.diagnosis.disruptions import list_preemptions
@@ -17,6 +19,8 @@ from scheduler.engine.formatting import age, count, list_names
 from scheduler.engine.framework.reasons import ReasonCode, decode_fit_error
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pod_status import is_from_cluster
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.time import get_backoff_release_us, get_leftover_flush_us
 from scheduler.engine.state.state import SimulationState
@@ -197,7 +201,7 @@ def _find_last_binding_us(evidence: Evidence) -> int | None:
 
 
 def trace_starvation(evidence: Evidence, pod: Pod, untried: RootCause) -> RootCause | None:
-    """Return the cause for a pod that no scheduler has tried, if pods of higher priority keep its scheduler busy."""
+    """Return the cause for a pod that no scheduler has tried, if other pods keep its scheduler busy."""
     if not untried.has(Trait.UNTRIED):  # the input shows what is wrong with the scheduler
         return None
     key = "starved", pod.spec.scheduler_name, pod.priority
@@ -205,16 +209,55 @@ def trace_starvation(evidence: Evidence, pod: Pod, untried: RootCause) -> RootCa
     since_us = (get_created_us(pod) or 0) + _ROUNDING_US
     is_endless = sum(map(_is_retried_freely, ahead)) * _SLOW_ATTEMPT_US > evidence.state.queue.backoff.max_us
     if passed_us > since_us or not (is_endless or (len(ahead) > 1 and last_us > since_us)):
-        return None
+        return _trace_backlog(evidence, pod, untried)
     text = (
         f"{count(len(ahead), 'pod')} of higher priority wait for the same scheduler. "
         "Their retries probably starve the pods behind them."
     )
-    advice = "Make their attempts faster, raise podMaxBackoffSeconds, or give the starved pods a higher priority."
+    advice = "Compare the duration of their attempts with podMaxBackoffSeconds, and check the pods' priorities."
     if last_us <= since_us:
         advice = f"Check that the scheduler still makes attempts. If so: {advice}"
     title = f"The scheduler `{untried.subject[2]}` does not reach pods of lower priority"
     return replace(untried, text=text, advice=advice, code="starved", title=title)
+
+
+def _trace_backlog(evidence: Evidence, pod: Pod, untried: RootCause) -> RootCause | None:
+    """Return the cause for an untried pod whose scheduler has just made an attempt, and so is not down."""
+    name = untried.subject[2]
+    places, last_us = evidence.remember(("backlog", name), lambda: _survey_backlog(evidence, name))
+    if last_us <= (get_created_us(pod) or 0) + _ROUNDING_US or not evidence.is_recent(last_us, REACTION_US):
+        return None
+    text = f"The scheduler made an attempt {evidence.describe_time(last_us)}, but has not reached this pod."
+    ahead = bisect_right(places, _estimate_place(pod)) - 1  # pods of the same second may be on either side
+    if ahead <= 0:
+        title = f"The scheduler `{name}` has not tried some pods"
+        return replace(untried, text=text, advice="If this lasts, read its log.", title=title)
+    text += f" It probably waits its turn behind about {count(ahead, 'untried pod')}, older or of higher priority."
+    advice = "Check whether so many pods need to wait at once, and this one's priority: a higher one is tried first."
+    return replace(untried, text=text, advice=advice, code="starved", title=f"The scheduler `{name}` has a backlog")
+
+
+def _estimate_place(pod: Pod) -> tuple[int, int]:
+    """Return a key that sorts untried pods as the active queue does."""
+    return -pod.priority, get_created_us(pod) or 0
+
+
+def _survey_backlog(evidence: Evidence, scheduler: str) -> tuple[list[tuple[int, int]], int]:
+    """Return the sorted places of a scheduler's untried pods, and the time of its last known attempt, or 0."""
+    places, last_us = [], 0
+    for pod in evidence.state.pods.values():
+        if get_scheduler_name(pod) != scheduler or pod.spec.scheduling_gates:
+            continue
+        if pod.node_name:
+            bound_us = find_binding_us(pod) or 0
+            # A kubelet sets the same condition on a pod that names its node, but does so at once.
+            if bound_us > (get_created_us(pod) or bound_us) + _RETRY_SLACK_US:
+                last_us = max(last_us, bound_us)
+        elif evidence.reports.find_scheduling_failure(pod):
+            last_us = max(last_us, _find_last_attempt_us(evidence, pod))
+        elif is_active(pod) and is_from_cluster(pod):
+            places.append(_estimate_place(pod))
+    return sorted(places), last_us
 
 
 def _survey_queue(evidence: Evidence, pod: Pod) -> tuple[list[Report], int, int]:

@@ -11,7 +11,7 @@ from scheduler.engine.commands import ActivatePods, DeleteObject, Schedule
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.driver import Budget, Driver
-from tests.diagnosis.objects import HOUR, assigned, deleted, event, merge, node, pod, workload
+from tests.diagnosis.objects import HOUR, ago, assigned, deleted, event, merge, node, pod, workload
 from tests.diagnosis.waiting_cases import (
     CORDON,
     CORDONED,
@@ -82,7 +82,7 @@ def test_a_pod_that_fits_after_a_change_waits_for_its_backoff(diagnose, objects,
 def test_a_report_that_no_change_explains_stays_unexplained_and_gives_no_advice(diagnose, objects):
     finding = diagnose(objects)["web"]
     assert (finding["status"], finding["code"]) == ("unexplained", "unknown")
-    assert "Request less" not in finding["text"]
+    assert "Requests count" not in finding["text"]
 
 
 def test_only_old_versions_leave_a_pod_to_the_flush_when_a_nomination_ends(diagnose):
@@ -122,6 +122,23 @@ def test_a_message_that_a_change_has_outdated_does_not_override_the_simulation(d
 )
 def test_an_untried_pod_is_starved_only_behind_retries_of_its_own_scheduler(diagnose, others, code):
     assert diagnose([N1, pod(age=500), *others])["web"]["code"] == code
+
+
+@pytest.mark.parametrize(
+    ("attempt", "is_busy"),
+    [
+        (rejected("tried", cpu="9", age=10), True),
+        (merge(assigned("bound", age=10), metadata={"creationTimestamp": ago(600)}), True),
+        (rejected("tried", cpu="9", age=400), False),
+        (rejected("tried", cpu="9", age=10, schedulerName="other"), False),
+        (assigned("pinned", age=10), False),
+    ],
+)
+def test_a_scheduler_that_has_just_made_an_attempt_is_not_down(diagnose, attempt, is_busy):
+    older = [pod(f"x-{number}", age=600, cpu="9") for number in range(3)]
+    text = diagnose([N1, pod(age=500), attempt, *older])["web"]["text"]
+    assert ("waits its turn behind about 3 untried pods" in text) == is_busy
+    assert ("down or stuck" in text) != is_busy
 
 
 def test_the_room_of_a_terminating_pod_goes_to_one_of_two(diagnose):
