@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import msgspec
 
-from scheduler.engine.formatting import format_resource, format_together
+from scheduler.engine.formatting import format_compared, format_resource
 from scheduler.engine.framework.fixes.change import Fix, Patch, pod_key
 from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.engine.framework.fixes.requests import get_request, is_guaranteed, list_containers
@@ -51,7 +51,7 @@ def _apply_resources(pod: Pod, fix: Fix) -> Pod:
 
 def _assess_cut(old: Pod, new: Pod, resource: str, usage: Usage, whose: str) -> Risk:
     before, after = pod_requests(old)[resource], pod_requests(new).get(resource, 0)
-    share, amounts = 1 - after / before, " to ".join(format_together(resource, before, after))
+    share, amounts = 1 - after / before, " to ".join(format_compared(resource, before, after))
     text = f"Cuts the {resource} request{whose} by {min(max(share, 0.01), 0.99):.0%}, from {amounts}."
     if resource not in (CPU, MEMORY, EPHEMERAL_STORAGE):
         return Risk(Level.HIGH, f"{text} The application may need all of them.")

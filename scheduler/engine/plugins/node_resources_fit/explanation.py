@@ -12,7 +12,9 @@ from scheduler.engine.framework import BoolArray, Int64Array
 from scheduler.engine.framework.context import CycleContext
 from scheduler.engine.framework.failures import CauseQuery, Figure, FilterFailure, Party, Statement
 from scheduler.engine.framework.parties import group_pods, name_object
-from scheduler.engine.values.requests import PODS, is_extended_resource
+from scheduler.engine.objects import Node
+from scheduler.engine.values.quantity import parse
+from scheduler.engine.values.requests import CPU, PODS, is_extended_resource
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,8 +113,19 @@ def explain_shortage(cycle: CycleContext, query: CauseQuery) -> Statement:
         figures.append(Figure("total-free", resource, total))
     elif len(holders) == 1 == query.rows.sum() and _is_to_blame(cycle, holders[0], resource):
         supply += f", because of {name_object(holders[0].key)}"
+    if kind == "allocatable":
+        node = cycle.snapshot.columns.nodes[int((capacity.allocatable * query.rows).argmax())]
+        if installed := find_sufficient_capacity(node, capacity):
+            rest = "unhealthy" if is_extended_resource(resource) else "reserved"
+            supply += f": `{node.name}` has a capacity of {installed}, but the rest is {rest}"
     origin = next((one.text for one in query.constraint.parties if one.role == "source" and one.key[0] != "Node"), "")
     return Statement(join_sentences(f"It needs {asked} {resource}.", f"{supply}.", origin), tuple(figures))
+
+
+def find_sufficient_capacity(node: Node, capacity: FreeCapacity) -> str:
+    """Return the node's `status.capacity` of the resource, as written, if that would hold the request. Else ""."""
+    installed = ((node.status and node.status.capacity) or {}).get(capacity.resource)
+    return str(installed) if parse(installed) * (1000 if capacity.resource == CPU else 1) >= capacity.asked else ""
 
 
 def _is_to_blame(cycle: CycleContext, holder: Party, resource: str) -> bool:

@@ -28,7 +28,12 @@ from scheduler.engine.framework.parties import (
 from scheduler.engine.objects import Container, Pod, PodMetrics, Workload
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of
 from scheduler.engine.objects.pods import is_node_bound
-from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity, explain_shortage, short_name
+from scheduler.engine.plugins.node_resources_fit.explanation import (
+    FreeCapacity,
+    explain_shortage,
+    find_sufficient_capacity,
+    short_name,
+)
 from scheduler.engine.values.quantity import parse, read_quantities
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, PODS, is_extended_resource
 
@@ -135,8 +140,7 @@ def _describe_largest(cycle: CycleContext, capacity: FreeCapacity, rows: Int64Ar
     node = cycle.snapshot.columns.nodes[int(rows[capacity.allocatable[rows].argmax()])]
     largest, asked = capacity.texts(int(capacity.allocatable[rows].max()), capacity.asked)
     text = f"Even when empty, `{node.name}` has only {largest} allocatable; the pod requests {asked}."
-    installed = ((node.status and node.status.capacity) or {}).get(capacity.resource)
-    if parse(installed) * (1000 if capacity.resource == CPU else 1) >= capacity.asked:
+    if installed := find_sufficient_capacity(node, capacity):
         text += f" Its capacity is {installed}, but the rest is reserved for the system or unhealthy."
     if capacity.resource == CPU and capacity.asked >= 100_000 and not capacity.asked % 10_000:
         text += f" If {capacity.asked // 1000}m was meant, the request lacks the suffix m."
