@@ -10,7 +10,7 @@ from scheduler.analysis.blockers import find_absent_kinds
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, find_condition, get_created_us, quote
-from scheduler.analysis.moves import Moves, build_next_pod
+from scheduler.analysis.moves import MAX_MOVED_PODS, Moves, build_next_pod
 from scheduler.analysis.reported import Report
 from scheduler.analysis.subsets import describe_partitions, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner, summarize_workload
@@ -24,6 +24,7 @@ from scheduler.engine.objects import Deployment, ObjectKey, Pod, UnitedDeploymen
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.daemon_template import pod_template
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
 from scheduler.engine.workloads.in_place import flatten_update_strategy
@@ -35,10 +36,9 @@ from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion, red
 
 _PAUSE_FIELDS = (("paused",), ("updateStrategy", "paused"), ("updateStrategy", "rollingUpdate", "paused"))
 _AFTER_CORRECTION = {
-    "Job": "A Job's template cannot be changed: delete the Job and create it again.",
-    "Pod": "Most of a pod cannot be changed: delete it and create it again.",
-    "StatefulSet": "After correcting the template, delete the pod: a StatefulSet does not replace one that is not "
-    "ready.",
+    "Job": "A Job's template cannot be changed, so a correction needs a new Job.",
+    "Pod": "Most of a pod cannot be changed, so a correction may need a new pod.",
+    "StatefulSet": "A StatefulSet does not replace a pod that is not ready, even after its template is corrected.",
 }
 
 
@@ -228,7 +228,7 @@ def trace_revision(
     )
 
     def describe_hold(**fields: Any) -> RootCause:
-        return _check_next_pod(evidence, key, workload, replace(held, **fields))
+        return _check_updated_pods(evidence, key, workload, replace(held, **fields))
 
     if rollout.is_paused and not rollout.is_on_delete and outdated > rollout.kept:
         risk = "Its pods are replaced." if key[0] == "Deployment" else "More of its pods are updated."
@@ -242,17 +242,17 @@ def trace_revision(
         return describe_hold(text="It is paused.", remedies=(remedy,), progress=progress, since_us=since_us)
     if rollout.is_on_delete:
         return describe_hold(
-            text="Its update strategy is OnDelete.", advice="Delete its pods one by one to update them."
+            text="Its update strategy is OnDelete.", advice="A pod is updated only when it is deleted."
         )
     if rollout.kept and (partitions := describe_partitions(evidence.state, summary.key)):
         title = f"Rollout of {format_key(summary.key)} is on hold"
-        advice = "Lower its `spec.updateStrategy.manualUpdate.partitions` to update the rest."
+        advice = "The rest wait for a lower `spec.updateStrategy.manualUpdate.partitions`."
         return describe_hold(subject=summary.key, title=title, text=f"It has {partitions}.", advice=advice)
     if overrun := _trace_overrun(held, workload, outdated):
         return overrun
     if rollout.kept:
         text = f"Its partition is {rollout.partition}."
-        return describe_hold(text=text, advice="Lower the partition to update the rest.")
+        return describe_hold(text=text, advice="The rest wait for a lower partition.")
     leaving = (get_key("Pod", pod) for pod in evidence.inactive.get(summary.key, ()) if pod.is_terminating)
     if cause := evidence.follow_problem(leaving):
         return cause.prepend(link)
@@ -264,7 +264,7 @@ def trace_revision(
     events = [event for member in summary.members for event in evidence.list_warnings(member)]
     reports = [*events, *([progressing] if progressing and progressing.status == "False" else [])]
     text = f"It reports {quote(reports[0])}" if reports else "Its pods are ready, and it reports no failure."
-    advice = "Correct what the message names." if events else advise_on_component(evidence, "kube-controller-manager")
+    advice = "Check what the message names." if events else advise_on_component(evidence, "kube-controller-manager")
     if not events and workload.spec.min_ready_seconds:
         advice = f"Each new pod must first be ready for its minReadySeconds. If that has passed: {advice}"
     progress = Progress.STUCK if events else Progress.UNEXPLAINED
@@ -279,21 +279,37 @@ def trace_revision(
     )
 
 
-def _check_next_pod(evidence: Evidence, key: ObjectKey, workload: Workload, held: RootCause) -> RootCause:
-    """Withdraw the advice to let a rollout go on, if a new pod would not fit even in place of the oldest."""
-    state, template = evidence.state, workload.pod_template
-    running = (pod for pod in summarize_workload(state, key).pods if pod.node_name)
-    if (old := min(running, key=lambda pod: get_created_us(pod) or 0, default=None)) is None:
+def _check_updated_pods(evidence: Evidence, key: ObjectKey, workload: Workload, held: RootCause) -> RootCause:
+    """Withdraw the advice to let a rollout go on, if its next pod or any later one would not fit."""
+    state = evidence.state
+    placed = (pod for pod in summarize_workload(state, key).pods if pod.node_name)
+    running = sorted(placed, key=lambda pod: get_created_us(pod) or 0)
+    misfit = _describe_misfit(state, key, workload, running[:1])
+    if not misfit and 1 < len(running) <= MAX_MOVED_PODS:
+        misfit = _describe_misfit(state, key, workload, running)
+    if not misfit:
         return held
-    template = pod_template(template, old.node_name) if key[0] == "DaemonSet" else template
-    if (new := build_next_pod(state, key, template, old.name)) is None:
-        return held
-    if workload.spec.volume_claim_templates:
-        new = structs.replace(new, spec=structs.replace(new.spec, volumes=old.spec.volumes))
-    if find_absent_kinds(state, new) or not (obstacle := Moves(state, [old]).explain_failure(new)):
-        return held
-    text = join_sentences(held.text, f"An updated `{old.name}` would fit on no node.", obstacle)
-    return replace(held, text=text, advice="First make room for it, or correct the template.", remedies=())
+    advice = "Check the template, and the room for it, before the rollout goes on."
+    return replace(held, text=join_sentences(held.text, misfit), advice=advice, remedies=())
+
+
+def _describe_misfit(state: SimulationState, key: ObjectKey, workload: Workload, pods: list[Pod]) -> str:
+    """Say why updated pods would not all fit in place of these. Return "" if they would, or that is unknown."""
+    moves = Moves(state, pods)
+    for updated, old in enumerate(pods):
+        template = workload.pod_template
+        template = pod_template(template, old.node_name) if key[0] == "DaemonSet" else template
+        if (new := build_next_pod(state, key, template, old.name)) is None:
+            return ""
+        if workload.spec.volume_claim_templates:
+            new = structs.replace(new, spec=structs.replace(new.spec, volumes=old.spec.volumes))
+        if find_absent_kinds(state, new):
+            return ""
+        if not moves.place(new):
+            when = f", after {updated:,} of {count(len(pods), 'pod')}" if updated else ""
+            obstacle = moves.explain_failure(new)
+            return obstacle and f"An updated `{old.name}` would fit on no node{when}. {obstacle}"
+    return ""
 
 
 def _trace_overrun(held: RootCause, workload: Workload, outdated: int) -> RootCause | None:
@@ -309,7 +325,7 @@ def _trace_overrun(held: RootCause, workload: Workload, outdated: int) -> RootCa
     )
     is_counted = rollout.first_updated_ordinal is None
     pods = count(updated - allowed, "updated pod") if is_counted else "the updated pods below the partition"
-    advice = f"To roll back, delete {pods}: replacements get the old revision."
+    advice = f"If deleted, {pods} would return at the old revision."
     return replace(held, title=f"Rollout of {format_key(held.subject)} is past its partition", text=text, advice=advice)
 
 

@@ -108,6 +108,11 @@ class TrialRun(DryRun):
     def _learn_injections(self, pods: list[Pod]) -> None:
         """Give the controllers' new pods what these got from webhooks. Call it before a fix changes a template."""
         state, unseen = self.after, [pod for pod in pods if controller_of(pod) not in self._compared]
+        # A Deployment keeps what is learnt first, and an old pod's requests must not replace a new revision's.
+        replicas = {owner: pod for pod in unseen if (owner := controller_of(pod)) and owner[0] == "ReplicaSet"}
+        for key in filter(None, dict.fromkeys(find_workload(self.before, pod) for pod in replicas.values())):
+            waiting = summarize_workload(self.before, key).pending
+            unseen = [*(pod for pod in waiting if controller_of(pod) not in self._compared), *unseen]
         self._compared.update(filter(None, map(controller_of, unseen)))
         Preparation(
             state,

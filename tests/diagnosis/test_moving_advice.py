@@ -64,8 +64,17 @@ def test_a_held_rollout_should_go_on_only_if_the_new_pod_fits(answer, strategy, 
     status = {"replicas": 1, "updatedReplicas": 0, "currentRevision": "old", "updateRevision": "new"}
     owner = workload(status=status, pod_spec=containers(resources={"requests": {"cpu": cpu}}), updateStrategy=strategy)
     text = answer([node(), owner, assigned("web-0", owner)])
-    assert bool(re.search("Delete its pods|Lower the partition", text)) == fits
+    assert bool(re.search("only when it is deleted|wait for a lower partition", text)) == fits
     assert ("An updated web-0 would fit on no node" in text) != fits
+
+
+@pytest.mark.parametrize(("cpu", "fits"), [("2", True), ("3", False)])
+def test_a_held_rollout_is_judged_on_all_its_pods(answer, cpu, fits):
+    status = {"replicas": 2, "updatedReplicas": 0, "currentRevision": "old", "updateRevision": "new"}
+    spec = containers(resources={"requests": {"cpu": cpu}})
+    owner = workload(replicas=2, status=status, pod_spec=spec, updateStrategy={"type": "OnDelete"})
+    text = answer([node(), owner, assigned("web-0", owner), assigned("web-1", owner)])
+    assert ("would fit on no node, after 1 of 2 pods" in text) != fits
 
 
 @pytest.mark.parametrize(("cpu", "fits"), [("2", True), ("3", False)])
@@ -80,7 +89,7 @@ def test_a_strict_budget_gets_another_replica_only_if_it_fits(answer, cpu, fits)
 def test_a_toleration_needs_room_on_the_tainted_node(answer, is_full):
     owner = workload("DaemonSet")
     text = answer([node(), node("n2", taints=["db"]), owner, assigned("web-a", owner), *[FILLER] * is_full])
-    assert ("add a toleration" in text) != is_full
+    assert ("check the tolerations" in text) != is_full
     assert ("its pod would not fit" in text) == is_full
 
 

@@ -145,10 +145,10 @@ def roll_out(kind, updated, strategy):
     [
         (
             roll_out("CloneSet", 3, {"partition": "75%"}),
-            ["3 pods are already updated", "allows 1.", "delete 2 updated"],
+            ["3 pods are already updated", "allows 1.", "If deleted, 2 updated"],
         ),
         (roll_out("StatefulSet", 1, {"rollingUpdate": {"partition": 9}}), ["allows 0.", "pods below the partition"]),
-        (roll_out("StatefulSet", 1, {"rollingUpdate": {"partition": 3}}), ["is on hold", "Lower the partition"]),
+        (roll_out("StatefulSet", 1, {"rollingUpdate": {"partition": 3}}), ["is on hold", "wait for a lower partition"]),
     ],
 )
 def test_a_rollout_that_is_past_its_partition_says_so(diagnose, objects, texts):

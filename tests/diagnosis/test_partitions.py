@@ -37,7 +37,7 @@ def build_dump(owner, ordinals=(0, 1, 2), crashing=None):
     [
         ("80%", 1, "Its partition is 80%."),
         ("80%", 2, "its partition of 80% allows 1"),
-        ("100%", 1, "delete 1 updated pod"),
+        ("100%", 1, "If deleted, 1 updated pod"),
         (9, 0, "Its partition is 9."),
     ],
 )

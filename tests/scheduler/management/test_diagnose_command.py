@@ -54,7 +54,7 @@ CAUSES = {
     "no default StorageClass": [*STORAGE[:2], a_claim("data", None), WITH_CLAIM],
     "nodeName bypasses the scheduler": [*STORAGE, PINNED],
     "occupy the nodes that it needs: default/old": [NODE, TERMINATING, a_pod("web", "3")],
-    "Set maxUnavailable to at least 1": build_rollout(),
+    "maxUnavailable resolves to 0": build_rollout(),
     "No node advertises a.io/gpu": [
         NODE,
         a_pod("web", containers=[{"name": "a", "image": "a", "resources": {"limits": {"a.io/gpu": 1}}}]),
