@@ -24,7 +24,7 @@ _WORDINGS = {  # in the order in which the default profile has run its filters s
     ReasonCode.NODE_UNSCHEDULABLE: _Wording("is|are cordoned", "A cordoned node takes pods again once uncordoned."),
     ReasonCode.NODE_NAME: _Wording("is|are not the node that the pod names"),
     ReasonCode.UNTOLERATED_TAINT: _Wording(
-        "has|have a taint that the pod does not tolerate", "Add a toleration only if the pod is meant for such nodes."
+        "has|have a taint that the pod does not tolerate", "Check whether the pod is meant for such nodes."
     ),
     ReasonCode.NODE_AFFINITY: _Wording(
         "does|do not match its node selector or affinity",
@@ -36,9 +36,7 @@ _WORDINGS = {  # in the order in which the default profile has run its filters s
     ReasonCode.HOST_PORT: _Wording(
         "has|have its host port in use", "Only one pod on a node can use a host port, also through hostNetwork."
     ),
-    ReasonCode.INSUFFICIENT_RESOURCE: _Wording(
-        "lacks|lack", "Requests count, not usage, so an idle node can be full. Request less, or make room."
-    ),
+    ReasonCode.INSUFFICIENT_RESOURCE: _Wording("lacks|lack", "Requests count, not usage, so an idle node can be full."),
     ReasonCode.TOO_MANY_PODS: _Wording(
         "is|are at the limit of pods", "The kubelet's maxPods sets that limit, however small the pods are."
     ),
@@ -78,9 +76,11 @@ _WORDINGS = {  # in the order in which the default profile has run its filters s
 _POD_WORDINGS = {
     ReasonCode.UNBOUND_CLAIM: _Wording("a PersistentVolumeClaim of the pod is not bound", _CLAIM_EVENTS),
     ReasonCode.CLAIM_NOT_FOUND: _Wording(
-        "its claim does not exist", "Create it in the pod's namespace, or correct claimName."
+        "its claim does not exist", "Compare claimName with the claims in the pod's namespace."
     ),
-    ReasonCode.CLAIM_DELETING: _Wording("its claim is being deleted", "Once that claim is gone, create it again."),
+    ReasonCode.CLAIM_DELETING: _Wording(
+        "its claim is being deleted", "Check who deleted that claim, and whether anything recreates it."
+    ),
     ReasonCode.CLAIM_LOST: _Wording("its claim is bound to a volume that does not exist"),
     ReasonCode.NO_NODES: _Wording("it knew no nodes", "No node had joined the cluster, or all had been removed."),
 }
@@ -121,14 +121,14 @@ def explain_refusal(reason: Reason, *, are_too_small: bool = False) -> str:
     """Return what a reason means, or what to check for it, or ""."""
     is_device = reason.code is ReasonCode.INSUFFICIENT_RESOURCE and is_extended_resource(reason.resource)
     if is_device and are_too_small:
-        return "If a node has enough of those devices, check its device plugin. Otherwise request fewer, or add a node."
+        return "If a node has enough of those devices, check its device plugin."
     if reason.code is ReasonCode.INSUFFICIENT_RESOURCE and are_too_small:
-        return "Request less, or add a larger node."
+        return "Compare the request with the largest node's allocatable."
     if is_device:
         return "Either other pods hold that resource, or the nodes advertise too little, as without a device plugin."
     if (taint := _read_taint(reason)) and (source := identify_taint(taint)) and not source.is_guess:
         step = (
-            "Repair or wait for the node; do not tolerate the taint."
+            "Check or wait for the node; do not tolerate the taint."
             if source.is_temporary
             else _WORDINGS[reason.code].meaning
         )

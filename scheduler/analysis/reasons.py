@@ -54,12 +54,12 @@ CONTAINER_REASONS = {
         "cannot pull its image",
         "Check the image's name and tag, the imagePullSecrets, and the node's access to the registry.",
     ),
-    **_classify("InvalidImageName", _FAULT, "has an invalid image name", "Correct the image in the pod template."),
+    **_classify("InvalidImageName", _FAULT, "has an invalid image name", "Check the image in the pod template."),
     **_classify(
         "ErrImageNeverPull",
         _FAULT,
         "may not pull its image",
-        "Load the image onto the node, or set imagePullPolicy to IfNotPresent.",
+        "Check the images on the node, and the pod's imagePullPolicy.",
     ),
     **_classify(
         "CreateContainerConfigError",
@@ -73,7 +73,7 @@ CONTAINER_REASONS = {
         "has a container that cannot start",
         "Check its command, mounts and securityContext.",
     ),
-    **_classify("PostStartHookError", _FAULT, "has a failing postStart hook", "Correct or remove the hook."),
+    **_classify("PostStartHookError", _FAULT, "has a failing postStart hook", "Check the hook."),
     **_classify("CrashLoopBackOff", _FAULT, "keeps crashing", "Read the log of the container's previous run."),
     **_classify("ContainerStatusUnknown", _RETRY, "lost a container", _READ_KUBELET_LOG, "node"),
 }
@@ -89,27 +89,27 @@ ADMISSION_REASONS = {
         "PodOSNotSupported PodOSSelectorNodeLabelDoesNotMatch",
         _FAULT,
         "is for another operating system",
-        "Add a nodeSelector on kubernetes.io/os: the scheduler ignores spec.os.",
+        "Check for a nodeSelector on kubernetes.io/os: the scheduler ignores spec.os.",
     ),
     **_classify(
         "TopologyAffinityError SMTAlignmentError",
         _FAULT,
         "does not meet its node's CPU or NUMA policy",
-        "The scheduler does not know these policies. Request whole cores that fit on one NUMA node, or relax the "
-        "kubelet's topologyManagerPolicy or cpuManagerPolicyOptions.",
+        "The scheduler does not know these policies. Check that it requests whole cores that fit on one NUMA node, "
+        "and the kubelet's topologyManagerPolicy and cpuManagerPolicyOptions.",
     ),
     **_classify(
         "SysctlForbidden",
         _FAULT,
         "sets a sysctl that its node forbids",
-        "Add it to the kubelet's allowedUnsafeSysctls and select those nodes, or remove it from the pod.",
+        "Compare the pod's sysctls with the kubelet's allowedUnsafeSysctls.",
     ),
     **_classify(
         "AppArmor SupplementalGroupsPolicyNotSupported InitContainerRestartPolicyForbidden PodFeatureUnsupported "
         "PodLevelResourcesNotSupported",
         _FAULT,
         "uses a feature that its node lacks",
-        "Enable the feature on the node, select nodes that have it, or remove it from the pod.",
+        "Check which nodes have the feature, and whether the pod needs it.",
     ),
     **_classify(
         "UnexpectedAdmissionError",
@@ -122,7 +122,7 @@ ADMISSION_REASONS = {
         "VolumeAttachmentLimitExceeded",
         _FAULT,
         "exceeds its node's volume limit",
-        "Correct the limit that the CSI driver reports for the node.",
+        "Check the limit that the CSI driver reports for the node.",
         "node",
     ),
     **_classify(
@@ -140,12 +140,12 @@ FAILURE_REASONS = {
         "Evicted",
         _FAULT,
         "was evicted by the kubelet",
-        "Set requests that cover its usage of the resource that the message names, or give the node more of it.",
+        "Compare its requests with its usage of the resource that the message names, and with what the node has.",
     ),
     **_classify("Preempting", _RETRY, "was preempted by the kubelet for a critical pod"),
     **_classify("NodeShutdown Terminated Shutdown NodeLost", _RETRY, "was stopped with its node"),
     **_classify(
-        "DeadlineExceeded", _FAULT, "ran past its activeDeadlineSeconds", "Raise the deadline, or find what was slow."
+        "DeadlineExceeded", _FAULT, "ran past its activeDeadlineSeconds", "Check the deadline, and what was slow."
     ),
 }
 """The other reasons in the status of a Failed pod."""
@@ -159,7 +159,7 @@ EVENT_REASONS = {
         "FailedResourceClaimCreation",
         _FAULT,
         "cannot get its ResourceClaim",
-        "Create the ResourceClaimTemplate, or raise the quota, that the message names.",
+        "Check the ResourceClaimTemplate or the quota that the message names.",
     ),
     # The kubelet, about pods
     **_classify("Pulling", _PROGRESS, "is pulling its image"),
@@ -167,18 +167,19 @@ EVENT_REASONS = {
         "VolumePermissionChangeInProgress",
         _FAULT,
         "waits while the owner of a volume's files is changed",
-        "Set securityContext.fsGroupChangePolicy to OnRootMismatch.",
+        "Check securityContext.fsGroupChangePolicy: unless it is OnRootMismatch, each mount visits every file.",
     ),
     **_classify("Failed InspectFailed BackOff FailedSync ProbeWarning", _ECHO, "has a failing container"),
     **_classify(
-        "FailedToRetrieveImagePullSecret", _ECHO, "lacks an image pull Secret", "Create it in the pod's namespace."
+        "FailedToRetrieveImagePullSecret",
+        _ECHO,
+        "lacks an image pull Secret",
+        "Check that it exists in the pod's namespace.",
     ),
     **_classify(
         "Unhealthy", _RETRY, "fails a probe", "Check the probe's path, port and timing, and the container's log."
     ),
-    **_classify(
-        "FailedPostStartHook FailedPreStopHook", _FAULT, "has a failing lifecycle hook", "Correct or remove it."
-    ),
+    **_classify("FailedPostStartHook FailedPreStopHook", _FAULT, "has a failing lifecycle hook", "Check the hook."),
     **_classify(
         "FailedCreatePodSandBox FailedPodSandBoxStatus NetworkNotReady",
         _RETRY,
@@ -194,7 +195,7 @@ EVENT_REASONS = {
         _READ_KUBELET_LOG,
         "node",
     ),
-    **_classify("FailedValidation", _FAULT, "is invalid for the kubelet", "Correct the field that the message names."),
+    **_classify("FailedValidation", _FAULT, "is invalid for the kubelet", "Check the field that the message names."),
     **_classify(
         "FailedPrepareDynamicResources", _RETRY, "cannot prepare devices", "Check the DRA driver on the node.", "node"
     ),
@@ -202,7 +203,7 @@ EVENT_REASONS = {
         "ResizeDeferred ResizeInfeasible ResizeError",
         _FAULT,
         "cannot be resized in place",
-        "Ask for less, free capacity on the node, or recreate the pod so that it is scheduled again.",
+        "Compare the new requests with the node's free capacity. A resize never moves a pod.",
     ),
     # The kubelet, about nodes
     **_classify("NodeNotSchedulable", _PROGRESS, "was cordoned"),
@@ -219,7 +220,7 @@ EVENT_REASONS = {
         "CIDRNotAvailable CIDRAssignmentFailed",
         _FAULT,
         "has no pod address range",
-        "Add a range to the cluster, or remove nodes that hold one.",
+        "Compare the size of the cluster's ranges with the number of nodes.",
         "node",
     ),
     # Volumes
@@ -234,47 +235,47 @@ EVENT_REASONS = {
         "ProvisioningFailed",
         _FAULT,
         "cannot be provisioned",
-        "Correct what the message names: the claim, the StorageClass, or the driver's permissions or quota.",
+        "Check what the message names: the claim, the StorageClass, or the driver's permissions or quota.",
     ),
     **_classify(
         "FailedBinding VolumeMismatch",
         _FAULT,
         "cannot be bound",
-        "Create a volume with the claim's class, size, access modes and volume mode, or correct the claim.",
+        "Look for a volume with the claim's class, size, access modes and volume mode.",
     ),
     **_classify(
         "ClaimLost ClaimMisbound",
         _FAULT,
         "has lost its volume",
-        "Recreate the PersistentVolume for the same disk, or restore the data into a new claim.",
+        "Check whether the PersistentVolume's disk, or a backup of it, still exists.",
     ),
     **_classify("VolumeResizeFailed FileSystemResizeFailed", _FAULT, "cannot be resized", _CHECK_DRIVER),
     **_classify("VolumeFailedDelete VolumeFailedRecycle", _FAULT, "cannot be reclaimed", _CHECK_DRIVER),
     # Workload controllers
-    **_classify("FailedCreate", _FAULT, "cannot create pods", "Correct what the message names."),
-    **_classify("FailedDelete FailedUpdate", _FAULT, "cannot replace pods", "Correct what the message names."),
+    **_classify("FailedCreate", _FAULT, "cannot create pods", "Check what the message names."),
+    **_classify("FailedDelete FailedUpdate", _FAULT, "cannot replace pods", "Check what the message names."),
     **_classify("FailedDaemonPod RecreatingFailedPod FailedPlacement", _ECHO, "keeps replacing failed pods"),
     **_classify("Suspended", _PROGRESS, "is suspended"),
-    **_classify("SelectingAll", _FAULT, "has an empty selector", "Give it a selector."),
+    **_classify("SelectingAll", _FAULT, "has an empty selector", "Check its selector."),
     **_classify("BackoffLimitExceeded", _ECHO, "has failed"),
     **_classify(
         "FailedNeedsStart MissSchedule TooManyMissedTimes",
         _FAULT,
         "misses its schedule",
-        "Set startingDeadlineSeconds to at least a minute, and check that kube-controller-manager runs.",
+        "Check that startingDeadlineSeconds is at least a minute, and that kube-controller-manager runs.",
     ),
     **_classify(
         "UnparseableSchedule InvalidSchedule UnknownTimeZone",
         _FAULT,
         "has an invalid schedule",
-        "Correct its schedule or timeZone.",
+        "Check its schedule and timeZone.",
     ),
     **_classify("JobAlreadyActive", _PROGRESS, "skips a run while the previous Job is active"),
     **_classify(
         "CalculateExpectedPodCountFailed UnmanagedPods",
         _FAULT,
         "cannot count its pods",
-        "Use an integer minAvailable: other forms need an owner with a scale subresource.",
+        "Check its pods' owners: any form but an integer minAvailable needs one with a scale subresource.",
     ),
     **_classify(
         "FailedGetScale FailedRescale FailedUpdateScale FailedGetResourceMetric FailedGetContainerResourceMetric "
@@ -292,8 +293,8 @@ EVENT_REASONS = {
         "cannot get a new node",
         "Check the cloud provider's quota, capacity and free addresses, or allow other instance types or zones.",
     ),
-    **_classify("ClusterUnhealthy", _FAULT, "has stopped scaling", "Repair or remove the nodes that are not ready."),
-    **_classify("NoCompatibleInstanceTypes", _FAULT, "allows no instance type", "Loosen the NodePool's requirements."),
+    **_classify("ClusterUnhealthy", _FAULT, "has stopped scaling", "Check the nodes that are not ready."),
+    **_classify("NoCompatibleInstanceTypes", _FAULT, "allows no instance type", "Check the NodePool's requirements."),
     **_classify(
         "ScaleDown DisruptionTerminating DisruptionBlocked Unconsolidatable", _PROGRESS, "is considered for removal"
     ),
@@ -302,18 +303,18 @@ EVENT_REASONS = {
 """The Event reasons that Podium knows. It also reads any other Warning, and quotes it."""
 
 NODE_CONDITIONS = {
-    "DiskPressure": "Free or enlarge the node's disk: images, logs and emptyDirs use it.",
-    "MemoryPressure": "Find the pods that use more memory than they request, and raise their requests.",
-    "PIDPressure": "Find the pod that leaks processes, and set the kubelet's podPidsLimit.",
+    "DiskPressure": "Check what fills the node's disk: images, logs and emptyDirs use it.",
+    "MemoryPressure": "Find the pods that use more memory than they request.",
+    "PIDPressure": "Find the pod that leaks processes, and check the kubelet's podPidsLimit.",
     "NetworkUnavailable": "Check the network plugin on the node, and the cloud's routes.",
     **dict.fromkeys(
         ("KernelDeadlock", "ReadonlyFilesystem", "ContainerRuntimeUnhealthy", "KubeletUnhealthy"),
-        "Restart or replace the node.",
+        "Read the logs of the node's kernel, kubelet and container runtime.",
     ),
 }
 """The conditions that make a node unhealthy if they are True, each with advice."""
 
-_UNKNOWN = KnownReason(Meaning.RETRY, "reports a warning", "Correct what the message names.", code="warning")
+_UNKNOWN = KnownReason(Meaning.RETRY, "reports a warning", "Check what the message names.", code="warning")
 
 
 def classify_event(reason: str) -> KnownReason:

@@ -104,7 +104,7 @@ def trace_event(evidence: Evidence, pod: Pod, event: Report, *, counts_full_grou
     advice = f"For the group in backoff: {CAPACITY_ADVICE}" if _BACKOFF.search(event.message) else ""
     if limit:
         title, change = f"cluster-autoscaler is at {limit}", f"Raise {limit} in the autoscaler's settings"
-        advice += " If the pod needs a group that is full, raise that one's maximum too." * is_full
+        advice += " Check too whether the group that the pod needs is at its maximum." * is_full
     else:
         title, change = (
             "A node group is at its maximum size",
@@ -120,7 +120,7 @@ def trace_halt(evidence: Evidence) -> RootCause | None:
     for at_us, *report in list_events(evidence.state, HALTED[0], "NotTriggerScaleUp", "TriggeredScaleUp")[-1:]:
         if tuple(report) == HALTED and evidence.is_recent(at_us, OPERATION_US):
             text = f"It reported {HALTED[0]}, so it adds no node until enough nodes are ready."
-            advice = "Repair or delete the nodes that are not ready."
+            advice = "Check why those nodes are not ready."
             return RootCause(
                 text, advice, code="scale-up-failed", subject=CLUSTER_AUTOSCALER, title="cluster-autoscaler has halted"
             )
@@ -131,8 +131,11 @@ def _advise_on_groups(event: Report) -> str:
     """Return advice on those properties of a node group that cluster-autoscaler's reasons are about."""
     needs = dict.fromkeys(_GROUP_NEEDS.get(reason.code) for reason, _ in list_group_reasons(event.message))
     if not (named := list(filter(None, needs))):
-        return "Add a node group that suits the pod, or change the pod to suit one."
-    return f"Give one node group {join_words(named)}. An empty group must declare its nodes' properties, as in tags."
+        return "Compare the pod's requests and rules with each node group."
+    return (
+        f"Check whether a node group has {join_words(named)}. An empty group must declare its nodes' properties, as in "
+        "tags."
+    )
 
 
 def _is_from_autoscaler(event: Report) -> bool:
@@ -190,9 +193,7 @@ def _trace_karpenter_refusal(evidence: Evidence, pod: Pod, event: Report, link: 
     if not limited:
         if (cause := evidence.follow_problem(_list_pools(evidence))) and cause.progress.is_problem:
             return cause.prepend(link)  # a pool that is not ready is left out of the message
-        advice = (
-            "Make a NodePool's requirements, taints and instance types suit the pod, or change the pod to suit one."
-        )
+        advice = "Compare the pod with each NodePool's requirements, taints and instance types."
         return RootCause(link.text, advice, code="no-node-group", subject=KARPENTER, title="No NodePool suits the pod")
     name = found[1] if (found := _POOL.search(limited[0]) or _POOL.search(event.message)) else ""
     key = ("NodePool", "", name) if name else KARPENTER

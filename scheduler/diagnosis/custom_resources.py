@@ -46,7 +46,7 @@ _WAITING = (
 _BROKEN = ("Failed", "Error", "Degraded", "Unschedulable", "Unhealthy", "Aborted", "Invalid", "Submission_failed")
 _HELD = ("Paused", "Suspended")
 _ADVICE = {
-    "Workload": "Change the quota, queue or flavor that the message names, or ask for less",
+    "Workload": "Compare its requests with the quota, queue or flavor that the message names",
     "NodePool": "Karpenter adds no node from a pool that is not ready. Check its node class",
 }
 _DAY_US = 24 * 60 * MINUTE_US
@@ -105,7 +105,7 @@ def _trace_status(evidence: Evidence, key: ObjectKey, value: Opaque) -> RootCaus
     is_service = any(found.type in ("Ready", "Available") for found in conditions)
     if not is_service and (stage in _FINISHED or true.intersection(_FINISHED)):
         return None
-    advice = _ADVICE.get(api_kind(key[0]), "Correct what it reports, or read its operator's log")
+    advice = _ADVICE.get(api_kind(key[0]), "Check what it reports, or read its operator's log")
     advice += f". To see all of it: {format_describe_command(key, value)}"
     since_us = max(filter(None, (get_created_us(value), *(found.at_us for found in conditions))), default=None)
     cause = RootCause("", advice, code="custom-resource", subject=key, since_us=since_us)
@@ -113,7 +113,7 @@ def _trace_status(evidence: Evidence, key: ObjectKey, value: Opaque) -> RootCaus
     if stage in _HELD or spec.get("paused") is True or spec.get("suspend") is True or spec.get("active") is False:
         title = f"{subject} is paused or suspended"
         return replace(
-            cause, text=f"{title}.", title=title, advice="Resume it when it should run.", progress=Progress.NOTE
+            cause, text=f"{title}.", title=title, advice="Check whether it should run.", progress=Progress.NOTE
         )
     if stage in _BROKEN and not is_service and since_us and not evidence.is_recent(since_us, _DAY_US):
         title = f"{subject} is {stage}"  # a run that ended long ago, such as a Workflow

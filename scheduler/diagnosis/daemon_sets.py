@@ -51,7 +51,7 @@ def check_daemon_set(
     hard = (taint for taint in taints if taint.effect != "PreferNoSchedule")
     names = list_names(format_taint(taint) for taint in hard if first_untolerated([taint], pod.spec.tolerations or ()))
     text = f"It selects {list_names(sorted(skipped))}, but does not tolerate {names}."
-    advice = "If it should run there, add a toleration to its template."
+    advice = "If it should run there, check the tolerations in its template."
     if misfit := _describe_misfit(state, key, template, skipped):
         advice = f"Even with a toleration, its pod would not fit: {misfit}"
     if is_idle:
@@ -65,7 +65,7 @@ def _describe_selection(pod: Pod, node: Node | None = None) -> tuple[str, str]:
     rules = [f"`{format_requirement(one)}`" for one in affinity.labels.requirements]
     rules += [describe_node_selector(affinity.affinity)] if affinity.affinity else []
     if pod.node_name:
-        return f"Its template sets nodeName to `{pod.node_name}`.", "Correct or remove nodeName."
+        return f"Its template sets nodeName to `{pod.node_name}`.", "Check its nodeName."
     start = f"`{node.name}` does not match" if node else "No node matches"
     return f"{start} {join_words(rules)}.", "Label the nodes on which it should run, or correct its selector."
 

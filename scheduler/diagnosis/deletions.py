@@ -82,7 +82,7 @@ def _trace_namespace(evidence: Evidence, cause: RootCause, reports: list[Report]
         risk = "Without their finalizers, whatever they stand for is left behind."
         command = shlex.join(["kubectl", "get", remaining, "-n", cause.subject[2], "-o", "yaml"])
         remedies.append(Remedy(title, "medium", (risk,), (command,)))
-    advice = "" if remedies else "Correct what the message names, such as a webhook that cannot be reached."
+    advice = "" if remedies else "Check what the message names, such as a webhook that cannot be reached."
     return replace(cause, advice=advice, remedies=tuple(remedies))
 
 
@@ -98,7 +98,7 @@ def _trace_grace_period(evidence: Evidence, pod: Pod, due_us: int) -> RootCause 
     )
     command = format_kubectl("delete", get_key("Pod", pod), "--grace-period=30", "--wait=false")
     remedy = Remedy("Unless it is finishing work, shorten the wait", "high", ("Work in progress is lost.",), (command,))
-    advice = "Make it exit on SIGTERM, or lower terminationGracePeriodSeconds."
+    advice = "Check that it exits on SIGTERM, and its terminationGracePeriodSeconds."
     title = f"{format_key(owner)} takes long to stop"
     return RootCause(
         text, advice, code="grace-period", subject=owner, title=title, remedies=(remedy,), since_us=began_us
@@ -117,7 +117,7 @@ def _trace_holder(evidence: Evidence, key: ObjectKey, value: KubernetesObject) -
     if isinstance(value, PersistentVolume) and (reference := value.spec.claim_ref):
         claim = (CLAIM, reference.namespace or "default", reference.name or "")
         text = f"It stays as long as {format_key(claim)} is bound to it."
-        advice = "Its pods keep working. Delete the claim only if the data is no longer needed."
+        advice = "Its pods keep working. Check whether the claim's data is still needed."
         in_use = RootCause(
             text, advice, code="volume-in-use", subject=key, title=f"{format_key(key)} is Terminating but in use"
         )

@@ -109,14 +109,8 @@ def trace_exit(
         limits = next((item.resources.limits for item in containers if item.name == name and item.resources), None)
         limit = (limits or {}).get("memory")
         text += f" Its memory limit is {limit}." if limit else " It has no memory limit, so its node ran out of memory."
-        remedy = Remedy(
-            f"Raise the memory {'limit and ' if limit else ''}request of container `{name}`, or make it use less",
-            "medium",
-            ("A larger request needs room on a node.",),
-        )
-        return replace(
-            cause, text=text, code="out-of-memory", title=f"{subject} runs out of memory", remedies=(remedy,)
-        )
+        advice = f"Compare the memory {'limit and ' if limit else ''}request of container `{name}` with its peak usage."
+        return replace(cause, text=text, code="out-of-memory", title=f"{subject} runs out of memory", advice=advice)
     match = match_signature(found.message) if found else None  # the message is not quoted: it can be the log
     if match and not match[0].kind:
         signature, path = match[0], (Link(text, subject=get_key("Pod", pod)),)
@@ -127,13 +121,16 @@ def trace_exit(
     )
     if probe and (found is None or found.code in (0, 2, 137, 143)):
         is_starting = probe.message.startswith("Startup")
-        more_time = "raise its failureThreshold" if is_starting else "allow it more time to answer or to start"
-        advice = f"Correct what the probe checks, or {more_time}."
+        timing = "its failureThreshold" if is_starting else "how long it allows for an answer and for the start"
+        advice = f"Check what the probe tests, and {timing}."
         title, path = f"{subject} is restarted by a failing probe", (Link(text, subject=get_key("Pod", pod)),)
         return replace(cause, text=describe_report(pod, probe), advice=advice, code="probe", title=title, path=path)
     if found and found.code == 0:
-        advice = "Its process ends, and restartPolicy Always starts it again. Keep it running, or use a Job."
+        advice = (
+            "Its process ends, and restartPolicy Always starts it again. Check its command, and whether it is meant "
+            "to be a Job."
+        )
         return replace(cause, text=text, advice=advice, title=f"{subject} exits instead of running")
     title = f"{subject} fails" if pod.is_finished else cause.title
-    remedy = Remedy("Read the container's log, and correct the error that it shows", commands=logs)
+    remedy = Remedy("Read the container's log for the error", commands=logs)
     return replace(cause, text=text, title=title, remedies=(remedy,))

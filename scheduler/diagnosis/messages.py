@@ -31,8 +31,8 @@ def trace_message(evidence: Evidence, pod: Pod, report: Report, known: KnownReas
     advice = known.advice
     if known == _FAILED_MOUNT and (volume := _find_driverless_volume(pod, detailed.message)):
         advice = (
-            f"No storage driver is involved: the kubelet builds volume `{volume}` itself. Correct what the message "
-            "names in that volume's definition or, if it is a timeout, the kubelet's access to the API server."
+            f"No storage driver is involved: the kubelet builds volume `{volume}` itself. Check what the message names "
+            "in that volume's definition or, if it is a timeout, the kubelet's access to the API server."
         )
     elif known in (_FAILED_MOUNT, _FAILED_ATTACH):
         remedies = (build_retry(pod),)

@@ -191,7 +191,9 @@ def _trace_starting(evidence: Evidence, pod: Pod, outlook: Outlook, refusal: Rep
     if node and STARTING in node.annotations:
         return cause
     text = f"`{outlook.machine}` is not starting: its NodeClaim was initialized, but its node is not usable."
-    advice = "If the input lacks the node, supply all nodes. If the node is gone, delete the NodeClaim."
+    advice = (
+        "If the input lacks the node, supply all nodes. Otherwise check whether the NodeClaim's machine still exists."
+    )
     title = f"Karpenter counts on `{outlook.machine}`, which is not a usable node"
     return RootCause(
         text,
@@ -270,7 +272,10 @@ def _trace_pool_failure(evidence: Evidence, key: ObjectKey) -> RootCause | None:
         if cause := trace_pool(evidence, name) or trace_capacity(evidence, name) or find_failing_claim(evidence, name):
             return cause
         for event in (found for found in evidence.list_warnings(key) if found.reason == "NoCompatibleInstanceTypes"):
-            advice = "The cloud may lack capacity for its types. Allow more types, zones or capacity types in the pool."
+            advice = (
+                "The cloud may lack capacity for its types. Check which types, zones and capacity types the pool "
+                "allows."
+            )
             title = f"{format_key(key)} has no available instance type"
             return RootCause(
                 f"{format_key(key)} reports {quote(event)}", advice, code="scale-up-failed", subject=key, title=title
@@ -315,7 +320,7 @@ def _trace_dispute(evidence: Evidence, pod: Pod, outlook: Outlook, refusal: Repo
 def _blame_types(reported: RootCause, row: Prospect, lack: str) -> RootCause:
     """Return the cause for Karpenter's report on a pool's instance types, which it knows better than the input."""
     title = f"{format_key(row.key)} {lack}"
-    advice = "Allow more instance types, zones or capacity types, or ask for less."
+    advice = "Compare the pod's requests with the instance types, zones and capacity types that the pool allows."
     return replace(reported, advice=advice, code="pool-refusal", subject=row.key, title=title, variant=title)
 
 

@@ -31,11 +31,13 @@ _JOIN_ADVICE = (
     "A machine that never registers cannot reach the API server, or may not join: check its role, network and boot log."
 )
 _ADVICE = {
-    "Launched": f"Correct what the message names, usually in the node class. {CAPACITY_ADVICE}",
+    "Launched": f"Check what the message names, usually in the node class. {CAPACITY_ADVICE}",
     "Registered": _JOIN_ADVICE,
     "Initialized": "Check the node's kubelet and network plugin.",
-    "StartupTaintsExist": "An add-on must remove the startup taint: check that it is installed, tolerates the taint "
-    "and may update nodes. If there is none, remove it from the NodePool's startupTaints, which replaces its nodes.",
+    "StartupTaintsExist": (
+        "An add-on must remove the startup taint: check that it is installed, tolerates the taint and may update "
+        "nodes. If there is none, check the NodePool's startupTaints."
+    ),
     "KnownEphemeralTaintsExist": "Check the component that removes this taint, such as the cloud controller manager.",
     "ResourceNotRegistered": "Check that this resource's device plugin runs on the node, and tolerates its taints.",
 }
@@ -160,7 +162,7 @@ def _trace_registration(pool: NodePool) -> RootCause | None:
 
 
 def _trace_readiness(evidence: Evidence, pool: NodePool, message: str) -> RootCause:
-    key, advice = get_pool_key(pool.name), "Karpenter adds no node from this pool. Correct what the message names."
+    key, advice = get_pool_key(pool.name), "Karpenter adds no node from this pool. Check what the message names."
     conditions = (find_condition(pool, name) for name in ("ValidationSucceeded", "NodeClassReady", "Ready"))
     failing = next((found for found in conditions if found and found.status != "True"), None)
     text = describe_condition(key, failing) if failing else f"{format_key(key)} is invalid: {message}."
@@ -174,7 +176,7 @@ def _trace_readiness(evidence: Evidence, pool: NodePool, message: str) -> RootCa
         if failing.reason == CLASS_NOT_FOUND:
             names = list_names(sorted(found.name for found in evidence.state.objects(class_key[0])))
             text = f"{format_key(class_key)} does not exist{f'; the input has {names}' if names else ''}."
-            advice = "Karpenter adds no node from this pool. Create its node class, or correct its nodeClassRef."
+            advice = "Karpenter adds no node from this pool. Compare its nodeClassRef with the cluster's node classes."
             title = f"{title}: {format_key(class_key)} does not exist"
             return replace(cause, text=text, advice=advice, title=title, path=cause.chain)
         if node_class and (deeper := evidence.follow(class_key)):
@@ -188,7 +190,7 @@ def trace_node_class(evidence: Evidence, key: ObjectKey, node_class: NodeClass) 
     cause, ready = trace_resource(evidence, key), node_class.get_condition("Ready")
     if cause is None or ready is None or ready.status != "False":
         return cause
-    advice = "Karpenter adds no node from the pools that use it. Correct what the message names."
+    advice = "Karpenter adds no node from the pools that use it. Check what the message names."
     return replace(cause, advice=advice, code="pool-not-ready", progress=Progress.STUCK)
 
 
@@ -207,7 +209,7 @@ def trace_capacity(evidence: Evidence, pool: str) -> RootCause | None:
         f"NodeClaim `{event.about}` reported {quote(event)}",
         f"The cloud lacks capacity for {format_key(key)}",
     )
-    advice = "Allow more instance types, zones or capacity types in the pool and the pod, or check the cloud's quotas."
+    advice = "Check the cloud's quotas, and which instance types, zones and capacity types the pool and the pod allow."
     return RootCause(
         text, advice, code="scale-up-failed", subject=key, title=title, allows_search=False, variant="capacity"
     )

@@ -67,7 +67,10 @@ def _trace_overcommit(evidence: Evidence, node: Node) -> RootCause | None:
     if not lacking or any(find_condition(pod, "PodResizePending") for pod in pods):
         return None
     title = f"The pods on {format_key(key)} request more {join_words(lacking)} than it has"
-    advice = "A restarted kubelet fails the pods that do not fit. Move some, or give the node more."
+    advice = (
+        "A restarted kubelet fails the pods that do not fit. Check for a smaller allocatable, or pods that set "
+        "nodeName."
+    )
     return RootCause(f"{title}.", advice, code="node-overcommitted", subject=key, title=title, source="simulated")
 
 
@@ -191,7 +194,7 @@ def _describe_removal(evidence: Evidence, node: Node, removal: _Removal) -> Root
     if not removal.is_cordon:
         return RootCause(text, code="node-removal", subject=key, title=title, since_us=since_us)
     if removal.is_edit:
-        advice = "The snapshot does not have this cordon. Undo it, or uncordon the node on its page."
+        advice = "The snapshot does not have this cordon."
         return RootCause(
             text, advice, code="node-cordoned", subject=key, title=title, source="simulated", allows_search=False
         )
@@ -214,7 +217,7 @@ def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
         if blocker.progress.is_problem or evidence.is_recent(cause.since_us, OPERATION_US):
             return blocker.prepend(*cause.chain)
     if evidence.is_recent(cause.since_us, OPERATION_US):
-        advice = "If a drain or an upgrade is running, wait for it. Otherwise uncordon the node."
+        advice = "If a drain or an upgrade is running, wait for it. Otherwise check who cordoned the node."
         return replace(cause, progress=Progress.WAITING, remedies=(), advice=advice if cause.remedies else "")
     if removal.is_cordon:
         return _trace_refused_drain(evidence, node, pods, cause)
@@ -228,9 +231,7 @@ def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
         return replace(
             cause, text=text, path=cause.chain, code="finalizer", remedies=suggest_finalizer_remedies(cause.subject)
         )
-    advice = (
-        "Read the log of the autoscaler that removes it. If it has given up, remove its taint, or delete the machine."
-    )
+    advice = "Read the log of the autoscaler that removes it, to see whether it has given up."
     return replace(cause, advice=advice, progress=Progress.UNEXPLAINED)
 
 
@@ -258,7 +259,7 @@ def _trace_drain(evidence: Evidence, pods: list[Pod], since_us: int | None, *, i
             causes.append(RootCause(text, code="do-not-disrupt", subject=key, title=title, remedies=(remedy,)))
         elif denial := _explain_denial(evidence, pod):
             text, title = f"{format_key(key)} cannot leave its node: {denial}.", f"a policy protects {format_key(key)}"
-            advice = "Exempt the pod from the policy, then drain again."
+            advice = "Check whether the policy is meant to cover this pod."
             causes.append(RootCause(text, advice, code="protected-pod", subject=key, title=title))
         else:
             causes.append(trace_eviction(evidence, api, pod) or _trace_returning(evidence, pod, since_us))
@@ -283,9 +284,7 @@ def _trace_returning(evidence: Evidence, pod: Pod, since_us: int | None) -> Root
         return None
     how = "sets nodeName" if is_pinned else "tolerates the taint of a cordon, as a toleration without a key does"
     text = f"Pod `{pod.key}` came to the node after the cordon: its template {how}."
-    advice = (
-        f"{'Remove nodeName' if is_pinned else 'Limit its tolerations to the taints that it needs'}, then drain again."
-    )
+    advice = f"Check whether it needs {'nodeName' if is_pinned else 'that toleration'}."
     return RootCause(text, advice, code="returning-pod", subject=owner, title=f"{format_key(owner)} puts its pods back")
 
 
@@ -340,9 +339,9 @@ def trace_missing_node(evidence: Evidence, pod: Pod) -> RootCause:
     if not is_known:
         advice = "Add the nodes to the input, to see whether it exists and is healthy."
     elif evidence.find_pinning_owner(pod):
-        advice = "Correct or remove nodeName in the pod template."
+        advice = "Check nodeName in the pod template."
     elif pod.status is None:
-        advice = "Add that node, or create the pod without nodeName."
+        advice = "Check the pod's nodeName."
     else:
         advice = "kube-controller-manager deletes such a pod within a minute. If it does not, read its log."
     state = "does not exist" if is_known else "is not in the input"

@@ -57,7 +57,7 @@ def trace_unschedulable(evidence: Evidence, cycle: Cycle, conflict: Conflict | N
     if conflict and conflict.blocker.reason.code is ReasonCode.GANG_CANNOT_FIT:
         group = get_group(pod)
         text, title = f"{group.source} requires its pods to be scheduled together.", f"Gang {group.name} cannot fit"
-        advice = "Create its missing pods, make room for all of them, or lower minCount."
+        advice = "Compare its minCount with the number of its pods, and with the room for them."
         yield RootCause(
             text, advice, code="gang", subject=group.key, title=title, source="simulated", variant=group.name
         )
@@ -86,8 +86,8 @@ def _trace_resource(evidence: Evidence, resource: str, conflict: Conflict | None
     is_misspelt = any(party.role == "near-match" and party.key[0] == "Node" for party in parties)
     if not is_misspelt and (cause := evidence.trace_component(_DEVICE_PLUGINS)):
         return cause.prepend(Link(text))
-    advice = "Install its device plugin on the nodes that have the device."
-    advice = "Correct the resource's name in the pod." if is_misspelt else advice
+    advice = "Check that its device plugin is installed on the nodes that have the device."
+    advice = "Check the resource's name in the pod." if is_misspelt else advice
     cause = RootCause(text, advice, code="no-resource", subject=("Resource", "", resource), title=text[:-1])
     for key in (party.key for party in parties if party.role == "source"):
         plugin = evidence.state.cluster.get(*key)
@@ -100,7 +100,7 @@ def _trace_resource(evidence: Evidence, resource: str, conflict: Conflict | None
             return replace(cause, text=text, advice=advice, path=cause.chain, allows_search=False)
         if key[0] == "DaemonSet":
             text = f"Its likely device plugin, {format_key(key)}, has no pod on the nodes that suit this one."
-            advice = "Make that DaemonSet select and tolerate the nodes that have the device."
+            advice = "Compare that DaemonSet's selector and tolerations with the nodes that have the device."
             return replace(cause, text=text, advice=advice, path=cause.chain)
     return cause
 
@@ -194,18 +194,22 @@ def _trace_mutation(evidence: Evidence, pod: Pod, differences: dict[str, str], o
     """`obstacle` says why no node suits the changed pod. Workloads that get the same selection share a finding."""
     owner, annotations = evidence.find_owner(pod), pod.annotations
     namespace = evidence.state.cluster.get("Namespace", "", pod.namespace)
-    subject, source, advice = owner, "a mutating webhook or admission plugin", "Change it where it is added."
+    subject, source, advice = (
+        owner,
+        "a mutating webhook or admission plugin",
+        "Check the mutating webhooks and admission plugins.",
+    )
     if "vpaUpdates" in annotations:
-        source, advice = "a VerticalPodAutoscaler", "Set its maxAllowed to what a node can hold, then delete the pod."
+        source, advice = "a VerticalPodAutoscaler", "Compare its maxAllowed with what a node can hold."
     elif "nodeSelector" in differences and namespace and namespace.annotations.keys() & NODE_SELECTOR_ANNOTATIONS:
         subject, source = (
             ("Namespace", "", pod.namespace),
             f"the node-selector annotation of namespace `{pod.namespace}`",
         )
-        advice = "Correct or remove that annotation, then delete the pod."
+        advice = "Check that annotation. An existing pod keeps what it was given."
     elif LIMIT_RANGER in annotations and (ranges := evidence.state.list_namespace("LimitRange", pod.namespace)):
         subject, source = get_key("LimitRange", ranges[0]), f"the defaults of LimitRange `{ranges[0].name}`"
-        advice = "Set smaller requests in the pod template, or lower the defaults and delete the pod."
+        advice = "Check those defaults, which apply because the pod template has no such requests."
     added = join_words([f"{part} {value}".rstrip() for part, value in differences.items()])
     is_named = all(value in obstacle for value in differences.values())
     parts = join_words(list(differences)) if is_named else added
@@ -322,7 +326,10 @@ def trace_untried(evidence: Evidence, pod: Pod) -> RootCause | None:
     advice = (
         "Check that kube-scheduler runs and holds its lease in kube-system, and read its log."
         if is_default
-        else f"Start the scheduler `{name}` and check its permissions and profile name, or correct schedulerName."
+        else (
+            f"Check that the scheduler `{name}` runs, its permissions, and that its profile name is the pod's "
+            "schedulerName."
+        )
     )
     text = (
         "kube-scheduler is probably down or stuck."
@@ -363,7 +370,7 @@ def trace_absent_scheduler(evidence: Evidence, pod: Pod) -> RootCause | None:
         return None
     return RootCause(
         "No profile or running pod in the input has that name, and it has placed no pod.",
-        "Start that scheduler, or correct schedulerName.",
+        "Check that this scheduler runs, and the pod's schedulerName.",
         code="no-scheduler",
         subject=("Scheduler", "", name),
         title=f"Pods wait for the scheduler `{name}`",
@@ -380,7 +387,7 @@ def trace_invalid_profile(evidence: Evidence, pod: Pod, untried: RootCause | Non
         return None
     return RootCause(
         error,
-        "Correct the configuration, then restart that scheduler.",
+        "Check the configuration. That scheduler reads it only when it starts.",
         code="no-scheduler",
         subject=("Scheduler", "", name),
         title=f"The scheduler `{name}` cannot start with its configuration",
@@ -396,7 +403,7 @@ def trace_device_claim(evidence: Evidence, pod: Pod, message: str) -> RootCause:
     title, known = f"{format_key(owner)} waits for a ResourceClaim", classify_event("FailedResourceClaimCreation")
     cause = RootCause(
         link.text,
-        "Create the claim, or correct its name.",
+        "Compare the claim's name with the ResourceClaims in its namespace.",
         code="claim-for-devices",
         subject=owner,
         title=title,
@@ -406,7 +413,7 @@ def trace_device_claim(evidence: Evidence, pod: Pod, message: str) -> RootCause:
         key = ("ResourceClaimTemplate", namespace_of(pod), name)
         if evidence.state.cluster.get(*key) is None and is_from_cluster(pod):
             title = f"{format_key(key)} is not in the input"
-            advice = "Create it, or correct resourceClaimTemplateName."
+            advice = "Compare resourceClaimTemplateName with the templates in its namespace."
             return RootCause(f"{title}.", advice, code=cause.code, subject=key, title=title, path=(link,))
     for event in evidence.reports.list_events("Pod", pod):
         if event.reason == "FailedResourceClaimCreation":
@@ -475,11 +482,8 @@ def trace_refusal(evidence: Evidence, pod: Pod, report: Report) -> RootCause:
     text = f"The pod's requests fit on {fits}, but `{name}` reports {quote(report)}"
     command = format_kubectl("describe", get_key("Pod", pod))
     remedies = (
-        Remedy(f"Meet the rule that `{name}` reports. It may read the pod's annotations or queue", commands=(command,)),
         Remedy(
-            "If the pod does not need that scheduler, remove its schedulerName",
-            "medium",
-            ("It loses that scheduler's guarantees.",),
+            f"Check the rule that `{name}` reports. It may read the pod's annotations or queue", commands=(command,)
         ),
     )
     title = f"The scheduler `{name}` refuses pods that fit by their requests"

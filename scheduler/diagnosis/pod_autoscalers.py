@@ -9,9 +9,9 @@ from scheduler.engine.objects.base import get_key
 from scheduler.fixes.kubectl import format_kubectl
 
 _ADVICE = {
-    "missing request": "Give every container of the pods, sidecars included, a request for that resource.",
-    "FailedGetScale": "Correct its scaleTargetRef.",
-    "AmbiguousSelector": "Let only one autoscaler select these pods.",
+    "missing request": "Check that every container of the pods, sidecars included, has a request for that resource.",
+    "FailedGetScale": "Check its scaleTargetRef.",
+    "AmbiguousSelector": "Check which autoscalers select these pods: only one may.",
 }
 
 
@@ -25,7 +25,7 @@ def trace_pod_autoscaler(evidence: Evidence, autoscaler: HorizontalPodAutoscaler
             continue
         text, title = f"{subject} has {name}=False: {quote(condition)}", f"{subject} cannot scale"
         topic = next((topic for topic in _ADVICE if topic in condition.message or topic == condition.reason), "")
-        advice = _ADVICE.get(topic, f"Correct what the message names: {format_kubectl('describe', key)}")
+        advice = _ADVICE.get(topic, f"Check what the message names: {format_kubectl('describe', key)}")
         if not topic and "Metric" in condition.reason:
             is_usage = condition.reason.endswith("ResourceMetric")
             advice = "Check the adapter that serves this metric."
@@ -38,7 +38,7 @@ def trace_pod_autoscaler(evidence: Evidence, autoscaler: HorizontalPodAutoscaler
     limited = find_condition(autoscaler, "ScalingLimited")
     if limited and limited.status == "True" and limited.reason == "TooManyReplicas":
         title = f"{subject} is at its maximum of {count(autoscaler.read_spec().max_replicas, 'replica')}"
-        advice = "Raise maxReplicas if the workload needs more."
+        advice = "Check whether the workload needs more than maxReplicas."
         return RootCause(
             f"{subject} reports {quote(limited)}",
             advice,

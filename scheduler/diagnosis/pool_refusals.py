@@ -14,17 +14,19 @@ from scheduler.engine.autoscalers.karpenter.results import Refusal
 from scheduler.engine.formatting import join_sentences, join_words, list_some
 from scheduler.engine.values.taints import format_taint
 
-_SUIT = "Make a NodePool's requirements suit the pod, or change the pod to suit one."
+_SUIT = "Compare the pod with each NodePool's requirements."
 _ADVICE = {
     "limit": "",
-    "taint": "If the pod is meant for this pool, add a toleration. Otherwise give it a pool without that taint.",
-    "resources": "Allow a larger instance type, or lower the requests of the pod or of the DaemonSets.",
-    "offering": "Wait for the cloud's capacity, or allow more instance types, zones or capacity types.",
-    "volume": "A volume cannot move. Allow its zone in a NodePool whose node class has a subnet there.",
-    "topology": "Give a NodePool capacity in the domain that the rule needs, or relax the rule.",
-    "min-values": "Allow more instance types in the pool and the pod, or lower minValues.",
-    "host-port": "Give the pod or the DaemonSet another host port.",
-    "static": "Raise the pool's replicas.",
+    "taint": "Check whether the pod is meant for this pool, and its tolerations.",
+    "resources": "Compare the pool's largest instance type with the requests of the pod and of the DaemonSets.",
+    "offering": (
+        "Wait for the cloud's capacity, or check which instance types, zones and capacity types the pool allows."
+    ),
+    "volume": "A volume cannot move. Check whether a NodePool allows its zone, and its node class has a subnet there.",
+    "topology": "Check whether a NodePool has capacity in the domain that the rule needs.",
+    "min-values": "Compare minValues with the instance types that the pool and the pod allow.",
+    "host-port": "Compare the host ports of the pod and the DaemonSet.",
+    "static": "Check the pool's replicas.",
 }
 
 
@@ -83,8 +85,10 @@ def _classify_group(verdict: GroupVerdict) -> RootCause:
         return RootCause("", code="no-node-group", title=title)
     if verdict.code == "max-size":
         title = f"cluster-autoscaler is at {verdict.flag}" if verdict.flag else f"{group} is at its maximum size"
-        return RootCause("", "Raise that flag." if verdict.flag else "", code="autoscaler-limit", title=title)
+        return RootCause(
+            "", "Check why that flag is set." if verdict.flag else "", code="autoscaler-limit", title=title
+        )
     if verdict.code in ("halted", "unhealthy"):
         title = "cluster-autoscaler waits for nodes that are not ready"
-        return RootCause("", "Repair or delete those nodes.", code="scale-up-failed", title=title)
+        return RootCause("", "Check why those nodes are not ready.", code="scale-up-failed", title=title)
     return RootCause("", CAPACITY_ADVICE, code="scale-up-failed", title=f"{group} cannot add a node")

@@ -52,7 +52,7 @@ def _describe_bypass(evidence: Evidence, pod: Pod, rival: ObjectKey) -> tuple[st
         return None
     if evidence.find_pinning_owner(replacement):
         text = f"{format_key(rival)} sets nodeName, so its replacements return without a scheduler."
-        return text, "Replace that nodeName with a nodeSelector."
+        return text, "Check why it sets nodeName, and not a nodeSelector."
     own, other = get_scheduler_name(pod), get_scheduler_name(replacement)
     are_profiles = has_matching_profile(evidence.state, pod) and has_matching_profile(evidence.state, replacement)
     if own == other or are_profiles:  # the profiles of one scheduler share its nominations

@@ -32,7 +32,7 @@ def trace_unset_priority(state: SimulationState, pod: Pod) -> Iterator[RootCause
         yield RootCause(
             f"The pod has priority 0: spec.priority lacks its PriorityClass's value, {value:,}, with which it would "
             "preempt. The API server's Priority admission plugin is probably off.",
-            "Check kube-apiserver's --disable-admission-plugins for Priority, then recreate the pod. Or make room.",
+            "Check kube-apiserver's --disable-admission-plugins for Priority. Only a new pod gets the value.",
             code="priority-unset",
             subject=key,
             title=f"PriorityClass {name} was not applied",

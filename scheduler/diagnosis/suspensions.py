@@ -35,7 +35,7 @@ def trace_suspension(evidence: Evidence, summary: WorkloadSummary) -> RootCause:
         return _trace_queue(evidence, subject, suspended, queue).prepend(link)
     if job and not held and (cause := _trace_controller(evidence, jobs or [key], job, owners)):
         return cause
-    advice, title = "To start it, set spec.suspend to false.", f"{format_key(subject)} is suspended"
+    advice, title = "Check who set spec.suspend.", f"{format_key(subject)} is suspended"
     return RootCause(link.text, advice, code="suspended", subject=subject, title=title, progress=Progress.NOTE)
 
 

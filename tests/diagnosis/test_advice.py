@@ -45,11 +45,11 @@ def preempt(message, about=GONE, age=60, **fields):
 CASES = {
     "daemon selects none": (
         [N1, assigned(), workload("DaemonSet", "agent", pod_spec={"nodeSelector": {"gpu": "true"}})],
-        ("no-nodes", "note", "No node matches gpu=true.|Label the nodes", "add a toleration"),
+        ("no-nodes", "note", "No node matches gpu=true.|Label the nodes", "check the tolerations"),
     ),
     "daemon tolerates none": (
         [node(taints=["gpu"]), assigned(), workload("DaemonSet", "agent")],
-        ("no-nodes", "note", "does not tolerate gpu|add a toleration", "Label the nodes"),
+        ("no-nodes", "note", "does not tolerate gpu|check the tolerations", "Label the nodes"),
     ),
     "operator's budget": (
         [N1, assigned(), OPERATED, merge(build("policy/v1", "PodDisruptionBudget", "keep", owner=OPERATED),
@@ -68,9 +68,9 @@ CASES = {
         [N1, unschedulable(schedulerName="other")],
         ("other-scheduler", "down", "requests fit on n1|kubectl describe pod/web", "add a node"),
     ),
-    "gang with room": (build_gang(2, "2"), ("custom-resource", "down", "have room|describe queue/vision", "Make room")),
-    "gang without room": (build_gang(2, "3"), ("custom-resource", "down", "Make room", "have room")),
-    "gang without members": (build_gang(2, "1", 3), ("custom-resource", "down", "Only 2 of the 3", "room")),
+    "gang with room": (build_gang(2, "2"), ("custom-resource", "down", "have room|describe queue/vision", "lacks room")),
+    "gang without room": (build_gang(2, "3"), ("custom-resource", "down", "lacks room", "have room")),
+    "gang without members": (build_gang(2, "1", 3), ("custom-resource", "down", "Only 2 of the 3", "lacks room")),
     "suspended children": (
         [N1, assigned(), JOB_SET, *CHILDREN, event(CHILDREN[0], "Suspended", "Held", 9, "Normal", "gatekeeper")],
         ("suspended", "stuck", "crew and lead|gatekeeper reports|jobset.jobs.example.com/sweep", "spec.suspend"),

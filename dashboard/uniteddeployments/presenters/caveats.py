@@ -11,8 +11,8 @@ CONTRADICTION = (
 )
 
 ENDLESS = (
-    "The new workloads do not match the selector, so every reconcile creates more of them. Add the "
-    "selector's labels to the template's `metadata.labels`."
+    "The new workloads do not match the selector, so every reconcile creates more of them. Compare the "
+    "selector's labels with the template's `metadata.labels`."
 )
 
 

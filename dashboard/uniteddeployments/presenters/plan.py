@@ -214,7 +214,7 @@ def _present_held_back(done: ReconcileResult) -> Group:
         ]
         if (more := len(old) - PODS_SHOWN) > 0:
             lines.append(Line("skip", count(more, "more pod"), is_pod=True))
-    return Group("held back by partitions; lower them to continue", lines)
+    return Group("held back by partitions", lines)
 
 
 def _present_unchanged(done: ReconcileResult) -> Group:
