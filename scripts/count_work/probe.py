@@ -48,7 +48,24 @@ def _prepare_writes(count: int) -> _Action:
     return create_nodes
 
 
-_SCENARIOS = {"import": (_prepare_import, 100), "save": (_prepare_save, 10), "writes": (_prepare_writes, 100)}
+def _prepare_diagnosis(number: int) -> _Action:
+    from scheduler.services.imports import DEMOS
+
+    names, output = [DEMOS[demo](f"fixes-{demo}-{number}").name for demo in ("tour", "demo")], io.StringIO()
+
+    def diagnose() -> None:
+        for name in names:
+            call_command("diagnose", "--cluster", name, "--fixes", "--all", stdout=output, stderr=output)
+
+    return diagnose
+
+
+_SCENARIOS = {
+    "fixes": (_prepare_diagnosis, 1),
+    "import": (_prepare_import, 100),
+    "save": (_prepare_save, 10),
+    "writes": (_prepare_writes, 100),
+}
 
 
 def main() -> None:

@@ -112,6 +112,7 @@ SCENARIOS = {
     "drain": _Scenario("A drain of the first node of outage, with its forecast", _measure_drain),
     "import": _Scenario("Importing 100 nodes and 2,000 pods", _measure_import, is_steady=True),
     "save": _Scenario("Saving ten steps of tour", _measure_probe, is_steady=True),
+    "fixes": _Scenario("`diagnose --fixes` of tour and demo", _measure_probe, is_steady=True),
     "run": _Scenario("Run on demo, at full speed and unwatched", _measure_run),
     "writes": _Scenario("100 model writes in one transaction", _measure_probe, is_steady=True),
     "forecast-30": _Scenario(
