@@ -10,6 +10,7 @@ from dashboard.rows.nodes import Group
 from dashboard.rows.schemas import Verdict
 from scheduler.analysis.node_bricks import shorten_key
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.pending.conflict import find_blocker
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.framework import Int64Array, Status
@@ -87,14 +88,20 @@ def _name_taint(cycle: Cycle, row: int, status: Status) -> str:
     return _summarize_taint(taint.key, taint.value or "") if taint else ""
 
 
+def _describe_pre_filter(cycle: Cycle) -> str:
+    """Return why PreFilter rejected the pod, or "". Unlike the status, this tells what the input only omits."""
+    blocker = find_blocker(cycle) if cycle.pre_filter_status.is_rejected else None
+    return blocker.constraint.reason.summary if blocker else ""
+
+
 def _omits_taint(status: Status) -> bool:
     reasons = (decode_reason(reason, status.plugin) for reason in status.reasons)
     return any(reason.code is ReasonCode.UNTOLERATED_TAINT and "key" not in reason.params for reason in reasons)
 
 
 def _describe_rejection(cycle: Cycle, row: int, status: Status) -> str:
-    if taint := _name_taint(cycle, row, status):
-        return taint
+    if reason := _name_taint(cycle, row, status) or _describe_pre_filter(cycle):
+        return reason
     lacking = [name for name in _list_lacking(status) if name != PODS]
     if not lacking:
         details = "; ".join(describe_shortfalls(cycle, row, status.plugin))
@@ -137,7 +144,7 @@ def fold_reasons(groups: list[Group]) -> list[Group]:
 
 def _build_group(attempt: Attempt, status: Status, rows: list[int]) -> Group:
     cycle, lacking = attempt.cycle, _list_lacking(status)
-    text = _name_taint(cycle, rows[0], status) or summarize_status(status)
+    text = _name_taint(cycle, rows[0], status) or _describe_pre_filter(cycle) or summarize_status(status)
     if len(lacking) != 1 or lacking == [PODS]:
         return Group(text, "rejected", rows, text, name_filter(attempt, status.plugin))
     shortage = _measure_shortage(cycle, lacking[0])

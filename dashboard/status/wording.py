@@ -15,6 +15,7 @@ from dashboard.status.schemas import Moment, State, StatusLine, Words
 from dashboard.status.ties import describe_tie_choice
 from dashboard.status.troubles import describe_problem, list_troubles
 from scheduler import store
+from scheduler.analysis.coverage import describe_omitted_basics
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.models import Cluster
 from scheduler.selectors.edits import EditLog, number_edits
@@ -168,8 +169,9 @@ def _mention_tie(moment: Moment, usual: Words) -> Words:
 
 def _describe_queue(cluster: Cluster, position: Position) -> str:
     with store.reading(cluster.pk, position.seq) as state:
-        queued = len(state.queue)
-    return f"{count(queued, 'pod is', 'pods are')} in the queue." if queued else "The queue is empty."
+        if queued := len(state.queue):
+            return f"{count(queued, 'pod is', 'pods are')} in the queue."
+        return describe_omitted_basics(state) or "The queue is empty."
 
 
 def _describe_next(outlook: Outlook) -> str:

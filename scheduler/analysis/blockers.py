@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from dataclasses import replace
 from typing import cast
 
 from scheduler.analysis.capacity import MAX_SCHEDULED_REPLICAS, count_on_nodes
@@ -12,7 +11,7 @@ from scheduler.analysis.causes import RootCause as RootCause
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.workloads import list_owners
 from scheduler.engine.errors import Invalid
-from scheduler.engine.explain.pending.conflict import Conflict, find_blocker
+from scheduler.engine.explain.pending.conflict import find_blocker
 from scheduler.engine.formatting import list_names
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import CSIDriver, Deployment, Pod
@@ -23,7 +22,7 @@ from scheduler.engine.objects.storage import STARTER_PROVISIONER
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.listing import is_known, is_missing
+from scheduler.engine.state.listing import is_known, is_omitted, omits_nodes
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
@@ -145,8 +144,7 @@ def find_idle_selectors(state: SimulationState, pod: Pod) -> Iterator[str]:
 def find_omitted_claim(state: SimulationState, pod: Pod) -> str:
     """Return a claim of the pod that the input lacks although the cluster may have it, or ""."""
     for name, _ in claims.iter_claim_names(pod, ephemeral=False):
-        key = "PersistentVolumeClaim", namespace_of(pod), name
-        if state.cluster.get(*key) is None and not is_missing(state, *key):
+        if is_omitted(state, "PersistentVolumeClaim", namespace_of(pod), name):
             return name
     return ""
 
@@ -183,20 +181,7 @@ def describe_absent_nodes(state: SimulationState, pods: Iterable[Pod]) -> str:
     """Say which of these pods name a node that the cluster lacks. Return "" if none does."""
     nodes = {node.name for node in state.objects("Node")}
     strays = [pod for pod in pods if pod.node_name and pod.node_name not in nodes and not pod.is_finished]
-    if not strays:
+    if not strays or omits_nodes(state):
         return ""
     names, absent = sorted(pod.key for pod in strays), sorted({pod.node_name for pod in strays})
     return f"Bound to a missing node ({list_names(absent)}): {list_names(names)}. Check `nodeName`."
-
-
-def qualify_missing(state: SimulationState, conflict: Conflict) -> Conflict:
-    """Reword a conflict about a missing object if the input lacks its whole kind, so that the cluster may have it."""
-    if not (parties := conflict.blocker.parties) or parties[0].role != "missing":
-        return conflict
-    kind, namespace, name = key = parties[0].key
-    if not name or any(state.objects(kind)) or is_missing(state, kind, namespace, name):
-        return conflict
-    text = f"It needs {format_key(key)}, which is not in the input."
-    blocker = replace(conflict.blocker, parties=(replace(parties[0], text=text), *parties[1:]))
-    summary = f"{kind} {name} is not in the input"
-    return replace(conflict, constraints=(blocker, *conflict.constraints[1:]), summary=summary, text=text)

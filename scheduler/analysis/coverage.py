@@ -3,11 +3,13 @@
 from collections.abc import Iterable
 
 from scheduler.analysis.ignored_fields import describe_ignored_fields
+from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.formatting import list_some
 from scheduler.engine.notices import CustomCoverage, Notice, describe_unchecked
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import STORED_KINDS, Kind
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.listing import omits_nodes
 
 _DISCOVERY_GAPS = {"failed": "custom resources (API discovery failed)", "pending": "custom resources (not listed yet)"}
 _LIST_GAPS = {
@@ -45,6 +47,14 @@ def list_input_notices(state: Simulation, added: Iterable[Manifest] = ()) -> lis
         *describe_unchecked(absent, "are not in the input"),
         *describe_ignored_fields(state, added),
     ]
+
+
+def describe_omitted_basics(state: Simulation) -> str:
+    """Say that the input has no nodes or no pods, if its other objects show that the cluster has some. Or return ""."""
+    lacks_pods = not state.pods and any(summary.omitted for summary in summarize_workloads(state).values())
+    if omits_nodes(state) and (lacks_pods or any(pod.node_name and pod.status for pod in state.pods.values())):
+        return "The input has no nodes or pods." if lacks_pods else "The input has no nodes."
+    return "The input has no pods." if lacks_pods else ""
 
 
 def describe_unread_custom(custom: CustomCoverage) -> list[str]:

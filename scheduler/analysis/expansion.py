@@ -66,16 +66,16 @@ def is_expandable(simulation: Simulation, summary: WorkloadSummary) -> bool:
     if (
         summary.pods
         or not summary.members
-        or not summary.missing
+        or not (summary.missing or summary.omitted)
+        or summary.omitted_kind not in ("", "Pod")
         or not summary.has_template
         or summary.reported_failure
         or summary.is_too_large
     ):
         return False
     status = status_of(summary.members[summary.key]) if summary.key in summary.members else {}
-    if any(status.values()) and not any(
-        read_status_count(status, name) for name in ("replicas", "active", "currentNumberScheduled")
-    ):
+    counts = (read_status_count(status, name) for name in ("replicas", "active", "currentNumberScheduled"))
+    if any(status.values()) and not summary.omitted and not any(counts):
         return False
     for workload in summary.members.values():
         if isinstance(workload, Workload):

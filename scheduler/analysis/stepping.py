@@ -37,6 +37,7 @@ from scheduler.engine.simulation.fork import fork, fork_for_run
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.deadlines import passes_deadline
 from scheduler.engine.state.families import get_families
+from scheduler.engine.state.listing import omits_nodes
 from scheduler.engine.state.nodes import list_unblocked_drains
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.policy_rulings import BINDING, POLICY
@@ -167,7 +168,7 @@ def start_needed_controllers(state: Simulation, load_facts: LoadFacts) -> list[E
     if has_deletions or state.node_timers.down_seqs:  # a lost node changes its workloads' statuses at once
         return _start_controllers(state, facts, held)
     trial = fork(state)
-    _start_controllers(trial, facts, held)
+    _start_controllers(trial, facts, [*held, *_list_unplaceable(state)])
     if list_unblocked_drains(trial):
         return _start_controllers(state, facts, held)
     last_seq = trial.seq + _MAX_QUIET_EVENTS + 10 * len(trial.work.reconciles)
@@ -200,6 +201,14 @@ def _list_held(state: Simulation, facts: SnapshotFacts) -> list[ObjectKey]:
         if is_still_stuck or summary.is_too_large or not families[key].recall(is_controllable):
             held += summary.members
     return held
+
+
+def _list_unplaceable(state: Simulation) -> list[ObjectKey]:
+    """Return the cluster's workloads without pods, if the input omits both their pods and the nodes."""
+    summaries = summarize_workloads(state).values() if omits_nodes(state) else ()
+    if not any(summary.omitted for summary in summaries):
+        return []
+    return [key for summary in summaries if summary.has_status and not summary.pods for key in summary.members]
 
 
 def _awaits_autoscaler(state: Simulation, load_facts: LoadFacts) -> bool:
@@ -277,7 +286,7 @@ def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:
 def _is_stuck(snapshot: Simulation, summary: WorkloadSummary) -> bool:
     if summary.reported_failure:
         return True
-    if summary.members and summary.missing and not summary.pods:
+    if summary.members and (summary.missing or summary.omitted) and not summary.pods:
         return not is_expandable(snapshot, summary)
     if summary.key not in summary.members:
         return False

@@ -19,7 +19,7 @@ def complete_reports(state: SimulationState, reports: list[dict[str, Any]]) -> l
     """Add Events and subsets to the results of `report_workload`, and the custom resources whose pods are unknown."""
     by_key = {(row["kind"], row["namespace"], row["name"]): row for row in add_creation_events(state, reports)}
     for key, report in by_key.items():
-        if composite := find_composite(state, key):
+        if "omitted_kind" not in report and (composite := find_composite(state, key)):
             report |= _report_composite(state, composite)
     for resource, _, gaps in plan_unapplied(state):
         if gaps:

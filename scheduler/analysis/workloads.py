@@ -3,7 +3,7 @@
 import itertools
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Literal, NamedTuple, Self, cast
 
@@ -13,6 +13,7 @@ from scheduler.analysis.desired import count_desired as count_desired
 from scheduler.analysis.desired import count_failed_pods, count_operated_pods, count_share, list_daemon_nodes
 from scheduler.analysis.health import Health, Standing, format_replicas, judge_health
 from scheduler.analysis.lost_nodes import explain_unreplaced, is_stranded, list_lost_nodes
+from scheduler.analysis.omitted_pods import count_omitted_pods
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.admission.rejections import Denied, Rejected, RejectionCode, get_rejection_code
 from scheduler.engine.cluster.incremental import select_in_order
@@ -77,6 +78,8 @@ class WorkloadSummary:
     `lacking`: for DaemonSets and static pods, the working nodes that should have a pod and do not.
     Of the desired pods, so many belong `on_lost_nodes`, or to Jobs that are `suspended` or have `failed`.
     `is_stuck`: a pod is unready, Pending or refused, or one of an owner's controllers is not whole.
+    `omitted` counts the pods that the status reports and that the input does not show for lack of `omitted_kind`.
+    `ready` then comes from the status.
     """
 
     key: ObjectKey
@@ -95,6 +98,8 @@ class WorkloadSummary:
     failed: int = 0
     is_desired_known: bool = True
     is_stuck: bool = False
+    omitted: int = 0
+    omitted_kind: str = ""
 
     def __post_init__(self) -> None:
         if self.owner == _NO_KEY:
@@ -153,7 +158,7 @@ class WorkloadSummary:
     @property
     def missing(self) -> int:
         """The number of pods that it wants and lacks. A failed Job will create none."""
-        return max(self.desired - self.failed - len(self.pods), 0)
+        return max(self.desired - self.failed - len(self.pods) - self.omitted, 0)
 
     @property
     def unreplaced(self) -> list[Pod]:
@@ -163,7 +168,7 @@ class WorkloadSummary:
     @property
     def is_too_large(self) -> bool:
         """Whether the workload lacks more pods than simulated controllers will create."""
-        return self.missing > MAX_PODS
+        return self.missing + min(self.omitted, self.desired) > MAX_PODS
 
     @property
     def has_template(self) -> bool:
@@ -286,7 +291,21 @@ def _recall_counts(state: SimulationState, families: Iterable[Family]) -> list[_
             counts.append(family.recall(compute, inputs, "counts"))
         else:
             counts.append(family.recall(compute, None, "counts"))
+        if not family.pods and counts[-1].total.desired:
+            counts[-1] = _count_by_statuses(state, family, counts[-1])
     return counts
+
+
+def _count_by_statuses(state: SimulationState, family: Family, counts: _FamilyCounts) -> _FamilyCounts:
+    parts = [(kind, name, _add_omitted(state, summary)) for kind, name, summary in counts.parts]
+    return _total_parts(family, parts) if any(summary.omitted for _, _, summary in parts) else counts
+
+
+def _add_omitted(state: SimulationState, summary: WorkloadSummary) -> WorkloadSummary:
+    """Return the summary of a controller without pods, with those that the input omits."""
+    if (omitted := count_omitted_pods(state, summary.key)) is None:
+        return summary
+    return replace(summary, omitted=omitted.total, omitted_kind=omitted.kind, ready=omitted.ready, lacking=frozenset())
 
 
 def _count_family(state: SimulationState, lost: Collection[str], family: Family) -> _FamilyCounts:
@@ -294,6 +313,10 @@ def _count_family(state: SimulationState, lost: Collection[str], family: Family)
         (kind, name, _count_controller(state, key, family.key, pods, lost))
         for key, (kind, name, pods) in _group_by_controller(state, family).items()
     ]
+    return _total_parts(family, parts)
+
+
+def _total_parts(family: Family, parts: list[tuple[str, str, WorkloadSummary]]) -> _FamilyCounts:
     if len(parts) == 1 and parts[0][2].key == family.key:
         total = parts[0][2]
     else:
@@ -331,6 +354,8 @@ def _add_up(family: Family, parts: list[WorkloadSummary]) -> WorkloadSummary:
         total.on_lost_nodes += part.on_lost_nodes
         total.suspended += part.suspended
         total.failed += part.failed
+        total.omitted += part.omitted
+        total.omitted_kind = total.omitted_kind or part.omitted_kind
         total.stranded = [*total.stranded, *part.stranded]
         total.lacking |= part.lacking
         total.is_desired_known &= part.is_desired_known or not part.desired
@@ -386,7 +411,8 @@ def count_replicas(
     If the state does not give its desired count, `before` does. `rejected` names pods that cannot start on their node.
     """
     owner = before.owner if before else find_top_owner(state, key)
-    return _count_controller(state, key, owner, pods, list_lost_nodes(state), before, rejected)
+    summary = _count_controller(state, key, owner, pods, list_lost_nodes(state), before, rejected)
+    return summary if pods else _add_omitted(state, summary)
 
 
 def _count_controller(
@@ -549,7 +575,8 @@ def find_obstacle(state: SimulationState, summary: WorkloadSummary) -> Obstacle 
         if key in state.work.failures and (denial := find_denial(state, key)):
             return Obstacle.from_error(denial)
     if summary.is_too_large:
-        message = f"it needs {count(summary.missing, 'more pod')}, and Podium simulates at most {MAX_PODS:,}"
+        needed = count(summary.missing + summary.omitted, "more pod")
+        message = f"it needs {needed}, and Podium simulates at most {MAX_PODS:,}"
         return Obstacle("too-large", message)
     return None
 
@@ -609,6 +636,8 @@ def report_workload(state: SimulationState, summary: WorkloadSummary) -> dict[st
         "reported": summary.reported_failure,
         "reason": explain_missing_pods(state, summary) if summary.missing or not summary.pods else "",
     }
+    if summary.omitted:
+        report |= {"omitted_kind": summary.omitted_kind, "ready": summary.ready}
     if note := describe_job_end(state, summary.key) or _describe_wait(state, summary):
         report["note"] = note
     if updated := sum(UPDATED_ANNOTATION in pod.annotations for pod in summary.pods):
@@ -637,11 +666,11 @@ def _describe_wait(state: SimulationState, summary: WorkloadSummary) -> str:
 
 
 def report_workloads(state: SimulationState, expanded: Collection[ObjectKey]) -> list[dict[str, Any]]:
-    """Report the expanded workloads, and those whose pods were not all created."""
+    """Report the expanded workloads, and those whose pods were not all created or are not in the input."""
     if not any(state.objects(kind) for kind in WORKLOAD_KINDS):
         return []
     reports = (
-        (report_workload(state, one), key in expanded or (one.missing and one.has_template))
+        (report_workload(state, one), key in expanded or one.omitted or (one.missing and one.has_template))
         for key, one in summarize_workloads(state).items()
         if one.members
     )

@@ -6,7 +6,7 @@ from scheduler.analysis.message_reading import NEXT_STEP, PodMessage, read_messa
 from scheduler.analysis.reported import Report
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Pod
-from scheduler.engine.state.listing import is_listed
+from scheduler.engine.state.listing import omits_nodes
 
 
 def trace_absent_nodes(evidence: Evidence, pod: Pod, failure: Report) -> RootCause | None:
@@ -32,7 +32,7 @@ def trace_absent_nodes(evidence: Evidence, pod: Pod, failure: Report) -> RootCau
 def trace_empty_cluster(evidence: Evidence, pod: Pod, report: Report | None) -> RootCause:
     """Return the cause that all Pending pods share if there is no node."""
     title, advice = "The input has no nodes", "Add a node, or load the cluster's nodes too."
-    if is_listed(evidence.state, "Node") or (report and report.message.startswith("no nodes available")):
+    if not omits_nodes(evidence.state) or (report and report.message.startswith("no nodes available")):
         title, advice = "The cluster has no nodes", "Add a node, or check why the kubelets did not register."
     owner, nodes = evidence.find_owner(pod), ("Node", "", "")
     return RootCause(

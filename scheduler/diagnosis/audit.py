@@ -8,7 +8,7 @@ import msgspec
 
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause, format_key
-from scheduler.analysis.evidence import Evidence
+from scheduler.analysis.evidence import Evidence, find_condition
 from scheduler.analysis.health import NO_STANDING, Health
 from scheduler.analysis.workloads import WorkloadSummary, is_workload, list_owners
 from scheduler.diagnosis.containers import awaits_resize, trace_assigned, trace_pod_resize
@@ -70,6 +70,7 @@ def audit_cluster(
         expanded,
     )
     symptoms += _list_object_symptoms(evidence, symptoms)
+    symptoms = [_join_awaited(evidence, item, symptoms) if item.awaits_pod else item for item in symptoms]
     if with_notes:
         blamed = {symptom.cause.subject for symptom in symptoms if symptom.cause.has(Trait.ADD_ON)}
         notes = (note for note in list_notes(evidence) if not (note.subject in blamed and note.has(Trait.PLACEMENT)))
@@ -85,12 +86,25 @@ def audit_cluster(
     state = finder.simulation
     is_incomplete = any(notice.is_omission for notice in state.settings.get_coverage().list_notices())
     is_incomplete |= not (state.pods or expanded) or not any(state.objects("Node"))
+    is_incomplete |= any(summary.omitted and namespace in ("", key[1]) for key, summary in evidence.workloads.items())
     findings = [replace(found, provenance=evidence.provenance) for found in group_symptoms(symptoms, evidence.now_us)]
     is_cut_short = any(problem.is_unfinished for problem in problems) and finder.run.is_exhausted
     checked, lacking = count_checked(evidence, namespace), list_lacking(evidence, state)
     cut_short = join_sentences("The simulation was cut short.", finder.run.describe_rest()) if is_cut_short else ""
     audit = Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short, short=short)
     return audit if audit.has_problems else replace(audit, all_clear=describe_all_clear(evidence, audit, namespace))
+
+
+def _join_awaited(evidence: Evidence, waiting: Symptom, symptoms: list[Symptom]) -> Symptom:
+    """Put an object that waits for an unschedulable pod into that pod's finding, with a sentence on its own state."""
+    keys = [link.subject for link in waiting.cause.path]
+    pods = [f"{namespace}/{name}" for kind, namespace, name in keys if kind == "Pod"]
+    owners = (item for item in symptoms if item.subject in keys or any(pod in item.pods for pod in pods))
+    group = next((item.group for item in owners if item.group and item.cause.identity == waiting.cause.identity), None)
+    node = evidence.get_node(waiting.subject[2]) if waiting.subject[0] == "Node" else None
+    ready = find_condition(node, "Ready") if node else None
+    state = "is NotReady, probably because it" if ready and ready.status != "True" else "probably"
+    return replace(waiting, group=group, consequence=f"{format_key(waiting.subject)} {state} waits for such a pod.")
 
 
 def _list_other_rows(problems: list[Problem], symptoms: list[Symptom]) -> Iterator[Problem]:
@@ -218,10 +232,12 @@ def _list_workload_symptoms(
             or trace_inaction(evidence, summary)
             or next(filter(None, outdated), None)
         )
-        cause = cause or (trace_unreported(summary) if key in expanded else None) or trace_cron_job(evidence, summary)
+        if cause is None and (key in expanded or summary.omitted):
+            cause = trace_unreported(summary)
+        cause = cause or trace_cron_job(evidence, summary)
         if cause is None and len(summary.pods) > summary.desired:
             cause = trace_surplus(evidence, summary)
-        if cause and key in expanded:
+        if cause and key in expanded and not summary.omitted:
             yield Symptom(key, cause, summary.ready)
         elif cause:
             yield Symptom(key, cause, summary.ready, summary.desired, standing=summary.standing)

@@ -32,6 +32,7 @@ from scheduler.engine.objects import Pod, PodStatus
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import ContainerExit, ContainerState
+from scheduler.engine.state.listing import omits_nodes
 from scheduler.fixes.remedies import build_retry, format_log_command
 
 _UNKNOWN_STATE = KnownReason(Meaning.FAULT, "has a container that does not start", "Correct what the message names.")
@@ -41,13 +42,11 @@ _STANDARD_CONDITIONS = ("Ready", "ContainersReady", "Initialized", "PodScheduled
 def trace_assigned(evidence: Evidence, pod: Pod) -> RootCause:
     """Return why an active pod with a node is not running and ready."""
     node = evidence.get_node(pod.node_name)
-    if node is None:
-        has_nodes = any(evidence.state.objects("Node"))  # without any, the pod's own state says more
-        own = None if has_nodes else _trace_containers(evidence, pod, evidence.reports.list_events("Pod", pod))
-        return own or trace_missing_node(evidence, pod)
-    health = trace_health(evidence, node)
-    on_node = Link(f"Pod `{pod.key}` is on `{node.name}`.", subject=get_key("Pod", pod))
-    is_silent = health is not None and is_down(node) and not _has_own_fault(pod)
+    if node is None and not omits_nodes(evidence.state):
+        return trace_missing_node(evidence, pod)
+    health = trace_health(evidence, node) if node else None
+    on_node = Link(f"Pod `{pod.key}` is on `{pod.node_name}`.", subject=get_key("Pod", pod))
+    is_silent = health is not None and node is not None and is_down(node) and not _has_own_fault(pod)
     if health and is_silent:
         return health.prepend(on_node)
     since_us = find_start_us(pod)

@@ -369,7 +369,7 @@ def _is_controller_due(evidence: Evidence, summary: WorkloadSummary) -> bool:
 def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause:
     """Describe replicas that are missing for no visible reason: they are on their way if the workload is young."""
     subject, has_pods = format_key(summary.key), bool(evidence.state.pods)
-    text = f"{subject} has {len(summary.pods)} of its {count(summary.desired, 'pod')}"
+    text = f"{subject} has {len(summary.pods) + summary.omitted} of its {count(summary.desired, 'pod')}"
     cause = RootCause(f"{text}.", code="pods-missing", subject=summary.key, title=f"{subject} lacks pods")
     newest_us = max(filter(None, map(get_created_us, (*summary.members.values(), *summary.pods))), default=None)
     is_real = any(member.metadata.generation for member in summary.members.values())
@@ -434,14 +434,17 @@ def trace_unreported(summary: WorkloadSummary) -> RootCause | None:
         ("desiredNumberScheduled", "numberReady") if summary.key[0] == "DaemonSet" else ("replicas", "readyReplicas")
     )
     total, ready = (read_status_count(status, field) for field in fields)
+    if summary.omitted:
+        total, ready = summary.needed, summary.ready
     if ready >= total:
         return None
     subject = format_key(summary.key)
-    text = f"{subject} reports {ready} of {count(total, 'replica')} ready, but its pods are not in the input."
+    omitted = "pods" if summary.omitted_kind in ("", "Pod") else f"{summary.omitted_kind} objects"
+    text = f"{subject} reports {ready} of {count(total, 'replica')} ready, but its {omitted} are not in the input."
     title = f"{subject} lacks ready replicas"
     return RootCause(
         text,
-        "Add its pods to the input.",
+        f"Add its {omitted} to the input.",
         code="pods-missing",
         subject=summary.key,
         title=title,

@@ -1,5 +1,6 @@
 """Traces pods in the phase Failed, such as those that a kubelet rejected or evicted, to their root cause."""
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -29,6 +30,7 @@ from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.fixes.kubectl import format_kubectl
 from scheduler.fixes.remedies import build_pod_deletion
 
+_SCHEDULED_JOB = re.compile(r"(.+)-\d{8}")  # a CronJob appends the minutes since 1970
 _REPEATED_FAILURES = 3
 _RECENT_FAILURE_US = 60 * MINUTE_US
 
@@ -97,6 +99,18 @@ def trace_failed(evidence: Evidence, pod: Pod) -> RootCause:
     )
 
 
+def _has_later_run(evidence: Evidence, job: ObjectKey) -> bool:
+    """Return whether the names of Jobs that the input omits show that their CronJob has run since this one."""
+
+    def find_latest_runs() -> dict[tuple[str, str], str]:
+        jobs = sorted(key for key in {*evidence.workloads, *evidence.inactive} if key[0] == "Job")
+        return {(key[1], run[1]): key[2] for key in jobs if (run := _SCHEDULED_JOB.fullmatch(key[2]))}
+
+    if (own := _SCHEDULED_JOB.fullmatch(job[2])) is None:
+        return False
+    return evidence.remember("latest runs", find_latest_runs).get((job[1], own[1]), job[2]) != job[2]
+
+
 def trace_failures(evidence: Evidence, owner: ObjectKey, pods: list[Pod], *, is_latest: bool) -> RootCause | None:
     """Return the cause of a workload's Failed pods: a problem if they keep coming or have no replacement.
 
@@ -106,7 +120,7 @@ def trace_failures(evidence: Evidence, owner: ObjectKey, pods: list[Pod], *, is_
     if summary and (summary.missing or any(key[0] == "Job" for key in summary.members)):
         return None  # the workload's own shortfall leads to them
     cause = evidence.follow(get_key("Pod", latest))
-    if cause is None:
+    if cause is None or (owner[0] == "Job" and _has_later_run(evidence, owner)):
         return None
     is_replaced = bool(summary and summary.pods) or not is_latest
     times = (get_created_us(latest), *(condition.at_us for condition in list_conditions(latest)))

@@ -38,6 +38,7 @@ from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import KIND, PodIndex, compute_all_statuses
+from scheduler.engine.state.listing import is_hand_written, is_known
 from scheduler.engine.state.objects import list_nodes
 from scheduler.fixes.budgets import read_budget_counts
 
@@ -46,13 +47,15 @@ _BLOCKS_REMOVAL = ("pdb", "PodDisruptionBudget", "do-not-disrupt")
 
 
 def list_notes(evidence: Evidence) -> Iterator[RootCause]:
+    shows_load = not any(summary.omitted for summary in evidence.workloads.values())
+    shows_load &= bool(evidence.state.pods) or is_known(evidence.state, "Pod") or is_hand_written(evidence.state)
     return chain(
         list_disruption_notes(evidence),
         _list_usage_notes(evidence),
-        list_kept_nodes(evidence),
+        list_kept_nodes(evidence) if shows_load else (),
         _list_placement_notes(evidence),
         _list_subset_notes(evidence),
-        filter(None, [trace_imbalance(evidence) or trace_crowding(evidence)]),
+        filter(None, [trace_imbalance(evidence) or trace_crowding(evidence)]) if shows_load else (),
         _list_cron_job_notes(evidence),
         _list_drain_notes(evidence),
     )

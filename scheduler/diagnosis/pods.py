@@ -13,7 +13,6 @@ import msgspec
 
 from scheduler.analysis import blockers as root_causes
 from scheduler.analysis.autoscaling.outlook import Outlook
-from scheduler.analysis.blockers import qualify_missing
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause
 from scheduler.analysis.evidence import Evidence, find_condition, get_created_us
@@ -45,6 +44,7 @@ from scheduler.diagnosis.disruptions import trace_displacement
 from scheduler.diagnosis.failures import is_rejected, read_failure, trace_failed
 from scheduler.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
 from scheduler.diagnosis.objects import trace_object
+from scheduler.diagnosis.omissions import trace_omission
 from scheduler.diagnosis.pending import (
     choose_cause,
     leave_to_own_scheduler,
@@ -83,7 +83,7 @@ from scheduler.engine.objects.pods import has_failed
 from scheduler.engine.objects.uniteddeployment import get_subset_name, is_reserved
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.listing import is_listed
+from scheduler.engine.state.listing import omits_nodes
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
@@ -139,6 +139,7 @@ class Diagnosis:
     `needs_preemption`: the pod fits in simulation only by preempting others. `nodes`: where it fits.
     `is_contradicted`: the scheduler's message rules out the simulated result, so no advice may rest on that.
     `awaits_gang`: too few pods of its PodGroup fit, whether this one does or not.
+    `omitted_kind`: the input lacks an object of this kind that a real pod needs, so no fix can be tried.
     """
 
     outcome: Outcome
@@ -161,6 +162,7 @@ class Diagnosis:
     needs_preemption: bool = False
     nodes: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
     awaits_gang: bool = False
+    omitted_kind: str = ""
 
     @property
     def is_pending(self) -> bool:
@@ -320,7 +322,9 @@ class Diagnoser:
 
     def diagnose_missing(self, summary: WorkloadSummary) -> Diagnosis | None:
         """Diagnose the replicas that were never created, if any. A rollout can be refused with none missing."""
-        obstacle = find_obstacle(self.state, summary) if summary.missing or not summary.pods else None
+        obstacle = (
+            find_obstacle(self.state, summary) if summary.missing or not (summary.pods or summary.omitted) else None
+        )
         is_suspended = obstacle is not None and obstacle.code == "suspended"
         if not (summary.missing or is_suspended or summary.reported_failure):
             return None
@@ -403,9 +407,36 @@ class Diagnoser:
             reason = "Reported Unschedulable: the input has no nodes"
             unknown = Diagnosis(Outcome.UNKNOWN, reason, reported=found.reported, lacks_nodes=True)
             return replace(unknown, root_causes=causes, cause=causes[0])
+        if found.outcome is Outcome.UNSCHEDULABLE and (partial := self._diagnose_omission(pod, found, failure)):
+            return partial
         if not failure or self._is_later:
             return self._add_cause(pod, found, failure)
         return self._check_preemptions(pod, self._add_cause(pod, self._compare(pod, found, failure), failure))
+
+    def _diagnose_omission(self, pod: Pod, found: Diagnosis, failure: Report | None) -> Diagnosis | None:
+        """Diagnose a real cluster's pod whose attempt fails for what the input omits. Return None for any other."""
+        if not (failure or is_from_cluster(pod)):
+            return None
+        conflict = found.conflict
+        if not failure and omits_nodes(self.state):
+            reason, cause = "Unknown: the input has no nodes", trace_untried(self.evidence, pod)
+            cause = cause or trace_empty_cluster(self.evidence, pod, None)
+            return Diagnosis(Outcome.UNKNOWN, reason, root_causes=(cause,), cause=cause, lacks_nodes=True)
+        if conflict is None or conflict.omitted is None:
+            return None
+        if failure and f'"{conflict.omitted[2]}" not found' in failure.message:  # the cluster lacks it too
+            return None
+        cause = replace(trace_omission(self.evidence, pod, conflict, failure), since_us=get_created_us(pod))
+        found = replace(found, omitted_kind=conflict.omitted[0], warnings=())
+        if failure:
+            causes = (*trace_claims(self.evidence, pod), cause)
+            reason = _summarize_report(failure)
+            return replace(found, reason=reason, root_causes=causes, cause=causes[0])
+        untried = trace_untried(self.evidence, pod)
+        if untried and not untried.progress.is_problem:
+            cause = untried
+        reason = f"Unknown: {conflict.summary}"
+        return replace(found, outcome=Outcome.UNKNOWN, reason=reason, root_causes=(cause,), cause=cause)
 
     def _check_preemptions(self, pod: Pod, diagnosis: Diagnosis) -> Diagnosis:
         """Replace the diagnosis of a pod that seems about to get a node, if its preemptions have come to nothing."""
@@ -557,10 +588,9 @@ class Diagnoser:
             reason, nodes = "Schedulable after preemption", frozenset([decision.nominated_node or ""])
             return Diagnosis(Outcome.SCHEDULABLE, reason, text, needs_preemption=True, nodes=nodes)
         conflict = find_conflict(cycle)
-        conflict = conflict and qualify_missing(self.state, conflict)
         text = describe_pending(cycle, conflict)
         if not len(cycle.snapshot):
-            text = f"The {'cluster' if is_listed(self.state, 'Node') else 'input'} has no nodes."
+            text = f"The {'input' if omits_nodes(self.state) else 'cluster'} has no nodes."
         return Diagnosis(
             Outcome.UNSCHEDULABLE,
             f"Unschedulable: {conflict.summary if conflict else text[:1].lower() + text[1:].removesuffix('.')}",
@@ -585,8 +615,7 @@ class Diagnoser:
             return replace(found, reported=())  # an edit has outdated them
         if outcome is Outcome.SCHEDULABLE and (wait := self._trace_wait(pod, found, failure)):
             return replace(found, root_causes=(*found.root_causes, wait))
-        summary = ", ".join(dict.fromkeys(one.summary for one in list_reasons(reported)))
-        reason = f"Reported {failure.reason}" + (f": {summary}" if summary else "")
+        reason = _summarize_report(failure)
         if outcome is Outcome.UNKNOWN:
             return replace(found, reason=reason)
         differing = replace(found, reason=reason, disagreement=self._explain_difference(pod, failure, found))
@@ -629,6 +658,12 @@ class Diagnoser:
         if diagnosis.needs_preemption:
             return "The real pod may lack spec.priority, preemption may be off, or objects changed after the report."
         return "Objects changed after the report, the input lacks some pods, or the scheduler's configuration differs."
+
+
+def _summarize_report(failure: Report) -> str:
+    reasons = list_reasons(decode_fit_error(failure.message))
+    summary = ", ".join(dict.fromkeys(reason.summary for reason in reasons))
+    return f"Reported {failure.reason}" + (f": {summary}" if summary else "")
 
 
 def _describe_unknown(evidence: Evidence, pod: Pod, found: Diagnosis) -> RootCause:

@@ -46,6 +46,7 @@ from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.families import find_pod_owners
+from scheduler.engine.state.listing import omits_nodes
 
 _UNFINISHED = Diagnosis(
     Outcome.UNKNOWN,
@@ -115,7 +116,7 @@ class ProblemFinder:
         self._before = Diagnoser(simulation, observed_us, provenance)
         self.evidence = self._before.evidence
         summaries = self.evidence.workloads.values() if expand else ()
-        expandable = (summary for summary in summaries if is_expandable(simulation, summary))
+        expandable = (summary for summary in summaries if _needs_pods(simulation, summary))
         self.expandable = [summary for summary in expandable if not trace_inaction(self.evidence, summary)]
         self._alone: dict[str, Diagnosis] = {}
 
@@ -200,6 +201,10 @@ class ProblemFinder:
             return bool(alone.reported) and (alone.is_contradicted or not self._motion)
         return alone.outcome is not Outcome.SCHEDULABLE
 
+    def stands_for_omitted(self, pod: Pod) -> bool:
+        """Return whether a pod that the dry run has created shows why those that the input omits are not ready."""
+        return _holds_for_omitted(self.diagnose_created(pod))
+
     def diagnose_created(self, pod: Pod) -> Diagnosis:
         """Diagnose a pod that the dry run has created."""
         return self._diagnose_pod(pod) or self._after.diagnose(pod)
@@ -254,6 +259,8 @@ class ProblemFinder:
 
     def _list_rows(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> list[Problem]:
         rows = list(self._diagnose_workload(summary, expanded))
+        if expanded and summary.omitted:
+            return [row for row in rows if _holds_for_omitted(row.diagnosis)]
         if expanded is None or summary.has_status:
             return rows
         is_known = all(row.diagnosis.outcome is not Outcome.UNKNOWN for row in rows)
@@ -361,6 +368,21 @@ class ProblemFinder:
         """Whether the pod has won a node, and waits only for terminating pods, which do not leave in the dry run."""
         decision = self.run.get_last_decision(key)
         return not self.run.is_exhausted and decision is not None and bool(decision.victims)
+
+
+def _needs_pods(simulation: Simulation, summary: WorkloadSummary) -> bool:
+    """Return whether to create a workload's pods. Omitted ones can only tell why its status is short."""
+    if summary.omitted and (not summary.health.is_short or omits_nodes(simulation)):
+        return False
+    return is_expandable(simulation, summary)
+
+
+def _holds_for_omitted(diagnosis: Diagnosis) -> bool:
+    """Return whether a created pod fits nowhere, and not for lack of what the input omits, such as other pods."""
+    if not diagnosis.is_confirmed or (conflict := diagnosis.conflict) is None:
+        return False
+    needs_pod = any(party.role == "missing" and party.key[0] == "Pod" for party in conflict.blocker.parties)
+    return not needs_pod and conflict.omitted is None
 
 
 def rank_problem(problem: Problem) -> tuple[bool, bool, float, int, int, ObjectKey]:

@@ -8,7 +8,7 @@ from scheduler.analysis.workloads import find_object, is_workload
 from scheduler.diagnosis.findings import Audit
 from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.explain.unknown import is_described
-from scheduler.engine.formatting import capitalize, count, join_words
+from scheduler.engine.formatting import capitalize, count, join_words, list_some
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.kinds import KINDS, get_kind
 from scheduler.engine.objects.pods import is_active, is_unassigned
@@ -84,6 +84,9 @@ def list_lacking(evidence: Evidence, state: Simulation) -> list[str]:
         is_shown = kind == "Event" and state.cluster.select("Pod", is_described)  # a description has its pod's Events
         if resource not in coverage.lists and not any(state.objects(kind)) and not is_shown:
             lacking.append(resource)
+    podless = sorted({key[1] for key, summary in evidence.workloads.items() if summary.omitted_kind == "Pod"})
+    if podless and "pods" not in lacking:
+        lacking.append(f"the pods of {'namespaces' if podless[1:] else 'namespace'} {list_some(podless)}")
     lacking += [kind.resource for kind in list_unchecked_kinds(state) if not kind.pod_annotation]
     owners = {key[0] for key in evidence.workloads if key[0] != "Node" and not find_object(state, key)}
     if owners:

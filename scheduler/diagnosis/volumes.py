@@ -32,7 +32,7 @@ from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.storage import CLASS
 from scheduler.engine.state.attachments import attaches_to_one_node
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.listing import is_known, is_missing
+from scheduler.engine.state.listing import is_known, is_missing, is_omitted
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes import claims
@@ -223,6 +223,8 @@ def trace_unused_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> Root
     if waiting := _trace_due_binding(evidence, cause):
         return waiting
     if found and found.volume_binding_mode == claims.WAIT_FOR_FIRST_CONSUMER:
+        if not evidence.state.pods and not is_known(evidence.state, "Pod"):
+            return None
         text = f"Its StorageClass `{found.name}` binds it only when a pod that names it is scheduled, and none does."
         return replace(cause, text=text, code="claim-unused", advice="Create the pod.", progress=Progress.NOTE)
     parties = list(find_binding_parties(evidence.state.cluster.peek_snapshot(), claim))
@@ -230,6 +232,11 @@ def trace_unused_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> Root
     links = [
         Link(f"{format_key(key)} is Pending" + (f", and reports {quote(events[-1])}" if events else "."), subject=key)
     ]
+    if parties and parties[0].role == "missing" and is_omitted(evidence.state, *parties[0].key):
+        kind = parties[0].key[0]
+        may_await_pod = kind == "StorageClass" and not evidence.list_warnings(key)
+        progress = Progress.NOTE if may_await_pod else Progress.UNEXPLAINED
+        return replace(cause, text=links[0].text, advice=f"Add the {kind} objects to the input.", progress=progress)
     near = next((party for party in parties if party.role == "near-match"), None)
     links += [
         Link(party.text, "simulated", party.key) for party in dict.fromkeys([*parties[:1], *filter(None, [near])])

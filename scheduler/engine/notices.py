@@ -129,7 +129,7 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
     It is stored in the log, and written into dumps and exports. `lists` has the outcome of each list request to the API
     server, by resource; plain files have at most "events". `api_versions` are the group versions that the server had,
     if a dump recorded them. `read_at` is when Podium read the lists, in RFC 3339. `custom` is None if nothing is known
-    about custom resources. `deleted` has the objects that pods may need, and that an edit has deleted.
+    about custom resources. `deleted` has the deleted objects that would otherwise seem to be omitted.
     """
 
     lists: dict[str, ListStatus] = {}

@@ -87,6 +87,8 @@ class ExplainAnswer:
             return None
         if one.diagnosis and one.diagnosis.is_contradicted:
             return Fixes(self.explainer.simulation, doubt="the scheduler's message contradicts the simulation")
+        if one.diagnosis and (kind := one.diagnosis.omitted_kind):
+            return Fixes(self.explainer.simulation, doubt=f"its {kind} is not in the input")
         if one.diagnosis and one.diagnosis.lacks_priority:
             return Fixes(self.explainer.simulation, doubt="a simulated replacement would get its class's priority")
         if one.diagnosis and one.diagnosis.cause and one.diagnosis.cause.has(Trait.ADD_ON):

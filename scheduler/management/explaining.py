@@ -221,11 +221,16 @@ class Explainer:
                     for pod in summaries[workload.key].pending
                     if key in (None, name, pod.key)
                 ]
+                if workload.omitted:
+                    found = [(state, pod) for state, pod in found if self.finder.stands_for_omitted(pod)]
                 withdrawn = _restore_withdrawn(settled, states[0][1][workload.key]) if key in (None, name) else []
                 by_subset = {get_subset_name(pod): (state, pod) for state, pod in reversed(found) if state is settled}
                 self.pods += withdrawn or [by_subset[subset] for subset in sorted(by_subset)] or found[:1]
                 owners |= {name} if found else set()
         reports = complete_reports(settled, report_workloads(settled, {one.key for one in expandable}))
+        if omitted := {summary.key: summary for summary in expandable if summary.omitted}:
+            reports = [row for row in reports if (row["kind"], row["namespace"], row["name"]) not in omitted]
+            reports += [report_workload(self.simulation, summary) for summary in omitted.values()]
         for report in reports if expandable else ():
             held = self.finder.count_held_by_gangs((report["kind"], report["namespace"], report["name"]))
             report |= {"scheduled": report["scheduled"] - held, "pending": report["pending"] + held}

@@ -12,6 +12,9 @@ def describe_workload(report: dict[str, Any], *, with_causes: bool = True) -> li
     counts = [f"{report['scheduled']:,} of {count(report['desired'], 'replica')} scheduled"]
     if "not_simulated" in report:
         counts = [f"unknown. {count(report['scheduled'], 'stand-in pod')} scheduled"]
+    if kind := report.get("omitted_kind"):
+        ready = f"{report['ready']:,} of {count(report['desired'], 'replica')} ready by its status"
+        counts = [f"{ready} (its {kind} objects are not in the input)"]
     counts += [
         f"{report[key]:,} {label}"
         for key, label in (

@@ -236,9 +236,10 @@ class _Pods:
     def list_notices(self, nodes: set[str]) -> Iterator[Notice]:
         if nodes and not self.any_of_system:
             yield _NO_SYSTEM_PODS
-        yield from self._on_missing(nodes).notice(
-            "Pods bound to a missing node", "Their requests are not counted on any node."
-        )
+        if nodes:
+            yield from self._on_missing(nodes).notice(
+                "Pods bound to a missing node", "Their requests are not counted on any node."
+            )
         yield from self.finished.notice(
             "Finished pods (Succeeded or Failed)", "They are listed but do not affect scheduling.", MinorNotice
         )
@@ -292,15 +293,15 @@ class _References:
         claims = self._missing(self.claims, "PersistentVolumeClaim")
         for claim in claims.first:
             yield MinorNotice(
-                f'persistentvolumeclaim "{claim.partition("/")[2]}" not found (used by {self.claims[claim]})'
+                f'persistentvolumeclaim "{claim.partition("/")[2]}" is not in the input (used by {self.claims[claim]})'
             )
         if claims.count > SHOWN:
-            yield MinorNotice(f"Additional PersistentVolumeClaims not found: {claims.count - SHOWN:,}.")
+            yield MinorNotice(f"Additional PersistentVolumeClaims not in the input: {claims.count - SHOWN:,}.")
         yield from self._missing(self.classes, "PriorityClass").notice(
-            "PriorityClasses not found", "The pods' own spec.priority is used."
+            "PriorityClasses not in the input", "The pods' own spec.priority is used."
         )
         yield from self._missing(self.namespaces, "Namespace").notice(
-            "Namespaces not found", "Namespace selectors cannot match their labels."
+            "Namespaces not in the input", "Namespace selectors cannot match their labels."
         )
 
     def _missing(self, named: Iterable[str], kind: str) -> Names:

@@ -4,7 +4,6 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TypeVar
 
-from scheduler.analysis.blockers import find_omitted_claim
 from scheduler.analysis.preview import preview_filters
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.formatting import format_name, list_names
@@ -53,6 +52,4 @@ def _describe_cause(state: Simulation, pod: Pod) -> str:
     cycle = preview_filters(state, pod.key) if queued and queued.place != GATED else None
     if cycle is None or cycle.error or len(cycle.feasible):
         return ""
-    if claim := find_omitted_claim(state, pod):
-        return f"Its claim `{claim}` is not in the input."
     return describe_overriding_diagnosis(state, pod.key) or describe_pending(cycle)

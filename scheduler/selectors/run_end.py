@@ -9,6 +9,7 @@ from django.db.models.functions import Cast
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.autoscaling.typeless_pools import find_typeless_pool
 from scheduler.analysis.blockers import describe_absent_nodes
+from scheduler.analysis.coverage import describe_omitted_basics
 from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_held_update, describe_outcome, list_unfinished_rollouts
 from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
@@ -30,6 +31,7 @@ from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
+from scheduler.engine.state.listing import omits_nodes
 from scheduler.models import Cluster, Event
 from scheduler.selectors.end_causes import describe_waiting, join_causes
 from scheduler.selectors.history import find_run
@@ -103,7 +105,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
     pods = [pod for pod in state.pods.values() if not pod.is_finished]
     pending = sorted(list_pending_pods(state), key=lambda pod: pod.key)
     working = {node.name for node in state.objects("Node")} - list_lost_nodes(state)
-    stranded = (pod for pod in pods if pod.node_name and pod.node_name not in working)
+    stranded = [] if omits_nodes(state) else [pod for pod in pods if pod.node_name and pod.node_name not in working]
     evicted = (pod for pod in pods if pod.key in state.node_timers.repeating)
     with reading_lives(cluster, state.seq) as lives:
         seq = min(state.seq, lives.seq)
@@ -180,6 +182,8 @@ def _list_objects(label: str, keys: tuple[ObjectKey, ...]) -> str:
 
 def _count_placed_pods(state: Simulation, pods: list[Pod]) -> str:
     nodes = {node.name for node in state.objects("Node")}
+    if omission := describe_omitted_basics(state):
+        return omission
     if not nodes:
         return "The cluster has no nodes."
     if not pods:

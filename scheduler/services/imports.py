@@ -307,14 +307,15 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
     if after.seq != simulation.seq:
         execute(cluster.pk, *commands, actor=actor)
         cluster.refresh_from_db()
-    refused, idle = Names(), Names()
+    refused, idle, omitted = Names(), Names(), Names()
     for error in forbidden.values():
         refused.add(error)
     for workload in () if after.settings.controllers else find_expandable(after):
-        idle.add(workload.title)
+        (omitted if workload.omitted else idle).add(workload.title)
     return [
         *refused.notice("Objects that the API server would refuse", "They were not created."),
         *idle.notice("Workloads without pods", "Step, or simulate them on the Workloads page."),
+        *omitted.notice("Workloads whose pods are not in the input", "Import the pods too."),
     ]
 
 

@@ -11,11 +11,11 @@ from msgspec.json import encode
 from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
-from scheduler.analysis.blockers import qualify_missing
 from scheduler.analysis.caveats import Caveat, Level, format_title, select_level
 from scheduler.analysis.health import Health
 from scheduler.analysis.lost_nodes import explain_unreplaced, list_lost_nodes
 from scheduler.analysis.operators import describe_replacements
+from scheduler.analysis.partial_gangs import list_partial_gangs
 from scheduler.analysis.subsets import describe_reservation, find_composite
 from scheduler.analysis.withdrawn_pods import describe_withdrawal, list_withdrawn_pods, restore_withdrawn_pod, would_fit
 from scheduler.analysis.workload_changes import WorkloadChange, find_refusal
@@ -59,8 +59,10 @@ from scheduler.what_if.admission.pods import doubt_pending_pod, list_unchecked, 
 from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.autoscalers import NoNode, judge_no_node, report_autoscalers
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.deleted_claims import build_deletion_caveat, list_deleted_claims
 from scheduler.what_if.devices import judge_devices
 from scheduler.what_if.drawn_nodes import record_nodes
+from scheduler.what_if.gangs import HeldPods, discount_held_pods
 from scheduler.what_if.headings import TODAYS_NODES, list_failing_counts, rank_failing
 from scheduler.what_if.in_place import list_updated_in_place, were_all_unready
 from scheduler.what_if.node_loss import explain_stranded_pod
@@ -131,6 +133,7 @@ class Assessment:
         self.server_judged: set[ObjectKey] = set()
         self.webhooks: list[str] = []
         self.counts: dict[ObjectKey, WorkloadSummary] = {}
+        self.deleted_claims = 0
         self._doubted = 0
         self._controllers, self._controllers_seq = ControllerFinder(run.after, run.before), run.after.seq
         self._admission_doubts: dict[ObjectKey, Caveat] = {}
@@ -181,7 +184,10 @@ class Assessment:
             workloads.append(self._judge(key, before, after, disrupted.get(key, []), placed.get(key, [])))
             moves += self._match_replacements(after, disrupted.get(key, []))
         self.collect(unknowns.judge_storage_capacity(run))
-        self.collect(unknowns.judge_gangs(run))
+        self._judge_gangs(workloads)
+        if claims := list_deleted_claims(run):
+            self.deleted_claims = len(claims)
+            self.add(build_deletion_caveat(run, claims))
         self.collect(judge_devices(run))
         self.collect(judge_ignored_fields(state, map(self.find_owner, self.counts)))
         self.collect(self._judge_quiet_pools(workloads))
@@ -218,6 +224,19 @@ class Assessment:
         repeat = self._may_depend_on_ties(result, placed)
         del snapshot
         return TaskResult(result, run.steps, repeat)
+
+    def _judge_gangs(self, rows: list[WorkloadResult]) -> None:
+        state, earlier = self.run.after, self.baseline.partial_gangs
+        if not state.cluster.objects.get("PodGroup"):
+            return
+        gangs = list_partial_gangs(state, unstarted={gang.key for gang in earlier})
+        before, after = HeldPods(self.baseline.state, earlier), HeldPods(state, gangs)
+        for row in rows:
+            discount_held_pods(row, before, after, is_required=row.controller in self.required)
+        failing = {row.controller for row in rows if row.status in FAILING}
+        told = {gang.key for gang in gangs if not failing.isdisjoint(map(self.find_controller, gang.bound))}
+        doubts = unknowns.judge_gangs(self.run)
+        self.collect(doubt for doubt in doubts if not (doubt.subject and doubt.subject.key in told))
 
     def _group(self, pods: Iterable[Pod]) -> dict[ObjectKey, list[Pod]]:
         groups = defaultdict(list)
@@ -603,7 +622,6 @@ def explain_shortfall(
     if not has_matching_profile(state, pod):
         message = f"waiting for scheduler {pod.spec.scheduler_name}."
     elif message and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters(), lost)):
-        conflict = qualify_missing(state, conflict)
         reason, text = strip_markup(conflict.summary), strip_markup(conflict.text)
         message = f"{reason}. {text}" if conflict.groups else text
         nodes = [state.cluster.get("Node", "", name) for name in conflict.nodes]
@@ -645,7 +663,12 @@ def list_all_workloads(baseline: Baseline, judged: list[WorkloadResult]) -> list
     """Return the rows of a result, and one for each controller that its run did not touch."""
     listed = {row.key for row in judged}
     rest = (summary for summary in baseline.replicas.values() if summary.owner not in listed)
-    return [*judged, *(WorkloadResult.from_summary(same, same.ready, same.ready, same.desired) for same in rest)]
+    untouched = [WorkloadResult.from_summary(same, same.ready, same.ready, same.desired) for same in rest]
+    if baseline.partial_gangs:
+        held = HeldPods(baseline.state, baseline.partial_gangs)
+        for row in untouched:
+            discount_held_pods(row, held, held)
+    return [*judged, *untouched]
 
 
 def list_short(state: Simulation, summaries: Iterable[WorkloadSummary]) -> list[ObjectProblem]:

@@ -109,21 +109,21 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, an_object("PersistentVolumeClaim", "c", "default"), a_pod("a", volumes=a_claim("c"))],
             [
-                'persistentvolumeclaim "c" not found (used by kube-system/a)'
+                'persistentvolumeclaim "c" is not in the input (used by kube-system/a)'
             ],
             id="claim is in another namespace",
         ),
         pytest.param(
             [*WELL, a_pod("a", priorityClassName="gold"), a_pod("b", priorityClassName="system-node-critical")],
             [
-                "PriorityClasses not found: 1. The pods' own spec.priority is used. (gold)"
+                "PriorityClasses not in the input: 1. The pods' own spec.priority is used. (gold)"
             ],
             id="priority class",
         ),
         pytest.param(
             [*WELL, a_pod("a", namespace="shop"), a_pod("b", namespace="data"), an_object("Namespace", "data")],
             [
-                "Namespaces not found: 1. Namespace selectors cannot match their labels. (shop)"
+                "Namespaces not in the input: 1. Namespace selectors cannot match their labels. (shop)"
             ],
             id="namespace",
         ),

@@ -145,6 +145,8 @@ class PodPage:
             return False
         if diagnosis and (diagnosis.awaits_node or diagnosis.is_contradicted or diagnosis.lacks_priority):
             return False
+        if diagnosis and diagnosis.omitted_kind:
+            return False
         if attempt is None:
             is_outrun = self.awaits_dry_run or bool(diagnosis and diagnosis.loses_to_others)
             return bool(row.queue or self.is_foreign) and not is_outrun

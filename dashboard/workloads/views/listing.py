@@ -15,9 +15,8 @@ from scheduler.selectors.inventory import get_workloads
 def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     workloads, wanted = get_workloads(cluster).values(), request.GET.get("q", "").strip().lower()
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        is_unsettled = (
-            any(is_expandable(simulation, workload) for workload in workloads) and not simulation.settings.controllers
-        )
+        unrun = (is_expandable(simulation, workload) for workload in workloads if not workload.omitted)
+        is_unsettled = any(unrun) and not simulation.settings.controllers
     matches = [workload for workload in workloads if wanted in workload.title.lower()]
     matches.sort(key=lambda workload: list(Health).index(workload.health))
     page = paginate_rows(request, matches)
@@ -33,4 +32,5 @@ def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         stuck=sum(workload.health is Health.STUCK for workload in workloads),
         has_unknown=not all(workload.is_desired_known for workload in page),
         is_unsettled=is_unsettled,
+        omitted_kinds=sorted({workload.omitted_kind for workload in workloads if workload.omitted}),
     )

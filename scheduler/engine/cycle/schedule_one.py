@@ -44,6 +44,7 @@ from scheduler.engine.plugins.dynamic_resources import NOT_MODELLED, DynamicReso
 from scheduler.engine.runtime.diagnosis import FilterFailures, diagnose, fit_error
 from scheduler.engine.runtime.filtering import filter_group, find_first_error, run_filters
 from scheduler.engine.runtime.overrides import find_filter_overrides, find_score_overrides
+from scheduler.engine.settings import Settings
 
 NO_NODES = ReasonCode.NO_NODES.message
 
@@ -59,7 +60,7 @@ class Cycle(CycleContext):
     They accumulate in `score_errors`, which is otherwise None.
 
     Clear `checks_gang` to evaluate the pod alone, whatever group it belongs to.
-    Set `tie_choice` to decide a tie.
+    Set `tie_choice` to decide a tie, and `settings` so that explanations know what the input omits.
 
     After `filter()`, `feasible` has the rows that passed, in the order found, and `needs_scoring` is whether map and
     reduce will run. `state` holds each plugin's own data under its name.
@@ -102,6 +103,7 @@ class Cycle(CycleContext):
         self.draws_at_each_tie = draws_at_each_tie
         self.checks_gang = True
         self.tie_choice: TieChoice | None = None
+        self.settings: Settings | None = None
         self.skipped_scores: list[str] = []
         self.next_start_index = start_index
         self.post_filter_result: PostFilterResult | None = None
@@ -160,7 +162,7 @@ class Cycle(CycleContext):
             now_us=self.now_us,
             has_keyed_draws=self.has_keyed_draws,
         )
-        other.checks_gang, other.tie_choice = self.checks_gang, self.tie_choice
+        other.checks_gang, other.tie_choice, other.settings = self.checks_gang, self.tie_choice, self.settings
         return other
 
     def map_and_reduce(self) -> tuple[dict[str, Int64Array], dict[str, Int64Array]]:

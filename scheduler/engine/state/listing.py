@@ -1,33 +1,27 @@
 """Decides whether a cluster's input lists a kind, so that an object which it lacks does not exist."""
 
-import re
+from msgspec import to_builtins
 
-from scheduler.engine.objects import KubernetesObject, get_kind
+from scheduler.engine.cluster.listing import Listing
+from scheduler.engine.cluster.listing import is_from_server as is_from_server
+from scheduler.engine.events import CoverageChanged
+from scheduler.engine.notices import Coverage
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import get_controller
 from scheduler.engine.state.state import SimulationState
 
 NEEDED_KINDS = ("PriorityClass", "RuntimeClass", "ServiceAccount", "PersistentVolumeClaim", "PersistentVolume")
 """What a new pod needs, although a running one outlives it."""
-_SERVER_UID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-_IN_EVERY_LIST = {"Namespace": ("default", "kube-system"), "ServiceAccount": ("default",)}
 
 
 def is_listed(state: SimulationState, kind: str, namespace: str = "") -> bool:
-    """Return whether the input holds every object of the kind, in this namespace if one is given.
+    """Return whether the input holds every object of the kind, in this namespace if one is given."""
+    return Listing(state.cluster.objects, state.settings.get_coverage()).is_listed(kind, namespace)
 
-    A live read records that. Plain files show it by objects that an API server returned, as opposed to those that
-    someone wrote, a release adds or Podium fills in. Files of a single namespace say nothing about the others.
-    """
-    coverage, described = state.settings.get_coverage(), get_kind(kind)
-    if described.resource in coverage.lists:
-        return coverage.is_complete(described)
-    names, namespaces = _IN_EVERY_LIST.get(kind), set()
-    for found in state.objects(kind):
-        if (names is None or found.name in names) and is_from_server(found):
-            namespaces.add(found.namespace)
-            if not namespace or namespace in namespaces or len(namespaces) > 1:
-                return True
-    is_new = not is_from_server(state.cluster.get("Namespace", "", namespace))
-    return bool(namespaces) and is_new and is_listed(state, "Namespace")
+
+def is_omitted(state: SimulationState, kind: str, namespace: str, name: str) -> bool:
+    """Return whether the input lacks an object that the cluster may have."""
+    return Listing(state.cluster.objects, state.settings.get_coverage()).is_omitted(kind, namespace, name)
 
 
 def is_missing(state: SimulationState, kind: str, namespace: str, name: str) -> bool:
@@ -47,5 +41,20 @@ def is_hand_written(state: SimulationState) -> bool:
     return not state.settings.get_coverage().lists and not is_from_server(next(iter(state.objects("Node")), None))
 
 
-def is_from_server(found: KubernetesObject | None) -> bool:
-    return found is not None and bool(found.metadata.creation_timestamp and _SERVER_UID.fullmatch(found.uid))
+def omits_nodes(state: SimulationState) -> bool:
+    """Return whether the state has no node, although the cluster may have some."""
+    return not any(state.objects("Node")) and not is_known(state, "Node")
+
+
+def omits_pods(state: SimulationState, namespace: str) -> bool:
+    """Return whether the state has no controller's pod in the namespace, although the cluster may have some."""
+    if any(map(get_controller, state.list_namespace("Pod", namespace))):
+        return False
+    if any(kind == "Pod" for kind, _, _ in state.settings.get_coverage().deleted):
+        return False
+    return not is_listed(state, "Pod", namespace)
+
+
+def record_deletion(state: SimulationState, key: ObjectKey) -> None:
+    """Keep a deleted object from being taken for one that the input omits."""
+    state.emit(CoverageChanged(to_builtins(state.settings.get_coverage().merge(Coverage(deleted=(key,))))))

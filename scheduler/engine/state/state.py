@@ -293,5 +293,5 @@ class SimulationState(ABC):
             now_us=now_us,
             has_keyed_draws=has_keyed_draws,
         )
-        cycle.tie_choice = tie_choice
+        cycle.tie_choice, cycle.settings = tie_choice, self.settings
         return cycle

@@ -5,13 +5,10 @@ Source: v1.34.1 pkg/registry/core/pod/strategy.go, CheckGracefulDelete; pkg/cont
 
 from typing import Any
 
-from msgspec import to_builtins
-
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, SECOND_US, format_second, parse_time, to_rfc3339
 from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
-from scheduler.engine.events import CoverageChanged, EventRecorded
-from scheduler.engine.notices import Coverage
+from scheduler.engine.events import EventRecorded
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, kind_of, merge_patch
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
 from scheduler.engine.objects.nodes import get_readiness
@@ -30,7 +27,7 @@ from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.evictions import plan_replacement
 from scheduler.engine.state.job_failures import count_job_failure
-from scheduler.engine.state.listing import NEEDED_KINDS, is_missing
+from scheduler.engine.state.listing import NEEDED_KINDS, is_missing, record_deletion
 from scheduler.engine.state.node_conditions import is_out_of_service
 from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
@@ -49,8 +46,7 @@ def delete(state: SimulationState, command: DeleteObject) -> None:
     else:
         delete_gracefully(state, key, command.cause, command.by, command.grace_seconds)
     if command.kind in NEEDED_KINDS and not command.cause and not is_missing(state, *key):
-        # Otherwise it would be taken for an object that the input lacks, and that the cluster may well have.
-        state.emit(CoverageChanged(to_builtins(state.settings.get_coverage().merge(Coverage(deleted=(key,))))))
+        record_deletion(state, key)
 
 
 def delete_gracefully(

@@ -16,16 +16,19 @@ from scheduler.engine.explain.pending.constraints import (
     find_parties,
 )
 from scheduler.engine.explain.pending.narrowing import Narrowing, narrow_nodes
+from scheduler.engine.explain.pending.omissions import STORAGE_KINDS, filter_without_claims, is_omitted_party
 from scheduler.engine.explain.pending.statements import (
     list_named_nodes,
     state_cause,
     state_pre_filter,
     summarize_cause,
 )
-from scheduler.engine.formatting import join_words
+from scheduler.engine.formatting import join_sentences, join_words
 from scheduler.engine.framework import BoolArray, Int64Array
 from scheduler.engine.framework.failures import Constraint, Distance, Figure, Party
-from scheduler.engine.framework.reasons import ReasonCode, decode_reason
+from scheduler.engine.framework.parties import name_object
+from scheduler.engine.framework.reasons import Reason, ReasonCode, decode_reason
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 
 MAX_NEAREST = 3
@@ -56,6 +59,9 @@ class Conflict:
     The rest is evidence. No node satisfies all of `constraints`: the deciding ones, starting with the blocker, and
     then those that exclude the other nodes. `further` has what else the nearest node fails, so resolving the blocker
     alone is not enough. A PreFilter rejection has no `nodes`, `groups` or `nearest`.
+
+    `omitted` is the object that the blocker needs, if the input lacks it although the cluster may have it. `rest` is
+    then the conflict that the pod has apart from its claims, if any.
     """
 
     constraints: tuple[Constraint, ...]
@@ -70,6 +76,8 @@ class Conflict:
     detail: str = ""
     is_crowding: bool = False
     named: tuple[str, ...] = ()
+    omitted: ObjectKey | None = None
+    rest: Conflict | None = None
 
     @property
     def deciding(self) -> tuple[Constraint, ...]:
@@ -117,9 +125,18 @@ def find_blocker(cycle: Cycle) -> Blocker | None:
     if not _has_result(cycle):
         return None
     if cycle.pre_filter_status.is_rejected:
-        return Blocker(_build_pre_filter_constraint(cycle), cycle.pre_filter_status.message)
-    narrowing = narrow_nodes(cycle)
-    return Blocker(narrowing.deciding[0].constraint, summarize_cause(cycle, narrowing)) if narrowing else None
+        blocker = Blocker(_build_pre_filter_constraint(cycle), cycle.pre_filter_status.message)
+        parties = find_parties(cycle, blocker.constraint, np.arange(len(cycle.snapshot)), [])
+    elif narrowing := narrow_nodes(cycle):
+        blocker = Blocker(narrowing.deciding[0].constraint, summarize_cause(cycle, narrowing))
+        is_storage = blocker.constraint.plugin == "VolumeBinding"
+        parties = _add_parties(cycle, narrowing, blocker.constraint).parties if is_storage else ()
+    else:
+        return None
+    if (omitted := _find_omitted(cycle, parties)) is None:
+        return blocker
+    summary = _summarize_omission(omitted)
+    return Blocker(replace(blocker.constraint, reason=Reason(ReasonCode.OTHER, {}, summary)), summary)
 
 
 def find_conflict(cycle: Cycle, lost: Collection[str] = ()) -> Conflict | None:
@@ -128,6 +145,42 @@ def find_conflict(cycle: Cycle, lost: Collection[str] = ()) -> Conflict | None:
     Return None if a node fits, there are no nodes, the attempt failed, or the pod uses a feature that is not simulated.
     The text does not add that the pod would fit on `lost` nodes, whose loss the reader has asked about.
     """
+    conflict = _explain_attempt(cycle, lost)
+    if conflict is None or (omitted := _find_omitted(cycle, conflict.blocker.parties)) is None:
+        return conflict
+    parties = tuple(
+        replace(party, text=_describe_omission(party.key)) if is_omitted_party(cycle, party) else party
+        for party in conflict.blocker.parties
+    )
+    rest = find_conflict(filter_without_claims(cycle), lost) if omitted[0] in STORAGE_KINDS else None
+    return replace(
+        conflict,
+        constraints=(replace(conflict.blocker, parties=parties), *conflict.constraints[1:]),
+        summary=_summarize_omission(omitted),
+        text=join_sentences(rest.text if rest else "", _describe_omission(omitted)),
+        omitted=omitted,
+        rest=rest,
+    )
+
+
+def _find_omitted(cycle: Cycle, parties: Sequence[Party]) -> ObjectKey | None:
+    """Return the first missing object, if the input omits it."""
+    party = next((party for party in parties if party.role == "missing"), None)
+    return party.key if party and is_omitted_party(cycle, party) else None
+
+
+def _summarize_omission(key: ObjectKey) -> str:
+    kind, _, name = key
+    return f"{kind} {name} is not in the input" if name else f"{kind} objects are not in the input"
+
+
+def _describe_omission(key: ObjectKey) -> str:
+    if not key[2]:
+        return f"It needs a {key[0]}, and the input has none."
+    return f"It needs {name_object(key)}, which is not in the input."
+
+
+def _explain_attempt(cycle: Cycle, lost: Collection[str]) -> Conflict | None:
     if not _has_result(cycle):
         return None
     if cycle.pre_filter_status.is_rejected:

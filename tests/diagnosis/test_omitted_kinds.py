@@ -1,0 +1,117 @@
+"""Without one kind of object, or with only one, a dump has no problem that it did not have whole."""
+
+import gzip
+import json
+import re
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dashboard.status.troubles import list_troubles
+from scheduler import store
+from scheduler.analysis.settling import Failures
+from scheduler.analysis.workloads import summarize_workloads
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.state.owner_chains import find_top_owner
+from scheduler.management.offline import read
+from scheduler.manifests import demo
+from scheduler.manifests.sources import Source
+from scheduler.selectors.run_end import describe_run_end
+from scheduler.services.imports import DEMOS, cluster_import
+from scheduler.services.steps import take_step
+from scheduler.services.workloads import controllers_switch
+from tests.sampling import IS_FULL
+from tests.scheduler.commands import run, written
+
+pytestmark = [pytest.mark.slow, pytest.mark.sqlite_only, pytest.mark.django_db]
+DATA = Path(__file__).parents[1] / "data"
+DUMPS = {
+    "production": Path(demo.__file__).with_name("production-cluster.json.gz"),
+    "real": DATA / "real-1.36/all.json.gz",
+    "gke": DATA / "golden/gke-5-nodes-real-pending.yaml",
+}
+SAMPLE = {"tour": ("Node", "Pod", "CloneSet"), "production": ("Job",)}
+
+
+def load_dump(capsys, name):
+    """Return the objects of a dump, or of a demo that has come to rest."""
+    if path := DUMPS.get(name):
+        if path.suffix == ".gz":
+            return json.loads(gzip.decompress(path.read_bytes()))["items"]
+        return load_yaml(path.read_text())
+    cluster = DEMOS[name]()
+    controllers_switch(cluster.pk, on=True)
+    run_to_end(cluster)
+    exported = run(capsys, "export_cluster", name).out
+    return [item for item in load_yaml(exported) if "podium" not in item["apiVersion"] and "metadata" in item]
+
+
+def load_yaml(text):
+    documents = yaml.load_all(text, yaml.CSafeLoader)
+    return [item for document in documents for item in document.get("items", [document])]
+
+
+def run_to_end(cluster):
+    while take_step(cluster.pk):
+        pass
+    cluster.refresh_from_db()
+
+
+def load_state(objects, folder):
+    return read(written(folder, objects)[1:], None).load_simulation()
+
+
+def find_owner(whole, key):
+    """Return an object's top-level owner. A simulated pod has that of the workload that it is named after."""
+    if whole.cluster.get(*key) is None:
+        workloads = (other for other in summarize_workloads(whole) if other[1] == key[1])
+        namesakes = (other for other in workloads if key[2].startswith(f"{other[2]}-"))
+        return max(namesakes, key=lambda other: len(other[2]), default=key)
+    return find_top_owner(whole, key)
+
+
+def list_diagnosed(answer):
+    for finding in json.loads(answer)["findings"]:
+        for symptom in finding["symptoms"] if finding["status"] not in ("note", "waiting") else ():
+            yield tuple(symptom["object"][part] for part in ("kind", "namespace", "name")), finding["title"]
+
+
+def list_explained(capsys, files):
+    text = run(capsys, "explain", *files).out
+    for match in re.finditer(r"(?m)^(\S+)/(\S+) (is unschedulable|is Pending).*", text):
+        yield ("Pod", match[1], match[2]), match[0]
+    for match in re.finditer(r"(?m)^  (\w+) (\S+)/(\S+): .*\d (Pending|not created)", text):
+        yield match.group(1, 2, 3), match[0]
+
+
+def list_shown(files):
+    cluster = cluster_import("part", [Source("dump", Path(files[1]))], replace=True).cluster
+    run_to_end(cluster)
+    with store.reading(cluster.pk) as state:
+        for trouble in list_troubles(describe_run_end(cluster, state, Failures())):
+            yield from ((key, trouble.verbs[0]) for key in trouble.keys)
+
+
+@pytest.mark.parametrize("name", [*DUMPS, *DEMOS] if IS_FULL else SAMPLE)
+def test_an_omitted_kind_adds_no_problem(capsys, tmp_path, name):
+    objects = load_dump(capsys, name)
+    whole = load_state(objects, tmp_path)
+
+    def list_problems(part):
+        files = written(tmp_path, part)
+        diagnosed = run(capsys, "diagnose", *files, "-o", "json")
+        if "no objects relevant to scheduling" in diagnosed.err:
+            return {}
+        found = [*list_diagnosed(diagnosed.out), *list_explained(capsys, files), *list_shown(files)]
+        return {find_owner(whole, key): text for key, text in found}
+
+    known, new = list_problems(objects), {}
+    unbound = (claim for claim in whole.objects("PersistentVolumeClaim") if not claim.spec.volume_name)
+    known |= dict.fromkeys(get_key("PersistentVolumeClaim", claim) for claim in unbound)
+    for kind in sorted({item["kind"] for item in objects}) if IS_FULL else SAMPLE[name]:
+        for label, is_kept in (("without", False), ("only", True)):
+            problems = list_problems([item for item in objects if (item["kind"] == kind) == is_kept])
+            if added := [(key, text) for key, text in problems.items() if key not in known]:
+                new[f"{label} {kind}"] = added[:3]
+    assert not new, "\n".join(f"{case}: {added}" for case, added in new.items())
