@@ -10,6 +10,7 @@ from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, RootCause, format_key
 from scheduler.analysis.evidence import Evidence, find_condition
 from scheduler.analysis.health import NO_STANDING, Health
+from scheduler.analysis.partial_gangs import discount_gangs
 from scheduler.analysis.workloads import WorkloadSummary, is_workload, list_owners
 from scheduler.diagnosis.containers import awaits_resize, trace_assigned, trace_pod_resize
 from scheduler.diagnosis.creation import (
@@ -127,7 +128,7 @@ def _find_short_workloads(
     """Leave out what has never had pods, and what only a note is about, such as an old failed Job."""
     noted = {symptom.subject for symptom in symptoms if symptom.status is Status.NOTE and symptom.health.is_down}
     short = {}
-    for key, summary in evidence.workloads.items():
+    for key, summary in discount_gangs(evidence.state, evidence.workloads).items():
         if not (summary.health.is_short and is_workload(key) and evidence.shows_replicas(key)):
             continue
         if key in expanded and not summary.has_status:

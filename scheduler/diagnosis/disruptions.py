@@ -9,6 +9,7 @@ from typing import Any, NamedTuple, cast
 
 from scheduler.analysis.causes import Link, Progress, RootCause, format_key
 from scheduler.analysis.evidence import MINUTE_US, STARTUP_US, Evidence, find_start_us, get_created_us, quote
+from scheduler.analysis.placement.preemptions import PREEMPTOR, read_preemptor
 from scheduler.analysis.reported import Report, find_binding_us
 from scheduler.analysis.workloads import build_sample_pod, summarize_workload
 from scheduler.engine.clock import SECOND_US, parse_time
@@ -30,7 +31,6 @@ _RECENT_US = 60 * MINUTE_US
 _CLOCK_SLACK_US = 2 * SECOND_US  # creation times are rounded down, and the Event is sent after the deletion
 _MAX_FOLLOWED = 50
 _REASONS = ("Preempted", "Preempting", "TaintManagerEviction", "Evicted")
-_PREEMPTOR = re.compile(r"by (?:a pod|pod (?P<uid>\S+)|(?P<key>\S+/\S+)) on node (?P<node>\S+)")
 
 
 class _Disruption(NamedTuple):
@@ -320,7 +320,7 @@ def _read_event(evidence: Evidence, event: Event, key: ObjectKey) -> _Disruption
     if event.reason == "TaintManagerEviction":  # it also reports a cancellation, and names no node or taint
         how = "evicted for a NoExecute taint of its node, such as a NotReady node gets"
         return _Disruption(pod, False, how, "", report) if message.startswith("Marking") else None
-    if event.reason == "Preempted" and (found := _PREEMPTOR.search(message)):
+    if event.reason == "Preempted" and (found := PREEMPTOR.search(message)):
         preemptor = _find_preemptor(evidence, event, found)
         by = f"`{preemptor}`" if preemptor else "a pod of higher priority"
         return _Disruption(pod, True, f"preempted on `{found['node']}` by {by}", "", report, preemptor, found["node"])
@@ -331,8 +331,7 @@ def _read_event(evidence: Evidence, event: Event, key: ObjectKey) -> _Disruption
 
 def _find_preemptor(evidence: Evidence, event: Event, found: re.Match[str]) -> str:
     """Return the preemptor's key, or "". The message has had a name, no name and a UID in turn."""
-    related = read_field(event.related, InvolvedObject, InvolvedObject())
-    name = f"{related.namespace or 'default'}/{related.name}" if related.kind == "Pod" else found["key"]
+    name = read_preemptor(event, found)
     if not name and found["uid"]:
         pods = evidence.remember("pod uids", lambda: {pod.uid: pod.key for pod in evidence.state.pods.values()})
         name = pods.get(found["uid"], "")

@@ -17,6 +17,7 @@ from scheduler.analysis.expansion import (
 )
 from scheduler.analysis.health import NO_STANDING, Standing
 from scheduler.analysis.operators import describe_gaps, plan_unapplied
+from scheduler.analysis.partial_gangs import discount_gangs, list_partial_gangs
 from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.settling import list_busy_workloads
@@ -231,7 +232,7 @@ class ProblemFinder:
         suspects = self._find_suspects() | expanded.keys()
         problems = [
             problem
-            for key, summary in self.evidence.workloads.items()
+            for key, summary in discount_gangs(self.simulation, self.evidence.workloads).items()
             if key in suspects or summary.missing or not summary.pods
             for problem in self._list_rows(summary, expanded.get(key))
         ]
@@ -251,6 +252,7 @@ class ProblemFinder:
         """Return the top-level owners that have a pod to diagnose or a victim, or that report a failure."""
         state = self.simulation
         pods = [*state.cluster.select("Pod", needs_diagnosis), *filter(None, map(state.pod, self._preempted))]
+        pods += [pod for gang in list_partial_gangs(state) for pod in gang.bound]
         owners = find_pod_owners(state, pods)
         for kind in WORKLOAD_KINDS:
             failing = state.cluster.select(kind, reports_failure)
@@ -306,6 +308,8 @@ class ProblemFinder:
         return ShortGangs(self.evidence, self.run, self._diagnose_by_run)
 
     def _diagnose_pod(self, pod: Pod) -> Diagnosis | None:
+        if self._has_gangs and (held := self._gangs.diagnose_held(pod)):
+            return held
         diagnosis = self._diagnose_by_run(pod)
         if diagnosis and self._has_gangs and (corrected := self._gangs.correct(pod, diagnosis)) is not diagnosis:
             return corrected

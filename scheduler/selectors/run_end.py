@@ -14,6 +14,7 @@ from scheduler.analysis.idle import describe_blocked_drains, describe_end
 from scheduler.analysis.lives.progress import describe_held_update, describe_outcome, list_unfinished_rollouts
 from scheduler.analysis.lost_nodes import list_lost_nodes, name_lost_zone
 from scheduler.analysis.own_schedulers import get_scheduler_name, list_unanswered_pods, name_schedulers
+from scheduler.analysis.partial_gangs import discount_gangs, explain_gang
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.run_obstacles import explain_old_pods, explain_shortage, explain_unreadiness
 from scheduler.analysis.settling import End, Failures
@@ -101,7 +102,7 @@ class RunEnd(NamedTuple):
 
 
 def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) -> RunEnd:
-    ending, summaries = failures.get_ending(state), summarize_workloads(state)
+    ending, summaries = failures.get_ending(state), discount_gangs(state, summarize_workloads(state))
     pods = [pod for pod in state.pods.values() if not pod.is_finished]
     pending = sorted(list_pending_pods(state), key=lambda pod: pod.key)
     working = {node.name for node in state.objects("Node")} - list_lost_nodes(state)
@@ -151,9 +152,11 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         why_outdated=explain_only(end.outdated, explain_old_pods) or held,
         overdue=tuple(sorted(key for key, summary in summaries.items() if list_stalled_rollouts(summary))),
     )
+    if gang := explain_gang(state, pods):
+        end = end._replace(cause=join_sentences(end.cause, gang))
     causes = {end.outdated: end.why_outdated, end.short: end.why_short}
     remarks = join_sentences(
-        outcome,
+        gang or outcome,
         *(f"`{format_name(keys[0])}`: {text}." for keys, text in causes.items() if text),
         _list_objects("Still Pending", end.pending),
         _list_objects("Short of pods", end.short),

@@ -18,6 +18,7 @@ from tests.diagnosis.objects import (
 
 LABEL = "scheduling.x-k8s.io/pod-group"
 NUMBERS = "room for 2 of the 3 pods"
+PARTIAL = "only 2 of the 3 pods that must start together, so a real scheduler would start none"
 PLAIN = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
 COSCHEDULING = PLAIN | {"profiles": [{"plugins": {"multiPoint": {"enabled": [{"name": "Coscheduling"}]}}}]}
 
@@ -83,3 +84,30 @@ def test_a_gang_explains_only_the_refusals_that_its_room_causes(answer, schedule
     text = answer(objects)
     assert text.startswith(f"{problems} problem")
     assert re.search(f"{NUMBERS}.*It needs 2 cpu.*wait in Permit", text)
+
+
+@pytest.mark.parametrize("members", [[job()], BARE, BARE[:2]])
+def test_simulate_counts_no_part_of_a_gang_as_scheduled(answer, members):
+    objects = [node(), group(), *members]
+    text = answer(objects, "simulate", COSCHEDULING)
+    assert PARTIAL in text
+    assert "submitted, 0 scheduled" in text
+    assert "2 of 3 replicas" not in text
+    assert json.loads(answer(objects, "simulate -o json", COSCHEDULING))["bindings"] == {}
+    assert "submitted, 2 scheduled" in answer(objects, "simulate", PLAIN)
+
+
+def test_a_release_counts_no_part_of_a_gang(answer, tmp_path):
+    (release := tmp_path / "release.json").write_text(json.dumps(job()))
+    text = answer([node(), group()], f"what_if apply --no-fixes --seeds 1 --manifest {release}")
+    assert text.startswith("fails: The release leaves default/train down.")
+    assert "(0/3" in text
+    assert PARTIAL in text
+
+
+@pytest.mark.parametrize(("pods", "verdict"), [(4, "fails"), (5, "ok")])
+def test_a_drain_harms_only_a_gang_that_has_started(answer, pods, verdict):
+    text = answer([node("a"), node("b"), group(pods), job(pods)], "what_if drain a --no-fixes --seeds 1")
+    assert text.startswith(verdict)
+    assert ("would start none" in text) == (verdict == "ok")
+    assert ("first scheduled" in text) == (verdict == "fails")

@@ -81,7 +81,7 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
     if result.blockers:
         clauses.insert(0, describe_blockers(pair, tense))
     launches = describe_launches(result.launches, tense=tense)
-    if result.verdict == "unknown" and not clauses:
+    if result.verdict == "unknown" and not (clauses or pair.assessment.deleted_claims):
         heading = caveats.pop(0)
     else:
         heading = capitalize(clauses.pop(0) if clauses else _describe_no_effect(pair, tense))
@@ -90,6 +90,8 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
                 f", if {describe_launches(result.launches)}" if tense is Tense.CONDITIONAL else f", and {launches}"
             )
             launches = ""
+        if claims := pair.assessment.deleted_claims:
+            heading += f", and **{count(claims, 'claim')}** {tense.inflect('be', claims)} deleted"
         heading += ", but a real cluster may differ." if result.verdict == "unknown" else "."
     clauses += [*list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)

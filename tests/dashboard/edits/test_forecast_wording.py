@@ -155,3 +155,15 @@ def test_a_reason_is_a_whole_text_or_nothing(text, clause):
 def test_a_forecast_that_an_earlier_release_stored_has_no_words_for_after_the_run():
     outcome = msgspec.convert({"verdict": "ok", "heading": "No pod is affected.", "affected": []}, EditOutcome)
     assert (outcome.played_heading, outcome.reason, outcome.is_cut_short) == ("", "", False)
+
+
+def test_the_heading_counts_the_claims_that_an_edit_deletes(tmp_path):
+    volume, claim = build.volume_and_claim("data-db-1", "a")
+    fields = {"volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim["spec"]}]}
+    fields["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
+    database = build.running(build.workload("StatefulSet", "db", 2, fields=fields), "a", "a")
+    cluster = import_objects(tmp_path, [build.node("a", "a"), volume, claim, *database])
+    workloads_scale(cluster.pk, [("StatefulSet", "default", "db")], 1)
+    outcome = forecast_last(cluster).outcome
+    assert outcome.heading.endswith(", and **1 claim** would be deleted.")
+    assert "(default/data-db-1). Its volume is released" in outcome.details
