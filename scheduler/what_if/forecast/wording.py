@@ -92,10 +92,21 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
             launches = ""
         if claims := pair.assessment.deleted_claims:
             heading += f", and **{count(claims, 'claim')}** {tense.inflect('be', claims)} deleted"
-        heading += ", but a real cluster may differ." if result.verdict == "unknown" else "."
+        if result.verdict == "unknown":
+            heading += (
+                ", with scheduling gates left in place"
+                if _doubts_only_gates(pair)
+                else ", but a real cluster may differ"
+            )
+        heading += "."
     clauses += [*list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
     return heading, join_sentences(*list_causes(pair), *caveats, *others)
+
+
+def _doubts_only_gates(pair: RunPair) -> bool:
+    """A real cluster holds a gated pod too. All that is unknown is whether something will remove the gate."""
+    return {caveat.code for caveat in select_level(pair.result.caveats, Level.UNKNOWN)} == {"scheduling-gate"}
 
 
 def list_causes(pair: RunPair) -> list[str]:
@@ -109,7 +120,9 @@ def list_causes(pair: RunPair) -> list[str]:
 def _write_reason(pair: RunPair) -> str:
     groups = _order_groups(pair)
     if pair.result.verdict == "unknown":
-        return explain_doubt(pair, {row.owner for row in groups[0]}) if groups else ""
+        if not groups or _doubts_only_gates(pair):
+            return ""
+        return explain_doubt(pair, {row.owner for row in groups[0]})
     if pair.result.verdict == "ok":
         return next(filter(None, map(make_clause, list_remarks(pair, Tense.CONDITIONAL))), "")
     reasons = {blocker.cause for blocker in pair.result.blockers} or {row.reason for rows in groups[:1] for row in rows}

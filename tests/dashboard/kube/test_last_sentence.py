@@ -192,3 +192,13 @@ def test_counts_of_ready_pods_alone_do_not_decide_the_result(kube, admin_client,
     outcome = forecast_last(kube.cluster).outcome
     assert strip_markup(outcome.played_heading).endswith(ending)
     assert "failed" in ending or outcome.verdict == "ok"
+
+
+def test_a_gate_is_no_difference_from_a_real_cluster(kube, admin_client):
+    deployment = build_deployment("web")
+    deployment["spec"]["template"]["spec"]["schedulingGates"] = [{"name": "hold"}]
+    kube.create(DEPLOYMENTS, deployment)
+    assert forecast_last(kube.cluster).outcome.heading.endswith("with scheduling gates left in place.")
+    ending = " ".join(read_ending(kube, admin_client))
+    assert "scheduling gate hold" in ending
+    assert "may differ" not in ending
