@@ -16,14 +16,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
-from typing import Any
 
 from measure_run import chromium, free_port, wait_for
 from playwright.sync_api import Page, Playwright, sync_playwright
 from temporary import ROOT, temporary_site
 
-_WORKLOADS, _LATER_PODS = 10, 100
-_CONTAINER = {"name": "c", "image": "app:1", "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}}}
+from scripts.measure_loop.clusters import make_empty_cluster
+
 _PASSWORD = "only-to-measure-1"
 _RUNS = {60: 500, 1_000: 50}
 _MAX_BYTES, _MAX_GROWTH, _TOUR_STEPS = 2_000_000, 12, 28
@@ -131,19 +130,10 @@ def _create_cluster(name: str, cycles: int, nodes: int) -> None:
     from scheduler import services, store
     from scheduler.engine.commands import Schedule
 
-    pods = cycles + _LATER_PODS
-    manifests = [_build_node(index) for index in range(nodes)]
-    manifests += (_build_deployment(f"app-{index}", pods // _WORKLOADS) for index in range(_WORKLOADS))
-    cluster = services.cluster_create(name, manifests)
+    cluster = services.cluster_create(name, make_empty_cluster(nodes, cycles))
     while not store.state_at(cluster.pk).can_schedule:
         services.take_step(cluster.pk)
     services.execute(cluster.pk, *[Schedule()] * cycles)
-
-
-def _build_deployment(name: str, replicas: int) -> dict[str, Any]:
-    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [_CONTAINER]}}
-    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
-    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
 
 
 @contextmanager
@@ -156,18 +146,6 @@ def _serve() -> Iterator[str]:
             yield f"http://127.0.0.1:{port}"
         finally:
             podium.send_signal(signal.SIGINT)
-
-
-def _build_node(index: int) -> dict[str, Any]:
-    name = f"node-{index:05}"
-    labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": f"zone-{index % 5}"}
-    capacity = {"cpu": "16", "memory": "64Gi", "pods": "110"}
-    return {
-        "apiVersion": "v1",
-        "kind": "Node",
-        "metadata": {"name": name, "labels": labels},
-        "status": {"capacity": capacity, "allocatable": capacity},
-    }
 
 
 if __name__ == "__main__":

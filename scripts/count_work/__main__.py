@@ -20,6 +20,7 @@ from scripts.temporary import ROOT
 
 _MAX_GROWTH = 1.03
 _MIN_DIVISOR = 0.2  # a smaller figure is what subtracting the idle work has left
+_WHOLE_COLUMNS = ("Calls", "CPU ms", "Peak MiB", "All MiB")
 _GROUPS: dict[str, Callable[[Function], str]] = {
     "process": lambda one: one.process,
     "package": lambda one: ".".join(one.module.split(".")[:2]),
@@ -62,7 +63,7 @@ def _print_row(title: str, cells: Iterable[str]) -> None:
 
 def _print_figures(title: str, work: Work) -> None:
     figures = work.summarize()
-    _print_row(title, (f"{figures[one]:z,.{0 if one in ('Calls', 'CPU ms') else 1}f}" for one in COLUMNS))
+    _print_row(title, (f"{figures[one]:z,.{0 if one in _WHOLE_COLUMNS else 1}f}" for one in COLUMNS))
 
 
 def _print_top(works: list[Work], limit: int) -> None:

@@ -1,10 +1,11 @@
 """Reads the counters of hook/sitecustomize.py, and subtracts idle work."""
 
+import re
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
@@ -27,7 +28,7 @@ _MARKERS = {
     "New Redis": [("redis.connection", ("Connection._connect",)), ("asyncio.streams", ("StreamWriter.__init__",))],
     "Map tasks": [("scheduler.execution.tasks", ("map_range", "map_whole"))],
 }
-COLUMNS = ("Calls", *_MARKERS, "CPU ms")
+COLUMNS = ("Calls", *_MARKERS, "CPU ms", "Peak MiB", "All MiB")
 
 
 class Function(NamedTuple):
@@ -41,26 +42,49 @@ class Work:
     calls: dict[Function, float]
     cpu_seconds: float
     seconds: float
+    peak_mib: dict[str, float] = field(default_factory=dict)  # by kind of process, since its start
 
     def subtract(self, other: "Work") -> "Work":
         functions = self.calls.keys() | other.calls.keys()
         calls = {one: self.calls.get(one, 0) - other.calls.get(one, 0) for one in functions}
-        return Work(calls, self.cpu_seconds - other.cpu_seconds, self.seconds - other.seconds)
+        return Work(calls, self.cpu_seconds - other.cpu_seconds, self.seconds - other.seconds, self.peak_mib)
 
     def subtract_idle(self, idle: "Work") -> "Work":
         return self.subtract(idle.scale(self.seconds / idle.seconds))
 
     def scale(self, factor: float) -> "Work":
         calls = {function: count * factor for function, count in self.calls.items()}
-        return Work(calls, self.cpu_seconds * factor, self.seconds * factor)
+        return Work(calls, self.cpu_seconds * factor, self.seconds * factor, self.peak_mib)
+
+    def add(self, other: "Work") -> "Work":
+        return self.subtract(other.scale(-1))
+
+    def select_calls(self, process: str) -> "Work":
+        calls = {function: count for function, count in self.calls.items() if function.process == process}
+        return Work(calls, self.cpu_seconds, self.seconds, self.peak_mib)
 
     def summarize(self) -> dict[str, float]:
         """Return a figure for each of `COLUMNS`."""
         marked = {title: sum(self._count_calls(*one) for one in markers) for title, markers in _MARKERS.items()}
-        return {"Calls": sum(self.calls.values()), **marked, "CPU ms": 1000 * self.cpu_seconds}
+        memory = {"Peak MiB": self.peak_mib.get(self._find_busiest(), 0), "All MiB": sum(self.peak_mib.values())}
+        return {"Calls": sum(self.calls.values()), **marked, "CPU ms": 1000 * self.cpu_seconds, **memory}
+
+    def _find_busiest(self) -> str:
+        totals = Counter[str]()
+        for function, count in self.calls.items():
+            totals[function.process] += count
+        return max(totals, key=totals.__getitem__, default="")
 
     def _count_calls(self, module: str, names: tuple[str, ...]) -> float:
         return sum(n for one, n in self.calls.items() if one.module.startswith(module) and one.name.endswith(names))
+
+
+def _read_peak_mib(pid: int) -> float:
+    """Return 0 for a process that has ended, and outside Linux."""
+    with suppress(OSError):
+        if found := re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{pid}/status").read_text()):
+            return int(found[1]) / 1024
+    return 0
 
 
 class Meter:
@@ -79,13 +103,14 @@ class Meter:
             with suppress(psutil.NoSuchProcess):
                 times = psutil.Process(pid).cpu_times()
                 self._cpu_seconds[pid] = times.user + times.system
-        calls = defaultdict[Function, float](float)
+        calls, peak_mib = defaultdict[Function, float](float), defaultdict[str, float](float)
         for pid, counts in counters.items():
             lines = (self._folder / f"{pid}.names").read_text().split("\n")
+            peak_mib[lines[0]] += _read_peak_mib(pid)
             for line in lines[1:-1]:  # the last is empty, or being written
                 slot, module, name = line.split("\t")
                 calls[Function(lines[0], module, name)] += int(counts[int(slot)])
-        return Work(calls, sum(self._cpu_seconds.values()), now)
+        return Work(calls, sum(self._cpu_seconds.values()), now, peak_mib)
 
     def _copy_counters(self) -> dict[int, np.ndarray]:
         files = self._folder.glob("*.names")

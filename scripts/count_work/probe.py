@@ -4,6 +4,7 @@ It warms up at a tenth of the size, and waits for a line of input before and aft
 """
 
 import io
+import json
 import os
 import sys
 from collections.abc import Callable
@@ -32,6 +33,23 @@ def _prepare_save(steps: int) -> _Action:
         services.take_step(tour.pk)
     tour.refresh_from_db()
     return lambda: list(write_pieces(choose_extent(tour, None, None), FileOptions("tour")))
+
+
+def _prepare_large_save(steps: int) -> _Action:
+    from dashboard.saved_runs.document import FileOptions, write_pieces
+    from dashboard.saved_runs.extent import choose_extent
+    from scheduler import services, store
+    from scheduler.engine.commands import Schedule
+
+    manifests = json.loads(Path(os.environ["PODIUM_HOME"], "empty-nodes.json").read_text())
+    cluster = services.cluster_create(f"large-save-{steps}", manifests)
+    while not store.state_at(cluster.pk).can_schedule:
+        services.take_step(cluster.pk)
+    cluster.refresh_from_db()
+    first = cluster.seq
+    services.execute(cluster.pk, *[Schedule()] * steps)
+    cluster.refresh_from_db()
+    return lambda: list(write_pieces(choose_extent(cluster, first, None), FileOptions(cluster.name)))
 
 
 def _prepare_writes(count: int) -> _Action:
@@ -64,6 +82,7 @@ _SCENARIOS = {
     "fixes": (_prepare_diagnosis, 1),
     "import": (_prepare_import, 100),
     "save": (_prepare_save, 10),
+    "save-60": (_prepare_large_save, 30),
     "writes": (_prepare_writes, 100),
 }
 

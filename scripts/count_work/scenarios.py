@@ -1,19 +1,34 @@
 """The measured actions. Each has clusters of its own, and is first done unmeasured, which loads code and templates."""
 
+import itertools
 import json
+import re
 import subprocess
 import sys
-from collections.abc import Callable
-from functools import partial
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from functools import partial, reduce
 from pathlib import Path
 from typing import NamedTuple
 
 from scripts.count_work.meter import Meter, Work
 from scripts.count_work.viewers import open_viewers
-from scripts.measure_loop.client import Board, Server
-from scripts.measure_loop.clusters import make_cluster
+from scripts.make_big_dump import objects as make_dump
+from scripts.measure_loop.client import Board, Server, wait_until
+from scripts.measure_loop.clusters import make_cluster, make_empty_cluster
 
 _STEPS = 4
+_SCALES, _SCALE_BY = 3, 3
+# Runs `podium`, and keeps the process until its memory has been read.
+_COMMAND = """
+import runpy
+try:
+    runpy.run_module("config.cli", run_name="__main__")
+except SystemExit as error:
+    if error.code:
+        raise
+input("\\nwaiting\\n")
+"""
 _FORECAST_PODS_PER_NODE = 5  # keeps the import of 1,000 nodes short
 
 
@@ -53,6 +68,61 @@ def _measure_drain(server: Server, meter: Meter, name: str) -> Work:
         return _require_forecast(meter.measure(lambda: viewers.press("Drain")))
 
 
+def _measure_scale(server: Server, meter: Meter, name: str) -> Work:
+    server.run_command("demo", name, "--lab")
+    kubeconfig, log = server.home / "kubeconfig", server.home / "watch.log"
+    kubeconfig.write_text(server.run_command("kubeconfig", name))
+    kubectl = ["kubectl", f"--kubeconfig={kubeconfig}", f"--cache-dir={server.home}/kubectl"]
+    sizes = itertools.count(_SCALE_BY, _SCALE_BY)
+
+    def add_replicas(command: str = "scale deployment web") -> None:
+        size = next(sizes)
+        arguments = [*kubectl, *command.split(), f"--replicas={size}"]
+        subprocess.run(arguments, env=server.env, check=True, stdout=subprocess.DEVNULL)
+        wait_until(lambda: len(set(re.findall(r"(web-\S+) +1/1 +Running", log.read_text()))) == size)
+        viewers.wait_for_quiet()
+
+    with open_viewers(server, meter) as viewers, log.open("w") as output, ExitStack() as stack:
+        watch = subprocess.Popen([*kubectl, "get", "pods", "-w"], env=server.env, stdout=output)
+        stack.callback(stack.enter_context(watch).kill)
+        viewers.open_board(name)
+        add_replicas("create deployment web --image=nginx")
+        add_replicas()
+        return meter.measure(lambda: [add_replicas() for _ in range(_SCALES)]).scale(1 / _SCALES)
+
+
+def _measure_nodes(server: Server, meter: Meter, name: str) -> Work:
+    """Only the web process's calls count. It has no idle work here, while that of the others would blur the figure."""
+    server.run_command("import-cluster", name, file=list(make_cluster(1000)))
+    board = Board(server, name)
+
+    def visit() -> Work:
+        board.send("next")
+        meter.wait_for_quiet()
+        before = meter.read()
+        board.get("nodes/")
+        return meter.read().subtract(before).select_calls("web")
+
+    _, *visits = (visit() for _ in range(1 + _STEPS))
+    return reduce(Work.add, reversed(visits)).scale(1 / _STEPS)
+
+
+def _measure_explain(server: Server, _: Meter, name: str) -> Work:
+    dump, folder = server.home / "small.json", server.home / name
+    dump.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": list(make_dump(5, 10, 1))}))
+    folder.mkdir()
+    meter, arguments = Meter(folder), ("-c", _COMMAND, "explain", "-f", str(dump))
+    with _start_probe(server, {}, *arguments):
+        pass  # it has compiled its modules
+    with _start_probe(server, meter.env, *arguments):
+        return meter.read()
+
+
+def _measure_large_save(server: Server, meter: Meter, name: str) -> Work:
+    (server.home / "empty-nodes.json").write_text(json.dumps(make_empty_cluster(60, 30)))
+    return _measure_probe(server, meter, name)
+
+
 def _measure_run(server: Server, meter: Meter, name: str) -> Work:
     warm_up, measured = (Board(server, one) for one in _create_demos(server, "", name))
     warm_up.send("run", speed=0, until="done")
@@ -86,21 +156,27 @@ def _measure_import(server: Server, meter: Meter, name: str) -> Work:
 
 
 def _measure_probe(server: Server, meter: Meter, name: str) -> Work:
-    command, pipe = [sys.executable, Path(__file__).with_name("probe.py"), name], subprocess.PIPE
-    env = server.env | meter.env
+    with _start_probe(server, meter.env, str(Path(__file__).with_name("probe.py")), name) as resume:
+        return meter.measure(resume)
+
+
+@contextmanager
+def _start_probe(server: Server, env: dict[str, str], *arguments: str) -> Iterator[Callable[[], None]]:
+    """Run Python until it prints "waiting". Yield a function that lets it run until it does so again."""
+    command, pipe, env = [sys.executable, *arguments], subprocess.PIPE, server.env | env
 
     def wait_for_probe() -> None:
         if "waiting\n" not in probe.stdout:
-            raise RuntimeError(f"The scenario {name} failed in {server.checkout}; see its error above.")
+            raise RuntimeError(f"The scenario failed in {server.checkout}; see its error above.")
 
-    def act() -> None:
+    def resume() -> None:
         print(file=probe.stdin, flush=True)
         wait_for_probe()
 
     with subprocess.Popen(command, cwd=server.checkout, env=env, stdin=pipe, stdout=pipe, text=True) as probe:
         try:
             wait_for_probe()
-            return meter.measure(act)
+            yield resume
         finally:
             probe.kill()
 
@@ -110,8 +186,14 @@ SCENARIOS = {
     "viewers": _Scenario("The same with four viewers", partial(_measure_steps, viewers=4)),
     "slow": _Scenario("The same with one, if each HTTP answer takes 1.2 s", partial(_measure_steps, delay_ms=1200)),
     "drain": _Scenario("A drain of the first node of outage, with its forecast", _measure_drain),
+    "scale": _Scenario("`kubectl scale` by 3 on lab, with a watch and a board. Needs kubectl", _measure_scale),
+    "nodes": _Scenario("The page Nodes after a Step, at 1,000 nodes", _measure_nodes, is_steady=True),
+    "explain": _Scenario(
+        "`explain` of 5 nodes and 10 pods, from the start of Python", _measure_explain, is_steady=True
+    ),
     "import": _Scenario("Importing 100 nodes and 2,000 pods", _measure_import, is_steady=True),
     "save": _Scenario("Saving ten steps of tour", _measure_probe, is_steady=True),
+    "save-60": _Scenario("Saving 30 steps on 60 nodes", _measure_large_save, is_steady=True),
     "fixes": _Scenario("`diagnose --fixes` of tour and demo", _measure_probe, is_steady=True),
     "run": _Scenario("Run on demo, at full speed and unwatched", _measure_run),
     "writes": _Scenario("100 model writes in one transaction", _measure_probe, is_steady=True),

@@ -59,20 +59,23 @@ class Viewers:
         self._pages = [self._create_page(delay_ms) for _ in range(viewers)]
         for page in self._pages:
             page.goto(f"{self._server.site}/c/{cluster}/")
-        self._meter.wait_for_quiet(self._was_busy)
+        self.wait_for_quiet()
 
     def select_node(self, place: int) -> None:
         # The corner, because a click on a pod would select that.
         self._pages[0].locator("[data-node]:visible").nth(place).click(position={"x": 4, "y": 4})
         self._find_button("Drain").wait_for()
-        self._meter.wait_for_quiet(self._was_busy)
+        self.wait_for_quiet()
 
     def press(self, name: str, times: int = 1) -> None:
         """Press a button that sends a POST, and wait for all that follows."""
         for _ in range(times):
             with self._pages[0].expect_response(lambda response: response.request.method == "POST"):
                 self._find_button(name).click()
-            self._meter.wait_for_quiet(self._was_busy)
+            self.wait_for_quiet()
+
+    def wait_for_quiet(self) -> None:
+        self._meter.wait_for_quiet(self._was_busy)
 
     def _find_button(self, name: str) -> Locator:
         return self._pages[0].get_by_role("button", name=name, exact=True).first

@@ -8,6 +8,8 @@ from typing import Any
 _Manifest = dict[str, Any]
 _ZONE, _HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 _USUAL_PODS = 20  # on a node; more pods are smaller
+_WORKLOADS, _LATER_PODS = 10, 100
+_CONTAINER = {"name": "c", "image": "app:1", "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}}}
 _READY = [{"type": "Ready", "status": "True"}]
 
 
@@ -126,3 +128,28 @@ def make_history(cycles: int) -> list[_Manifest]:
     meta = {"name": "task", "namespace": "default", "annotations": {"podium.dev/duration": "1s"}}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": _make_template("task", 10)["template"]["spec"]}
     return [{"at": "1s", "repeat": {"count": cycles, "every": "100ms"}, "object": pod}]
+
+
+def _build_deployment(name: str, replicas: int) -> dict[str, Any]:
+    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [_CONTAINER]}}
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
+    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
+
+
+def _build_node(index: int) -> dict[str, Any]:
+    name = f"node-{index:05}"
+    labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": f"zone-{index % 5}"}
+    capacity = {"cpu": "16", "memory": "64Gi", "pods": "110"}
+    return {
+        "apiVersion": "v1",
+        "kind": "Node",
+        "metadata": {"name": name, "labels": labels},
+        "status": {"capacity": capacity, "allocatable": capacity},
+    }
+
+
+def make_empty_cluster(nodes: int, cycles: int) -> list[_Manifest]:
+    """Return equal nodes, and Deployments whose pods still fill a queue after that many cycles."""
+    replicas = (cycles + _LATER_PODS) // _WORKLOADS
+    deployments = [_build_deployment(f"app-{index}", replicas) for index in range(_WORKLOADS)]
+    return [*map(_build_node, range(nodes)), *deployments]
