@@ -29,6 +29,9 @@ from scheduler.engine.volumes import claims
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
 from scheduler.engine.workloads.deployment import resolve_rollout_limits
 
+LACKS_ROOM = "lacks-room"
+"""The variant of a stuck rollout that no strategy would finish."""
+
 
 def find_blockers(state: SimulationState, pod: Pod, suspects: list[Pod]) -> list[Pod]:
     """Return the pods in `suspects` that prevent `pod` from being scheduled, or [] if removing them all does
@@ -76,7 +79,8 @@ def trace_rollout(state: SimulationState, pod: Pod) -> Iterator[RootCause]:
             f"{list_names(other.name for other in blockers)}{why}, but maxUnavailable resolves to {unavailable}, "
             "so no old pod is removed until a new one is ready."
         )
-    yield RootCause(text, code="rollout-deadlock", subject=top, title=title, source="simulated")
+    variant = LACKS_ROOM if shortage else ""
+    yield RootCause(text, code="rollout-deadlock", subject=top, title=title, source="simulated", variant=variant)
 
 
 def _describe_shortage(state: SimulationState, pod: Pod, placed: list[Pod], replicas: int) -> str:

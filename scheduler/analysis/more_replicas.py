@@ -100,7 +100,7 @@ def list_newest_makers(state: Simulation, workload: WorkloadSummary) -> list[Obj
         return [_find_current_maker(state, workload.key)]
     if any(key[0] != "ReplicaSet" for key in workload.members) and len(workload.members) > 1:
         raise Invalid(f"{workload.title} owns several workloads, so it has no single kind of replica")
-    return [max(workload.members, key=lambda key: _rank_revision(workload.members[key]))]
+    return [max(workload.members, key=lambda key: rank_revision(workload.members[key]))]
 
 
 def _find_current_maker(state: Simulation, key: ObjectKey) -> ObjectKey:
@@ -113,7 +113,7 @@ def _find_current_maker(state: Simulation, key: ObjectKey) -> ObjectKey:
     return key
 
 
-def _rank_revision(replica_set: KubernetesObject) -> tuple[int, bool]:
+def rank_revision(replica_set: KubernetesObject) -> tuple[int, bool]:
     revision = next((text for name in _REVISIONS if (text := replica_set.annotations.get(name))), "")
     has_pods = isinstance(replica_set, Workload) and bool(replica_set.spec.replicas)
     return int(revision) if revision.isdecimal() and len(revision) < 19 else 0, has_pods

@@ -2,15 +2,18 @@
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TypeVar
+from typing import TypeVar, cast
 
+from scheduler.analysis.blockers import LACKS_ROOM, trace_rollout
+from scheduler.analysis.more_replicas import rank_revision
 from scheduler.analysis.preview import preview_filters
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.formatting import format_name, list_names
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import Deployment, ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_controller, get_key
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import controller_of
 from scheduler.selectors.problems import describe_overriding_diagnosis
 from scheduler.what_if.fit_errors import capitalize_phrase
 
@@ -52,4 +55,23 @@ def _describe_cause(state: Simulation, pod: Pod) -> str:
     cycle = preview_filters(state, pod.key) if queued and queued.place != GATED else None
     if cycle is None or cycle.error or len(cycle.feasible):
         return ""
-    return describe_overriding_diagnosis(state, pod.key) or describe_pending(cycle)
+    if overriding := describe_overriding_diagnosis(state, pod.key):
+        return overriding
+    if not _holds_up_rollout(state, pod):
+        return describe_pending(cycle)
+    if (rollout := next(trace_rollout(state, pod), None)) is None:
+        return f"{describe_pending(cycle)} The rollout is stuck."
+    cause = rollout.text if rollout.variant == LACKS_ROOM else "The old pods keep the place that a new one needs."
+    return f"The rollout is stuck. {cause}"
+
+
+def _holds_up_rollout(state: Simulation, pod: Pod) -> bool:
+    """Return whether the pod is of a Deployment's newest ReplicaSet, while an older one still has replicas."""
+    own = state.cluster.get(*key) if (key := controller_of(pod)) else None
+    owner = controller_of(own) if own else None
+    deployment = state.cluster.get(*owner) if owner else None
+    if own is None or not isinstance(deployment, Deployment) or deployment.spec.paused:
+        return False
+    replica_sets = cast(list[Workload], state.list_namespace("ReplicaSet", pod.namespace))
+    active = [other for other in replica_sets if other.spec.replicas and controller_of(other) == owner]
+    return len(active) > 1 and rank_revision(own) == max(map(rank_revision, active))
