@@ -31,9 +31,12 @@ def trace_absent_nodes(evidence: Evidence, pod: Pod, failure: Report) -> RootCau
 
 def trace_empty_cluster(evidence: Evidence, pod: Pod, report: Report | None) -> RootCause:
     """Return the cause that all Pending pods share if there is no node."""
-    title, advice = "The input has no nodes", "Add a node, or load the cluster's nodes too."
+    title, advice = "The input has no nodes", "Load the cluster's nodes too, if it has any."
     if not omits_nodes(evidence.state) or (report and report.message.startswith("no nodes available")):
-        title, advice = "The cluster has no nodes", "Add a node, or check why the kubelets did not register."
+        title, advice = (
+            "The cluster has no nodes",
+            "Check whether a machine was started, and why its kubelet did not register.",
+        )
     owner, nodes = evidence.find_owner(pod), ("Node", "", "")
     return RootCause(
         f"{title}.", advice, code="unschedulable", subject=owner, title=title, origin=nodes, allows_search=False

@@ -35,7 +35,7 @@ from scheduler.engine.objects.pods import ContainerExit, ContainerState
 from scheduler.engine.state.listing import omits_nodes
 from scheduler.fixes.remedies import build_retry, format_log_command
 
-_UNKNOWN_STATE = KnownReason(Meaning.FAULT, "has a container that does not start", "Correct what the message names.")
+_UNKNOWN_STATE = KnownReason(Meaning.FAULT, "has a container that does not start", "Check what the message names.")
 _STANDARD_CONDITIONS = ("Ready", "ContainersReady", "Initialized", "PodScheduled", "PodReadyToStartContainers")
 
 
@@ -146,7 +146,7 @@ def _trace_sidecar(evidence: Evidence, pod: Pod) -> RootCause | None:
     cause = RootCause(text, code="sidecar", subject=owner, title=f"{format_key(owner)} does not finish")
     if any(evidence.is_recent(at_us, OPERATION_US) for at_us in ended.values()):
         return replace(cause, title=f"{format_key(owner)} is finishing", progress=Progress.WAITING)
-    advice = "If that is a sidecar, make it an init container with restartPolicy Always, which stops with the others."
+    advice = "Check whether that is a sidecar: only an init container with restartPolicy Always stops with the others."
     return replace(cause, advice=advice)
 
 
@@ -195,7 +195,10 @@ def _trace_silence(evidence: Evidence, pod: Pod, events: list[Report], since_us:
             return replace(cause, text=text, code="init", title=title, remedies=(remedy,), progress=Progress.STUCK)
     if not status.start_time and not list_statuses(pod):
         text = f"The kubelet on `{pod.node_name}` has not reported on pod `{pod.key}`{age}."
-        subject, advice = ("Node", "", pod.node_name), "Restart the kubelet, and check that it reaches the API server."
+        subject, advice = (
+            ("Node", "", pod.node_name),
+            "Check that the kubelet runs, and that it reaches the API server.",
+        )
         return replace(
             cause, text=text, advice=advice, subject=subject, title=f"{format_key(subject)} does not start pods"
         )

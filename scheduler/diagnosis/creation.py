@@ -32,6 +32,7 @@ from scheduler.engine.controllers.jobs import JOB_CONTROLLER
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.formatting import age, count, list_names
 from scheduler.engine.framework.failures import Party
+from scheduler.engine.framework.fixes.change import Patch, Put
 from scheduler.engine.objects import ObjectKey, Pod, Service, Workload
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.pods import has_failed
@@ -47,25 +48,28 @@ from scheduler.fixes.quotas import suggest_higher_quota
 from scheduler.fixes.remedies import build_pod_deletion, redirect_to_generator
 
 _ADVICE: dict[str, str] = {
-    RejectionCode.QUOTA_EXCEEDED: "Raise the quota, or reduce requests or replicas.",
-    RejectionCode.QUOTA_NEEDS_RESOURCES: "Add them to the pod template, or set defaults in a LimitRange.",
-    "LimitRange": "Bring the containers' requests and limits within the LimitRange, or change the LimitRange.",
-    "PriorityClass": "Create the PriorityClass, or correct priorityClassName.",
-    "RuntimeClass": "Create the RuntimeClass, or correct runtimeClassName.",
-    "ServiceAccount": "Create the ServiceAccount in this namespace, or correct serviceAccountName.",
-    "ResourceQuota": "Create a ResourceQuota with that scope in the namespace, or use another PriorityClass.",
-    "Webhook": "Change the pod template as the webhook demands, or exempt the workload in its policy.",
-    "ValidatingAdmissionPolicy": "Change the pod template as the policy demands, or exempt the namespace.",
-    "Service": "Restore the webhook's Service and pods. If its add-on was removed, delete its webhook configuration.",
-    "Namespace": "Give the pod template the securityContext that the message asks for. Only if it needs the "
-    "privileges, relax the namespace's policy.",
+    RejectionCode.QUOTA_EXCEEDED: "Compare the quota with the requests and replicas in its namespace.",
+    RejectionCode.QUOTA_NEEDS_RESOURCES: (
+        "Check the pod template for them, and the namespace for a LimitRange with defaults."
+    ),
+    "LimitRange": "Compare the containers' requests and limits with the LimitRange.",
+    "PriorityClass": "Compare priorityClassName with the cluster's PriorityClasses.",
+    "RuntimeClass": "Compare runtimeClassName with the cluster's RuntimeClasses.",
+    "ServiceAccount": "Compare serviceAccountName with the ServiceAccounts in this namespace.",
+    "ResourceQuota": "Check its PriorityClass, which needs a ResourceQuota with that scope in the namespace.",
+    "Webhook": "Compare the pod template with what the webhook demands.",
+    "ValidatingAdmissionPolicy": "Compare the pod template with what the policy demands.",
+    "Service": (
+        "Check the webhook's Service and pods, and whether a removed add-on left its webhook configuration behind."
+    ),
+    "Namespace": "Compare the pod template's securityContext with what the message asks for.",
 }
 _EXISTING_POD = re.compile(r'pods "([^"]+)" already exists')
 CONTROLLER_DUE = "controller-due"
 _RUN_ADVICE = "Run the simulation, to see whether the missing pods fit."
 _UNREACHABLE_WEBHOOK = (
-    "Check the webhook's pods, its certificate, and that the control plane may connect to its port. If its add-on was "
-    "removed, delete its webhook configuration."
+    "Check the webhook's pods, its certificate, and that the control plane may connect to its port. A removed add-on "
+    "can leave its webhook configuration behind."
 )
 
 
@@ -94,7 +98,8 @@ def trace_missing(
         no_surge = suggest_no_surge(evidence, summary) if rejection.code is RejectionCode.QUOTA_EXCEEDED else ()
         return replace(cause, remedies=(*cause.remedies, *no_surge), since_us=reported[0].at_us if reported else None)
     if obstacle and obstacle.code == "paused":
-        remedy = Remedy("Resume it", commands=(format_resume(evidence, summary.key),))
+        edits = (Patch(summary.key, (Put(("spec", "paused"), False),)),) if summary.key[0] == "Deployment" else ()
+        remedy = Remedy("Resume it", commands=(format_resume(evidence, summary.key),), edits=edits)
         remedy = redirect_to_generator(evidence.state, remedy, summary.key)
         title = f"{format_key(summary.key)} is paused"
         return RootCause(
@@ -219,15 +224,15 @@ def _describe_taken_name(key: ObjectKey, workload: Workload, pod: Pod) -> RootCa
 def _advise_on_refusal(evidence: Evidence, key: ObjectKey, message: str) -> str:
     """Return advice that names the fields of the workload's pod template which the message mentions."""
     if "already exists" in message:
-        return "If the object that has the name still exists, delete it or let its deletion finish."
+        return "Check whether the object that has the name still exists, or is being deleted."
     if fields := list_refused_fields(message):
-        return f"Correct {list_names(fields)} in the pod template."
+        return f"Check {list_names(fields)} in the pod template."
     workload = evidence.state.cluster.get(*key)
     template = (workload.spec.template if isinstance(workload, Workload) else None) or {}
     words = set(re.findall(r"[a-z]{5,}", message.lower()))
     paths = [path for path in _list_fields(template.get("spec"), "spec") if path.rpartition(".")[2].lower() in words]
     what = f"{list_names(paths)} in the pod template" if paths else "what the message names"
-    return f"Change or remove {what}, or have the admission plugin or policy that refuses it allow this."
+    return f"Check {what}, and the admission plugin or policy that refuses it."
 
 
 def _list_fields(value: object, path: str) -> Iterator[str]:
@@ -320,8 +325,8 @@ def _trace_controller(evidence: Evidence, key: ObjectKey, workload: Workload, *,
         return cause.prepend(link)
     subject = ("Component", "", name)
     advice = (
-        f"Restart {name}, or install it if it is absent. If that does not help, its log shows whether it holds its "
-        "lease and has started this kind's controller."
+        f"Check that {name} is installed and runs. Its log shows whether it holds its lease and has started this "
+        "kind's controller."
     )
     is_running = find_running_pod(evidence, name) is not None
     advice = advise_on_component(evidence, name) if is_running else advice
@@ -397,7 +402,7 @@ def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause
         read_status_count(status, "replicas") > len(summary.pods)
         and "pods" in evidence.state.settings.get_coverage().lists
     ):
-        advice = "Its status still counts the missing pods, so kube-controller-manager is down or stale: restart it."
+        advice = "Its status still counts the missing pods, so kube-controller-manager is down or stale: read its log."
     advice = (
         advice
         if has_pods and is_real
@@ -418,7 +423,7 @@ def trace_failed_job(evidence: Evidence, summary: WorkloadSummary) -> RootCause 
         return None
     link = Link(f"{format_key(key)} has failed: {quote(failed)}", subject=key)
     pods = [pod for pod in evidence.inactive.get(summary.key, ()) if has_failed(pod) and controller_of(pod) == key]
-    again = "A failed Job is not retried: delete it and create it again once the cause is gone."
+    again = "A failed Job is not retried, even once the cause is gone."
     if pods and (cause := evidence.follow(get_key("Pod", pods[-1]))):
         return replace(cause, advice=f"{cause.advice} {again}".strip(), since_us=failed.at_us).prepend(link)
     title = f"{format_key(key)} has failed"

@@ -86,14 +86,14 @@ def trace_failed(evidence: Evidence, pod: Pod) -> RootCause:
     text += f" In all, {rejected:,} of its pods were rejected." if rejected > 1 else ""
     remedies: tuple[Remedy, ...] = ()
     if pinned := evidence.find_pinning_owner(pod):
-        title = f"Replace nodeName in the template of {format_key(pinned)} with a nodeSelector, or remove it"
-        remedies = (Remedy(title, risks=("With a nodeSelector, the pod stays Pending until that node has room.",)),)
+        advice = f"Check why {format_key(pinned)} sets nodeName, which bypasses the scheduler, unlike a nodeSelector."
+        cause = replace(cause, advice=advice)
     elif (controller_of(pod) or owner)[0] not in MANAGED:  # the built-in controllers replace a Failed pod unasked
         why = "so that its owner creates another: a rejected pod is never scheduled again"
         remedies = (build_pod_deletion(pod, why),)
     title = f"The kubelet rejects {'pods' if rejected > 1 else 'a pod'} of {format_key(owner)} ({failure.reason})"
     if is_own_pod(evidence.state, pod) and not pinned:
-        cause = replace(cause, advice=f"Make your own scheduler, `{get_scheduler_name(pod)}`, check this first.")
+        cause = replace(cause, advice=f"Check the filters of your own scheduler, `{get_scheduler_name(pod)}`.")
     return replace(
         cause, text=text, code="rejected", subject=owner, title=title, path=(), remedies=remedies, since_us=since_us
     )

@@ -14,13 +14,11 @@ from scheduler.analysis.blockers import find_idle_selectors
 from scheduler.analysis.cause_codes import Trait, Trial
 from scheduler.analysis.causes import Link, RootCause, build_note, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, quote
-from scheduler.analysis.moves import rename_pod
 from scheduler.analysis.placement.closed_domains import explain_closed_domains, read_allowed_skews
 from scheduler.analysis.placement.subsets import list_subset_notes
 from scheduler.analysis.placement.usage import find_hidden_loads
 from scheduler.analysis.placement.workload_spreads import count_spreads
 from scheduler.analysis.placement.workloads import explain_workload_placement
-from scheduler.analysis.preview import unbind_pod
 from scheduler.analysis.spread import count_by_domain, measure_skew
 from scheduler.analysis.subsets import list_parts, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
@@ -28,7 +26,7 @@ from scheduler.diagnosis.crowding import trace_crowding
 from scheduler.diagnosis.daemon_sets import check_daemon_set
 from scheduler.diagnosis.disruptions import list_disruption_notes
 from scheduler.diagnosis.idle_nodes import list_kept_nodes, trace_imbalance
-from scheduler.engine.errors import Invalid, PluginError
+from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, join_sentences, list_names
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.taint_sources import identify_taint
@@ -71,7 +69,7 @@ def _list_placement_notes(evidence: Evidence) -> Iterator[RootCause]:
         with suppress(Invalid):
             if key[0] == "Job" and isinstance(job := summary.members.get(key), Workload) and job.spec.parallelism == 0:
                 note = build_note(
-                    "no-parallelism", key, "has parallelism 0", "It starts no pods.", "Raise spec.parallelism."
+                    "no-parallelism", key, "has parallelism 0", "It starts no pods.", "Check who set spec.parallelism."
                 )
             elif key[0] == "DaemonSet":
                 note = check_daemon_set(evidence.state, summary, nodes, reserved)
@@ -112,7 +110,7 @@ def _list_usage_notes(evidence: Evidence) -> Iterator[RootCause]:
     if loads := find_hidden_loads(evidence.state, list_nodes(evidence.state)):
         others = f"Also: {list_names(load.node for load in loads[1:])}." if loads[1:] else ""
         text, key = join_sentences(loads[0].describe(), others), ("Node", "", loads[0].node)
-        advice = "Set requests near the usage, or new pods can still be sent there."
+        advice = "Compare the pods' requests with their usage: new pods can still be sent there."
         yield build_note("unrequested-usage", key, "is full, but looks free to the scheduler", text, advice)
 
 
@@ -195,11 +193,9 @@ def _list_cron_job_notes(evidence: Evidence) -> Iterator[RootCause]:
         key = get_key("CronJob", cron_job)
         events = evidence.reports.list_events("CronJob", cron_job)
         if read_field(cron_job.spec, dict, {}).get("suspend") is True:
-            yield build_note(
-                "suspended", key, "is suspended", "It starts no Jobs.", "To resume it, set spec.suspend to false."
-            )
+            yield build_note("suspended", key, "is suspended", "It starts no Jobs.", "Check who set spec.suspend.")
         elif skip := next((event for event in events if event.reason == "JobAlreadyActive"), None):
-            advice = "If that Job hangs, delete it. activeDeadlineSeconds in the Job template limits a run."
+            advice = "Check whether that Job hangs, and whether activeDeadlineSeconds in the Job template limits a run."
             yield build_note("skips-runs", key, "skips runs", f"It reports {quote(skip)}", advice)
 
 
@@ -217,18 +213,11 @@ def _list_drain_notes(evidence: Evidence) -> Iterator[RootCause]:
         for event in evidence.reports.list_events("Node", node):
             is_blocked = event.reason == "DisruptionBlocked" and any(word in event.message for word in _BLOCKS_REMOVAL)
             if is_blocked and evidence.is_recent(event.at_us, OPERATION_US):
-                change = "remove that annotation" if "do-not-disrupt" in event.message else "get that budget loosened"
-                advice = f"If the node should go, {change}."
+                obstacle = "that annotation" if "do-not-disrupt" in event.message else "that budget"
+                advice = f"If the node should go, check the reason for {obstacle}."
                 yield build_note(
                     "kept-node", ("Node", "", node.name), "is kept by Karpenter", f"It reports {quote(event)}", advice
                 )
-
-
-def _has_room_for_another(evidence: Evidence, pod: Pod) -> bool:
-    try:
-        return len(evidence.state.new_cycle(unbind_pod(rename_pod(pod))).run_filters().feasible) > 0
-    except PluginError:
-        return False
 
 
 def _describe_strict_budget(
@@ -240,9 +229,7 @@ def _describe_strict_budget(
         text = f"Its {format_key(key)} {needs}, so a drain waits until its operator moves or releases them."
         note = build_note("strict-budget", key, "", text, "")
         return replace(note, title=f"Drains wait for the operator of {format_key(owner)}")
-    is_count = isinstance(budget.spec.min_available, int)  # a percentage or maxUnavailable grows with the replicas
-    advice = f"Before a drain, {'lower minAvailable' if is_count else 'set maxUnavailable to 1'}."
-    if is_count and sample and _has_room_for_another(evidence, sample):
-        advice = "Before a drain, add a replica or lower minAvailable."
+    node = sample.node_name if sample else "NODE"
+    advice = f"To simulate changes that allow a drain: podium what-if drain {node}"
     text = f"It {needs}, so it blocks drains and scale-downs."
     return build_note("strict-budget", key, "can never allow an eviction", text, advice)

@@ -68,11 +68,11 @@ def _trace_missing_claim(evidence: Evidence, pod: Pod, key: ObjectKey) -> Iterat
     """Yield the cause for a claim that the input lacks. If it may exist, the pod's own Warnings say more."""
     cause = RootCause("", code="claim-missing", subject=key)
     if is_missing(evidence.state, *key):
-        text, advice = f"Its claim `{key[2]}` does not exist.", "Create the claim, or correct its name."
+        text, advice = f"Its claim `{key[2]}` does not exist.", "Compare claimName with the claims in its namespace."
         yield replace(cause, text=text, advice=advice, title=f"{format_key(key)} does not exist")
     elif not evidence.list_warnings(get_key("Pod", pod)):
         text, title = f"Its claim `{key[2]}` is not in the input.", f"{format_key(key)} is not in the input"
-        advice = "Add the PersistentVolumeClaims to the input. If the cluster lacks it too, create it."
+        advice = "Add the PersistentVolumeClaims to the input."
         yield replace(cause, text=text, advice=advice, title=title)
 
 
@@ -85,12 +85,12 @@ def _trace_bypassed(evidence: Evidence, claim: PersistentVolumeClaim, pod: Pod) 
         )
     bypass, advice = (
         "spec.nodeName bypasses the scheduler",
-        "Replace nodeName with a nodeSelector on kubernetes.io/hostname.",
+        "Check why it sets nodeName: a nodeSelector on kubernetes.io/hostname does not bypass the scheduler.",
     )
     if awaits_claim(pod):
         bypass, advice = (
             "the pod was bound without that",
-            f"Set the claim's annotation {claims.SELECTED_NODE} to its node.",
+            f"Check that its scheduler sets the claim's annotation {claims.SELECTED_NODE}.",
         )
     text = (
         f"Its claim `{claim.name}` stays unbound: it waits for the scheduler to select a node "
@@ -126,7 +126,10 @@ def trace_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> RootCause |
             return _trace_absent_storage(state, claim, cause)
         choices = list_names(choice.name for choice in classes)
         text = f"Claim `{claim.name}` names no StorageClass, and there is no default StorageClass."
-        advice = f"Mark a StorageClass ({choices}) as the default. The existing claim then gets that class."
+        advice = (
+            f"Check which StorageClass ({choices}) is meant to be the default. An existing claim gets a new default "
+            "too."
+        )
         return replace(cause, text=text, advice=advice)
     if not found or found.provisioner == NO_PROVISIONER:
         return None
@@ -176,7 +179,7 @@ def advise_on_capacity(state: SimulationState, pod: Pod, conflict: Conflict, cau
         if ("StorageClass", "", storage_class.name) not in named:
             continue
         if find_reported_nodes(snapshot, storage_class)[snapshot.row_of[conflict.nearest[0].name]]:
-            return replace(cause, advice="Free or add space in the driver's storage, or request a smaller volume.")
+            return replace(cause, advice="Compare the claim's size with the free space in the driver's storage.")
         advice = (
             "Read the log of the driver's provisioner, which publishes the capacity. Check the driver's topology "
             "labels on the nodes, and the class's parameters."
@@ -226,7 +229,9 @@ def trace_unused_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> Root
         if not evidence.state.pods and not is_known(evidence.state, "Pod"):
             return None
         text = f"Its StorageClass `{found.name}` binds it only when a pod that names it is scheduled, and none does."
-        return replace(cause, text=text, code="claim-unused", advice="Create the pod.", progress=Progress.NOTE)
+        return replace(
+            cause, text=text, code="claim-unused", advice="Check which pod is meant to use it.", progress=Progress.NOTE
+        )
     parties = list(find_binding_parties(evidence.state.cluster.peek_snapshot(), claim))
     events = evidence.reports.list_events(CLAIM, claim)
     links = [
@@ -242,8 +247,7 @@ def trace_unused_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> Root
         Link(party.text, "simulated", party.key) for party in dict.fromkeys([*parties[:1], *filter(None, [near])])
     ]
     advice = (
-        "Make the claim and the volume agree. A claim's volumeName, class and access modes cannot be changed: delete "
-        "it and create it again."
+        "Compare the claim with the volume. A claim's volumeName, class and access modes cannot be changed."
         if near or claim.spec.volume_name
         else classify_event("FailedBinding").advice
     )
@@ -283,7 +287,7 @@ def _trace_provisioner(
     text = f"The provisioner `{found.provisioner}` of {format_key(key)} has not answered.{absent}"
     title, advice = (
         f"The provisioner of {format_key(key)} does not answer",
-        f"Install or start `{found.provisioner}`, or use a StorageClass whose provisioner runs.",
+        f"Check that `{found.provisioner}` is installed and runs.",
     )
     return RootCause(
         text, advice, code="no-provisioner", subject=key, title=title, path=(link,), since_us=cause.since_us
@@ -401,7 +405,9 @@ def _trace_other_node(
     if evidence.find_owner(holder) == evidence.find_owner(pod):
         advice = _advise_on_shared_claim(pod)
     else:
-        advice = f"Run both pods on one node with a pod affinity, use a ReadWriteMany volume, or stop `{holder.key}`."
+        advice = (
+            f"Check whether `{holder.key}` needs the claim too: pods on different nodes need a ReadWriteMany volume."
+        )
     title = f"Pods on different nodes share the ReadWriteOnce claim `{key[1]}/{key[2]}`"
     return RootCause(text, advice, code="multi-attach", subject=key, title=title)
 
@@ -409,10 +415,18 @@ def _trace_other_node(
 def _advise_on_shared_claim(pod: Pod) -> str:
     kind = (controller_of(pod) or get_key("Pod", pod))[0]
     if kind.endswith(("StatefulSet", "CloneSet")):
-        return "Give each replica its own claim with volumeClaimTemplates, or use a ReadWriteMany volume."
+        return (
+            "Check whether replicas must share data, which needs ReadWriteMany. With volumeClaimTemplates, each has "
+            "its own claim."
+        )
     if kind.endswith(("DaemonSet", "Job")):
-        return "Give each pod its own ephemeral volume, or use a ReadWriteMany volume."
-    return "Give each replica its own claim with a StatefulSet, use a ReadWriteMany volume, or run one replica."
+        return (
+            "Check whether its pods must share data, which needs ReadWriteMany. An ephemeral volume is one pod's own."
+        )
+    return (
+        "Check whether replicas must share data, which needs ReadWriteMany. In a StatefulSet, each can have its own "
+        "claim."
+    )
 
 
 def _trace_stale_attachment(evidence: Evidence, attachment: VolumeAttachment) -> RootCause | None:

@@ -56,6 +56,8 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
     is_refused = any(find_failing(run.after, summary.key) for summary in summaries)
     gone = len(keys) - len(summaries)
     works = scheduled >= desired and not (pending or is_refused or gone)
+    if not works and any(edit.key in run.after.ignored_workloads for edit in remedy.edits):
+        return remedy  # its controller was not simulated
     result = f"{scheduled:,} of {count(desired, 'replica')} would be scheduled"
     result = f"In {len(summaries):,} workloads, {result}" if len(summaries) > 1 else result
     rest = f"; {pending:,} Pending" if pending else "; pods would still be refused" if is_refused else ""

@@ -58,7 +58,7 @@ CASES = {
     ),
     "budget without slack": (
         [N1, SET, assigned("web-0", SET), budget(maxUnavailable=0)],
-        ("strict-budget", "note", "set maxUnavailable to 1", "replica"),
+        ("strict-budget", "note", "what-if drain n1", "replica"),
     ),
     "plugin runs": (
         [N1, PLUGIN, assigned("nvidia-device-plugin-a", PLUGIN), merge(unschedulable(), spec=GPU)],
@@ -68,7 +68,7 @@ CASES = {
         [N1, unschedulable(schedulerName="other")],
         ("other-scheduler", "down", "requests fit on n1|kubectl describe pod/web", "add a node"),
     ),
-    "gang with room": (build_gang(2, "2"), ("custom-resource", "down", "have room|describe queue/vision", "lacks room")),
+    "gang with room": (build_gang(2, "2"), ("custom-resource", "down", "have room|describe queue/vision", "lacks")),
     "gang without room": (build_gang(2, "3"), ("custom-resource", "down", "lacks room", "have room")),
     "gang without members": (build_gang(2, "1", 3), ("custom-resource", "down", "Only 2 of the 3", "lacks room")),
     "suspended children": (

@@ -77,12 +77,11 @@ def test_a_held_rollout_is_judged_on_all_its_pods(answer, cpu, fits):
     assert ("would fit on no node, after 1 of 2 pods" in text) != fits
 
 
-@pytest.mark.parametrize(("cpu", "fits"), [("2", True), ("3", False)])
-def test_a_strict_budget_gets_another_replica_only_if_it_fits(answer, cpu, fits):
+def test_a_strict_budget_leads_to_the_command_that_tries_changes(answer):
     owner = workload()
-    text = answer([node(), owner, assigned("web-0", owner, cpu=cpu), budget(minAvailable=1)])
-    assert "lower minAvailable" in text
-    assert ("add a replica" in text) == fits
+    objects = [node(), node("n2"), owner, assigned("web-0", owner), budget(minAvailable=1)]
+    assert "podium what-if drain n1" in answer(objects)
+    assert "Scale StatefulSet default/web to 2" in answer(objects, "what_if drain n1")
 
 
 @pytest.mark.parametrize("is_full", [False, True])

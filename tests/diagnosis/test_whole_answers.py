@@ -2,6 +2,8 @@
 
 import pytest
 
+from scheduler.engine.simulation.batch import load_simulation
+from scheduler.selectors.end_causes import describe_waiting
 from tests.diagnosis.objects import assigned, condition, containers, event, merge, node, unschedulable, workload
 from tests.scheduler.commands import run, written
 
@@ -27,6 +29,16 @@ def test_a_rollouts_strategy_is_blamed_only_if_all_new_pods_fit(answer, cpu, has
     assert ("Only 2 of 3 new pods fit" in text) != has_room
     assert ("blocks itself" in text) == ("Set maxUnavailable to 1." in text) == has_room
     assert "Next:" not in text
+
+
+@pytest.mark.parametrize(
+    ("cpu", "cause"), [("1300m", "The old pods keep"), ("2", "Only 2 of 3 new pods fit"), ("5", "It needs 5 cpu")]
+)
+def test_the_end_of_a_run_says_that_a_rollout_is_stuck(cpu, cause):
+    state = load_simulation(build_rollout(cpu), None)
+    text = describe_waiting(state, [state.pods["default/new-0"]])
+    assert "The rollout is stuck." in text
+    assert cause in text
 
 
 @pytest.mark.parametrize("command", ["diagnose --all --fixes --verbose", "explain web-7"])
@@ -61,3 +73,17 @@ def test_a_request_above_allocatable_is_compared_with_capacity_and_cut_in_a_unit
     text = answer([small, large], "explain web --fixes --verbose")
     assert ("n1 has a capacity of 7Gi, but the rest is reserved" in text) == is_reserved
     assert "from ≈6.05Gi to ≈5.54Gi" in text
+
+
+@pytest.mark.parametrize(
+    ("name", "cpu", "result"),
+    [
+        ("api", "2", "Best fix: Resume it. 2 of 2"),
+        ("api", "3", "No help:  Resume it. 1 of 2"),
+        ("web", "2", "Not tried"),
+    ],
+    ids=["room", "room for one", "selects a bare pod"],
+)
+def test_resuming_a_deployment_is_tried_for_all_its_replicas(answer, name, cpu, result):
+    paused = workload("Deployment", name, 2, paused=True, pod_spec=containers(resources={"requests": {"cpu": cpu}}))
+    assert result in answer([node(), assigned("other", cpu="0"), paused], "diagnose --fixes --verbose")
