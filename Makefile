@@ -58,7 +58,7 @@ check: $(VENV)/.dev types lint imports docs ## types, linters, import contracts 
 lint: $(VENV)/.dev
 	$(BIN)/ruff format --check .
 	$(BIN)/ruff check .
-	$(BIN)/python scripts/check_javascript.py
+	$(BIN)/python -m scripts.check_javascript
 
 types: $(VENV)/.dev
 	$(BIN)/mypy
@@ -70,7 +70,7 @@ imports: $(VENV)/.dev
 fmt: $(VENV)/.dev ## format the code
 	$(BIN)/ruff format .
 	$(BIN)/ruff check --fix .
-	$(BIN)/python scripts/check_javascript.py --format
+	$(BIN)/python -m scripts.check_javascript --format
 
 plugin: $(VENV)/.dev ## write a new algorithm and its test: make plugin name=MyAlgorithm
 	@scripts/podium newplugin $(name)

@@ -19,7 +19,12 @@ import tempfile
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.support import ROOT
+from scripts.support.processes import stop_on_sigterm
+
 PODIUM = [sys.executable, str(ROOT / "manage.py")]
 CLUSTER = "busy"
 READ_STATE = f"""
@@ -93,6 +98,7 @@ def take_backups(original: Installation, directory: Path, count: int) -> list[Pa
     return files
 
 
+@stop_on_sigterm()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--postgres", action="store_true")

@@ -13,9 +13,13 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
-from scripts.measure_loop.client import Server, run_server, wait_until
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
 from scripts.measure_own_scheduler import run_kube_scheduler
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.processes import wait_until
+from scripts.support.server import Server, run_server
 
 _EXAMPLES = ROOT / "docs/examples"
 _REPLICAS = 6  # of web.yaml

@@ -22,6 +22,7 @@ from pathlib import Path
 
 import django
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.breakages import BREAKAGES, HEALTHY_STATES
 from tests.cluster.diagnosis_check import Result, check_breakage, check_healthy_state
 from tests.cluster.failing_plane import FailingPlane
@@ -85,6 +86,7 @@ def print_totals(results: list[Result]) -> None:
         print(f"{title}: {sum(outcomes)} of {len(outcomes)}")
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path)

@@ -14,11 +14,13 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.control_plane import ApiError, ControlPlane
 from tests.cluster.fix_check import check_fix
 from tests.fixes.fix_cases import CASES, HARMFUL, PLACED
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path)

@@ -28,7 +28,13 @@ import anyio
 from mcp import Client, StdioServerParameters
 from playwright.sync_api import Browser, expect, sync_playwright
 
-ROOT = Path(__file__).resolve().parents[1]
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.support import ROOT
+from scripts.support.browser import launch_chromium
+from scripts.support.processes import stop_on_sigterm
+
 DUMP = ROOT / "tests/data/real-1.36/all.json.gz"
 TIMEOUT_MS = 90_000
 
@@ -191,13 +197,13 @@ def check_source(source: str, browser: Browser) -> None:
     print(f"ok: installed from {source}", flush=True)
 
 
+@stop_on_sigterm()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--source", choices=("wheel", "git"), action="append", help="default: both")
     sources = parser.parse_args().source or ("wheel", "git")
-    chromium = next(filter(None, map(shutil.which, ("chromium-headless-shell", "chromium", "google-chrome"))), None)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+        browser = launch_chromium(playwright)
         for source in sources:
             check_source(source, browser)
 

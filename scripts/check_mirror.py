@@ -22,7 +22,8 @@ from typing import Any
 
 import numpy as np
 
-from scripts.temporary import temporary_site
+from scripts.support.processes import stop_on_sigterm
+from scripts.support.temporary import temporary_site
 from tests.cluster.control_plane import ControlPlane
 
 BACKLOG = 300  # pending pods, so that the scheduler never waits for the script
@@ -155,6 +156,7 @@ def check_load(plane: ControlPlane, options: argparse.Namespace) -> bool:
     return not problems
 
 
+@stop_on_sigterm()
 def main() -> int:
     checks = {"faults": check_faults, "agreement": check_agreement, "load": check_load}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)

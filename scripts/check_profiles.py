@@ -20,6 +20,7 @@ from statistics import fmean
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.configuration import configuration_document
 from scheduler.manifests.kinds import KUBECTL
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.run_recorder import Recorder
 from tests.cluster.what_if_check import MANAGE, PODS, LivelyPlane, is_running
 from tests.what_if.manifests import deployment, workload, zoned_nodes
@@ -82,6 +83,7 @@ def _measure(plane: LivelyPlane) -> dict[str, int]:
     }
 
 
+@stop_on_sigterm()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path)

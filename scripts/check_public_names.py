@@ -13,7 +13,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from scheduler.aliases import load_aliases
-from scripts.record_public_names import PACKAGES, ROOT, Function, describe_body
+from scripts.record_public_names import PACKAGES, Function, describe_body
+from scripts.support import ROOT
 
 _WORD = re.compile(r"\w+")
 _CODE_SPAN = re.compile(r"```.*?```|`[^`]+`|^ {4}[^\n]*", re.DOTALL | re.MULTILINE)

@@ -5,7 +5,6 @@ python -m scripts.check_team
 
 import json
 import os
-import shutil
 import subprocess
 import sys
 import threading
@@ -19,8 +18,11 @@ import requests
 from playwright.sync_api import expect, sync_playwright
 
 from scripts import kill_test
-from scripts.kill_test import CLUSTER, ROOT, wait_for
-from scripts.team import BASE_PATH, PARTS, SERVERS, Team, run_team
+from scripts.kill_test import CLUSTER, wait_for
+from scripts.support import ROOT
+from scripts.support.browser import launch_chromium
+from scripts.support.processes import wait_until
+from scripts.support.team import BASE_PATH, PARTS, SERVERS, Team, run_team
 
 IMPORTED_NODES = 5
 
@@ -66,7 +68,7 @@ def check_browser(team: Team) -> None:
 
     demo_create()
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+        browser = launch_chromium(playwright)
         context = browser.new_context(ignore_https_errors=True)
         page, failures, frames = context.new_page(), [], []
         page.on("response", lambda one: one.status >= 400 and failures.append(f"{one.status} {one.url}"))
@@ -178,9 +180,8 @@ def kill_each(team: Team, client: Client, cluster_id: int) -> None:
 def find_lost_uploads(client: Client) -> list[str]:
     from scheduler.models import Job, Node
 
-    deadline = time.monotonic() + 120
-    while Job.objects.filter(state__in=("waiting", "running")).exists() and time.monotonic() < deadline:
-        time.sleep(1)
+    with suppress(TimeoutError):
+        wait_until(lambda: not Job.objects.filter(state__in=("waiting", "running")).exists(), 1, patience=120)
     return [
         f"upload {name}: {json.dumps(list(Job.objects.filter(cluster_name=name).values('state', 'result')))[:300]}"
         for name in client.uploads

@@ -6,10 +6,12 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.update_check import check_update
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binaries", type=Path, help="directory with etcd, kubectl, helm and the server binaries")

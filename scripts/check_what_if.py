@@ -12,9 +12,11 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.what_if_check import LivelyPlane, check_question
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path)

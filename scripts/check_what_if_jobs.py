@@ -8,22 +8,11 @@ Everything runs in a temporary directory. It reads /proc, so it needs Linux.
 import os
 import signal
 import subprocess
-import time
-from collections.abc import Callable
 from pathlib import Path
 
 from scripts.busy_cluster import build_cluster
-from scripts.temporary import temporary_site
-
-PATIENCE_SECONDS = 300
-
-
-def wait_until(condition: Callable[[], object]) -> float:
-    started = time.monotonic()
-    while not condition():
-        assert time.monotonic() - started < PATIENCE_SECONDS, "timed out"
-        time.sleep(0.1)
-    return time.monotonic() - started
+from scripts.support.processes import wait_until
+from scripts.support.temporary import temporary_site
 
 
 def find_what_if_processes(worker: int) -> list[int]:

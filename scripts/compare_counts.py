@@ -11,10 +11,12 @@ import sys
 import tempfile
 from pathlib import Path
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.count_check import check_counts
 from tests.cluster.what_if_check import LivelyPlane
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path)

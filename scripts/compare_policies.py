@@ -5,10 +5,12 @@ import sys
 import tempfile
 from pathlib import Path
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.random_policies import compare_policies
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binaries", type=Path, help="directory with etcd and the server binaries")

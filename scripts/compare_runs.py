@@ -11,7 +11,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from scripts.temporary import temporary_site
+from scripts.support.temporary import temporary_site
 from tests.runs.facts import Difference, find_reason_to_set_aside, list_differences, split_facts
 from tests.runs.recordings import GENERATED, read_runs
 

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from scheduler.engine.versions import get_behavior, normalize_version
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.classic_differential import API_FLAGS, compare_classic_probes
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.differential import GATED_API_FLAGS, compare_gated_probes, compare_probes, compare_selectors
@@ -39,6 +40,7 @@ def run_probes(plane: ControlPlane, options: argparse.Namespace) -> Iterable[tup
     return results
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path)

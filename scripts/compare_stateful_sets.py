@@ -16,6 +16,7 @@ from typing import Any
 from scheduler.engine.versions import get_behavior
 from scheduler.engine.workloads.owned import OwnedPod
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet, plan_stateful_set
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.control_plane import ControlPlane
 
 GATE = "--feature-gates=MaxUnavailableStatefulSet=true"
@@ -65,6 +66,7 @@ def predict_deletions(manifest: dict[str, Any], unready: set[str], version: str)
     return {deletion.name for deletion in plan_stateful_set(desired, pods, "old", "new", 0).deletes}
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binaries", type=Path, help="directory with etcd and the server binaries")

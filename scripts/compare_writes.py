@@ -11,10 +11,12 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.random_writes import draw_write
 from tests.cluster.write_check import start_doors
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path, help="directory with etcd, kube-apiserver and kubectl")

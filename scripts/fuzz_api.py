@@ -10,13 +10,16 @@ leaves all parameters to schemathesis and adds its stateful tests. The exit code
 
 import argparse
 import re
-import socket
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-from check_backup import PODIUM, Installation
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.check_backup import PODIUM, Installation
+from scripts.support.processes import find_free_port, stop_on_sigterm
 
 # Many requests that fit the schema are rightly refused: the schema cannot express what a valid manifest is.
 EXCLUDED_CHECKS = "positive_data_acceptance"
@@ -31,11 +34,7 @@ AIMED = """
 """
 
 
-def find_free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return int(server.getsockname()[1])
-
-
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--examples", type=int, default=50, help="for each operation and pass")

@@ -23,7 +23,13 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[1]
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.support import ROOT
+from scripts.support.processes import stop_on_sigterm, wait_until
+from scripts.support.temporary import use_settings
+
 ROLES = ("worker", "runner", "web", "redis")
 CLUSTER, NODES, PODS, STANDING = "killed", 12, 3_000, 40
 DEADLINE = 30.0  # s: how long anything may take to come back
@@ -148,12 +154,7 @@ def runs(cluster_id: int, after: int) -> bool:
 
 
 def wait_for(what: str, true: Callable[[], bool], said: Callable[[], str] = lambda: "") -> float:
-    began = time.monotonic()
-    while not true():
-        if time.monotonic() - began > DEADLINE:
-            raise SystemExit(f"FAILED: {what} within {DEADLINE:g} s. {said()}")
-        time.sleep(0.05)
-    return time.monotonic() - began
+    return wait_until(true, patience=DEADLINE, describe=lambda: f"{what}. {said()}")
 
 
 def kill_once(setup: Setup, person: Person, cluster_id: int, role: str) -> float:
@@ -208,6 +209,7 @@ def faults(cluster_id: int, person: Person) -> list[str]:
     return found + [f"tables and log differ: {one}" for one in differences(cluster_id)[:5]]
 
 
+@stop_on_sigterm()
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--times", type=int, default=10, metavar="N", help="kills of each role (default 10)")
@@ -218,12 +220,7 @@ def main() -> int:
     if unknown := set(roles) - set(ROLES):
         parser.error(f"no such role: {', '.join(sorted(unknown))}")
     home = tempfile.mkdtemp(prefix="kill-", dir="/tmp")
-    for name in ("DATABASE_URL", "REDIS_URL"):
-        os.environ.pop(name, None)
-        os.environ.pop(f"PODIUM_{name}", None)
-    os.environ |= {"PODIUM_HOME": home, "HOST": "127.0.0.1", "PORT": str(options.port)}
-    os.environ["DJANGO_SETTINGS_MODULE"] = "config.settings"
-    sys.path.insert(0, str(ROOT))
+    use_settings({"PODIUM_HOME": home, "HOST": "127.0.0.1", "PORT": str(options.port)})
     setup = Setup(options.port)
     try:
         return run(setup, roles, options.times)

@@ -15,18 +15,23 @@ Exits with status 1 if a figure exceeds 1.1 times the baseline's, or if a select
 """
 
 import argparse
-import shutil
 import sys
 from collections import defaultdict
 from contextlib import ExitStack
+from pathlib import Path
 from statistics import median
 
 from playwright.sync_api import Browser, sync_playwright
 
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
 from scripts.busy_cluster import build_cluster
-from scripts.count_work.checkouts import prepare_checkout
-from scripts.measure_loop.client import Board, Server, run_server
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.browser import create_page, launch_chromium
+from scripts.support.checkouts import prepare_checkout
+from scripts.support.client import Board
+from scripts.support.server import Server, run_server
 
 _MAX_RATIO = 1.1
 _MAX_SELECTION_MS = 100  # a slower answer no longer feels immediate
@@ -100,10 +105,7 @@ class _Side:
         self._imported_replicas = self._deployment["spec"]["replicas"]
         self._board = Board(server, f"busy-{nodes}")
         self.samples = defaultdict[str, list[float]](list)
-        self.page = browser.new_page(viewport={"width": 1440, "height": 900})
-        self.page.context.add_cookies(
-            [{"name": name, "value": value, "url": server.site} for name, value in server.http.cookies.items()]
-        )
+        self.page = create_page(browser, server)
         self.page.add_init_script(f"{_TOOLS} window.drawn = appears('.wall-node, .rows-node');")
 
     def open_board(self) -> None:
@@ -200,8 +202,7 @@ def main() -> int:
     with ExitStack() as stack:
         baseline = prepare_checkout(options.baseline, stack, parser)
         servers = [stack.enter_context(run_server(root)) for root in (ROOT, baseline)]
-        executable = shutil.which("chromium-headless-shell") or shutil.which("chromium")
-        browser = stack.enter_context(sync_playwright()).chromium.launch(executable_path=executable)
+        browser = launch_chromium(stack.enter_context(sync_playwright()))
         for nodes in options.nodes:
             sides = [_Side(browser, server, nodes) for server in servers]
             if not options.only_steps:

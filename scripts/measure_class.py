@@ -1,20 +1,21 @@
-"""Measure a class on one web process: `python -m scripts.measure_class [--users 25]`. Needs kubectl on PATH.
+"""Measure a class: `python -m scripts.measure_class [--users 25]`. Needs kubectl on PATH.
 
-The deployment is that of team.py. Each user has a copy of `lab` from `hand-out`. All log in at once, and start kubectl
-with an empty cache. They keep a board and `kubectl get pods -w` open, and write or press Step every 5 to 10 seconds.
-A board is imitated: it follows the websocket, and sends the requests that a browser would.
+The deployment is that of support/team.py, behind the deployment guide's nginx example. Each user has a copy of `lab`
+from `hand-out`. All log in at once, and start kubectl with an empty cache. They keep an imitated board and
+`kubectl get pods -w` open, and write or press Step after each pause, without waiting for the board.
 
-One user and the whole class take turns. An action's cost is the CPU of all server processes, with PostgreSQL, Redis and
-nginx, less their idle use. Exits with status 1 on any error, if a board does not end on its cluster's last event, or if
-an action costs the class over 1.5 times what it costs one user.
+The whole class and one user take turns. The board's wait lasts from the start of an action until the board shows its
+result, with the forecast and after any run. An action's cost is the CPU of all server processes, with PostgreSQL, Redis
+and nginx, less what they use while nobody is connected. Nothing is subtracted from a web process's figures.
+
+Exits with status 1 on any error, if a board does not end on its cluster's last event, or if an action costs the class
+over 1.5 times what it costs one user.
 """
 
 import argparse
 import io
-import json
 import os
 import random
-import ssl
 import subprocess
 import sys
 import threading
@@ -22,18 +23,21 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
 from statistics import median, quantiles
-from typing import Any, NamedTuple
+from typing import Any
 
 import psutil
-from websockets.exceptions import ConnectionClosedOK
-from websockets.sync.client import connect
+import psycopg
 
-from scripts.kill_test import wait_for
-from scripts.team import Team, run_team
+from scripts.count_work.meter import Meter, Work, print_top, read_peak_mib
+from scripts.support import ROOT
+from scripts.support.checkouts import create_folder, prepare_checkout
+from scripts.support.processes import PATIENCE_SECONDS, wait_until
+from scripts.support.tabs import choose_tab
+from scripts.support.team import Team, run_team
 
-_PARTS = ("web-2", "worker-2", "runner")
 _MAX_RATIO = 1.5
 _STEP = ""
 _PLAN = (
@@ -49,8 +53,7 @@ _PLAN = (
     _STEP,
     "delete deployment web --wait=false",
 )
-_PICTURE_SECONDS, _RUN_LANES_SECONDS = 0.08, 0.5  # as in the board of 0.6.0
-_IDLE_SECONDS = 10
+_IDLE_SECONDS = 6  # whole periods of the polls and heartbeats
 _waits: defaultdict[str, list[float]] = defaultdict(list)
 _errors: list[str] = []
 
@@ -63,12 +66,11 @@ def _time_wait(name: str) -> Iterator[None]:
 
 
 class _Student:
-    def __init__(self, team: Team, name: str) -> None:
-        self._team, self._name, self.cluster = team, name, f"lab-{name}"
+    def __init__(self, team: Team, database: psycopg.Connection, name: str) -> None:
+        self._database = database
+        self._team, self.cluster = team, f"lab-{name}"
         self._home, self._base = team.directory / name, f"{team.url}/c/{self.cluster}/"
-        self._chance, self._changed = random.Random(name), threading.Event()
-        self._latest: dict[str, Any] = {}
-        self._changed_at, self.drawn_seq = 0.0, 0
+        self._chance = random.Random(name)
         with _time_wait("Login"):
             self.http = team.log_in(name)
         self._home.mkdir()
@@ -76,7 +78,7 @@ class _Student:
         (self._home / "kubeconfig").write_text(self._request("POST", "kubectl/"))
 
     def _request(self, method: str, path: str, **options: Any) -> str:
-        response = self.http.request(method, self._base + path, timeout=65, **options)
+        response = self.http.request(method, self._base + path, timeout=PATIENCE_SECONDS, **options)
         if not response.ok:
             _errors.append(f"{method} {path}: {response.status_code}")
         return response.text
@@ -90,120 +92,98 @@ class _Student:
     @contextmanager
     def attend(self) -> Iterator[None]:
         """Keep the board and the watch open."""
-        self._request("GET", "")
-        cookie = {"Cookie": f"sessionid={self.http.cookies['sessionid']}"}
-        tls = ssl.create_default_context(cafile=self._team.certificate)
-        address = f"wss{self._team.url.removeprefix('https')}/ws/c/{self.cluster}/?marks=0"
-        options: dict[str, Any] = {"origin": self._team.origin, "additional_headers": cookie, "proxy": None}
-        with connect(address, ssl=tls, open_timeout=60, **options) as socket:
-            watch = self._start_kubectl("get pods -w")
-            for work in (lambda: self._listen(socket), self._redraw):
-                threading.Thread(target=self._report_error, args=(work,), daemon=True).start()
+        tab = choose_tab(self._team.checkout)(self.http, self._team.url, self.cluster)
+        with tab.open() as self.tab, self._start_kubectl("get pods -w") as watch:
             try:
+                wait_until(tab.is_settled)
                 yield
                 if watch.poll() is not None:
                     _errors.append(f"A watch ended: {watch.communicate()[1]}")
             finally:
                 watch.terminate()
-                watch.wait()
-                self._latest = {}
-                self._changed.set()
 
-    def _report_error(self, work: Callable[[], None]) -> None:
-        try:
-            work()
-        except ConnectionClosedOK:
-            return
-        except Exception as error:
-            _errors.append(repr(error))
-
-    def _listen(self, socket: Any) -> None:
-        for frame in socket:
-            message = json.loads(frame)
-            socket.send('{"type": "ack"}')
-            if message["type"] == "news":
-                self._latest, self._changed_at = message["state"]["cluster"], time.monotonic()
-                self._changed.set()
-
-    def _redraw(self) -> None:
-        was_running = False
-        self._changed.clear()
-        while self._changed.wait() and self._latest:
-            time.sleep(_RUN_LANES_SECONDS if was_running else _PICTURE_SECONDS)
-            self._changed.clear()
-            shown, changed_at = self._latest, self._changed_at
-            if shown.get("wanted") == "running":
-                self._request("GET", "run.json?strip=1" if was_running else "edits/")
-            elif shown:
-                self._load_status(shown["seq"])
-                self.drawn_seq = shown["seq"]
-                _waits["Board"].append(time.monotonic() - changed_at)
-            was_running = shown.get("wanted") == "running"
-
-    def _load_status(self, seq: int) -> None:
-        moments = ("bricks.json", "edits/forecast/bricks.json")
-        query = {"page": "lanes", "with": ["edits/", "run.json?strip=1", *(f"{path}?at={seq}" for path in moments)]}
-        if "data-awaits-forecast" in self._request("GET", "status/", params=query):
-            self._request("GET", "status/wait/", params=query)
-
-    def work(self) -> None:
+    def work(self, pause: float, has_ended: threading.Event) -> None:
+        actions = []
         for command in _PLAN:
-            time.sleep(self._chance.uniform(5, 10))
-            if command == _STEP:
-                with _time_wait("Step"):
-                    self._request("POST", "commands/", json={"command": "next"})
-                continue
-            with _time_wait("kubectl"), self._start_kubectl(command) as kubectl:
-                _, complaint = kubectl.communicate()
-            if kubectl.returncode:
-                _errors.append(f"kubectl {command}: {complaint}")
+            if has_ended.wait(pause * self._chance.uniform(2 / 3, 4 / 3)):
+                return
+            began = time.monotonic()
+            self._act(command)
+            actions.append((began, self._read_seq()))
+        wait_until(lambda: self.tab.is_settled(self._read_seq()), 0.5, describe=lambda: "a board shows its last event")
+        for began, seq in actions:
+            shown_at = next(moment for moment, drawn_seq in self.tab.drawn if drawn_seq >= seq)
+            if shown_at > began:  # or else the action changed nothing
+                _waits["Board"].append(shown_at - began)
+
+    def _read_seq(self) -> int:
+        """Ask the database, which adds no work to a web process."""
+        query = "SELECT seq FROM scheduler_cluster WHERE name = %s"
+        return self._database.execute(query, [self.cluster]).fetchone()[0]
+
+    def _act(self, command: str) -> None:
+        if command == _STEP:
+            with _time_wait("Step"):
+                self._request("POST", "commands/", json={"command": "next", "by_phase": False})
+            return
+        with _time_wait("kubectl"), self._start_kubectl(command) as kubectl:
+            _, complaint = kubectl.communicate()
+        if kubectl.returncode:
+            _errors.append(f"kubectl {command}: {complaint}")
 
 
-class _Cost(NamedTuple):
-    """The CPU seconds of an action, and the cores that the web process uses during the work and when idle."""
+def _measure_processes(team: Team, meters: dict[str, Meter], act: Callable[[], object]) -> dict[str, Work]:
+    def read(name: str) -> Work:
+        root, cpu_seconds = psutil.Process(team.processes[name].pid), 0.0
+        for process in (root, *root.children(recursive=True)):
+            with suppress(psutil.NoSuchProcess):
+                cpu_seconds += sum(process.cpu_times()[:4])
+        calls = meters[name].read().calls if name in meters else {}
+        return Work(calls, cpu_seconds, time.monotonic(), {name: read_peak_mib(root.pid)})
 
-    action: float
-    web: float
-    idle_web: float
-
-
-def _read_cpu(team: Team, *names: str) -> float:
-    roots = [psutil.Process(team.processes[name].pid) for name in names or team.processes]
-    return float(sum(sum(process.cpu_times()[:4]) for root in roots for process in (root, *root.children(True))))
-
-
-def _measure_cores(team: Team, work: Callable[[], object]) -> tuple[float, float, float]:
-    """Return the cores that all processes and the web process use, and the seconds that the work takes."""
-    began, total, web = time.monotonic(), _read_cpu(team), _read_cpu(team, "web-2")
-    work()
-    seconds = time.monotonic() - began
-    return (_read_cpu(team) - total) / seconds, (_read_cpu(team, "web-2") - web) / seconds, seconds
+    before = {name: read(name) for name in team.processes}
+    act()
+    return {name: read(name).subtract(work) for name, work in before.items()}
 
 
-def _hold_lesson(team: Team, students: list[_Student]) -> _Cost:
-    from scheduler.models import Cluster
+def _measure_idle_cores(team: Team) -> float:
+    """Return the least of three samples, because a process may still be starting."""
+    samples = [_measure_processes(team, {}, lambda: time.sleep(_IDLE_SECONDS)) for _ in range(3)]
+    return min(sum(work.cpu_seconds / work.seconds for work in sample.values()) for sample in samples)
 
-    def are_boards_current() -> bool:
-        heads = dict(Cluster.objects.filter(wanted="paused").values_list("name", "seq"))
-        return all(student.drawn_seq == heads.get(student.cluster) for student in students)
 
-    def work() -> None:
-        list(threads.map(_Student.work, students))
-        wait_for("every board shows its cluster's last event", are_boards_current)
-
+def _hold_lesson(team: Team, meters: dict[str, Meter], students: list[_Student], pause: float) -> dict[str, Work]:
+    has_ended = threading.Event()
+    work = partial(_Student.work, pause=pause, has_ended=has_ended)
     with ExitStack() as stack, ThreadPoolExecutor(len(students)) as threads:
         list(threads.map(lambda student: stack.enter_context(student.attend()), students))
-        cores, web, seconds = _measure_cores(team, work)
-        idle, idle_web, _ = _measure_cores(team, lambda: time.sleep(_IDLE_SECONDS))
-    return _Cost((cores - idle) * seconds / (len(students) * len(_PLAN)), web, idle_web)
+        try:
+            return _measure_processes(team, meters, lambda: list(threads.map(work, students)))
+        finally:
+            has_ended.set()
 
 
-def _print_lesson(users: int, cost: _Cost) -> None:
-    print(f"{users} users: {cost.action:.3f} s an action; web {cost.web:.2f} cores, idle {cost.idle_web:.2f}")
-    for name, seconds in _waits.items():
-        p95 = quantiles(seconds, n=20, method="inclusive")[-1]
-        print(f"  {name:8} median {median(seconds):.2f} s, p95 {p95:.2f} s, longest {max(seconds):.2f} s", flush=True)
+def _report_lesson(team: Team, users: int, works: dict[str, Work], idle_cores: float, top: int) -> float:
+    """Print the figures, and return the CPU seconds of an action."""
+    actions, seconds = users * len(_PLAN), works["runner"].seconds
+    cost = (sum(work.cpu_seconds for work in works.values()) - idle_cores * seconds) / actions
+    print(f"{users} users: {actions} actions in {seconds:.0f} s, at {cost:.3f} CPU s each")
+    for name, waits in _waits.items():
+        p95 = quantiles(waits, n=20, method="inclusive")[-1]
+        print(f"  {name:8} median {median(waits):.2f} s, p95 {p95:.2f} s, longest {max(waits):.2f} s")
     _waits.clear()
+    for number, name in enumerate(team.webs, 1):
+        work = works[name].scale(1 / actions)
+        figures = work.summarize()
+        counts = "{Calls:,.0f} calls, {Queries:.0f} queries, {Requests:.1f} requests, ".format_map(figures)
+        load = f"{work.cpu_seconds / work.seconds:.2f} cores, peak {work.peak_mib[name]:.0f} MiB"
+        print(
+            f"  Web {number}    {load}; an action: {counts if work.calls else ''}{figures['CPU ms']:.0f} CPU ms",
+            flush=True,
+        )
+        if top:
+            print_top([work], top)
+    return cost
 
 
 def enrol_class(team: Team, names: list[str]) -> None:
@@ -219,22 +199,42 @@ def enrol_class(team: Team, names: list[str]) -> None:
     call_command("hand_out", "lab", "--group", "class", stdout=io.StringIO())
 
 
-def main() -> int:
+def _build_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--users", type=int, default=25)
     parser.add_argument("--rounds", type=int, default=2)
+    parser.add_argument("--pause", type=float, default=7.5, help="mean seconds between actions (default: %(default)s)")
+    parser.add_argument("--web-processes", type=int, default=1, metavar="N")
+    parser.add_argument("--checkout", default=str(ROOT), help="directory or git revision of 0.6.0 or later")
+    parser.add_argument("--count", action="store_true", help="count the web processes' calls, which slows them")
+    parser.add_argument("--top", type=int, default=0, metavar="N", help="count, and list where most calls went")
+    return parser
+
+
+def main() -> int:
+    parser = _build_parser()
     options = parser.parse_args()
+    if min(options.users, options.rounds, options.pause, options.web_processes) <= 0:
+        parser.error("--users, --rounds, --pause and --web-processes must be positive")
     names = [f"s{number:02}" for number in range(options.users + 1)]
-    costs: dict[int, list[_Cost]] = {options.users: [], 1: []}
-    with run_team(_PARTS) as team, ThreadPoolExecutor(len(names)) as threads:
+    webs = [f"web-{number + 2}" for number in range(options.web_processes)]  # web-1 would go through PgBouncer
+    parts, costs = (*webs, "worker-2", "runner"), []
+    with ExitStack() as stack:
+        checkout = prepare_checkout(options.checkout, stack, parser)
+        meters = {name: Meter(create_folder(stack)) for name in webs if options.count or options.top}
+        env = {name: meter.env for name, meter in meters.items()}
+        team = stack.enter_context(run_team(parts, checkout, env, routes_by_cluster=True))
+        database = stack.enter_context(psycopg.connect(os.environ["PODIUM_DATABASE_URL"], autocommit=True))
         enrol_class(team, names)
-        alone, *students = threads.map(lambda name: _Student(team, name), names)
-        for _ in range(options.rounds):
-            for users in (students, [alone]):
-                costs[len(users)].append(cost := _hold_lesson(team, users))
-                _print_lesson(len(users), cost)
-        _errors.extend(f"{name} logged a traceback" for name in _PARTS if "Traceback" in team.read_log(name))
-    many, single = (median(cost.action for cost in rounds) for rounds in costs.values())
+        idle_cores = _measure_idle_cores(team)
+        print(f"With nobody connected: {idle_cores:.3f} cores", flush=True)
+        with ThreadPoolExecutor(len(names)) as threads:
+            alone, *students = threads.map(partial(_Student, team, database), names)
+        for users in [students, [alone]] * options.rounds:
+            works = _hold_lesson(team, meters, users, options.pause)
+            costs.append(_report_lesson(team, len(users), works, idle_cores, options.top))
+        _errors.extend(f"{name} logged a traceback" for name in parts if "Traceback" in team.read_log(name))
+    many, single = median(costs[::2]), median(costs[1::2])
     print(
         *Counter(_errors).items(),
         f"{len(_errors)} errors. An action among {options.users} ÷ among 1: {many / single:.2f}",

@@ -16,13 +16,14 @@ from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple, TypeVar
 
-from busy_cluster import build_cluster, format_dump
-from make_big_dump import a_node, a_pod
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
 
-ROOT = Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT))
+from scripts.busy_cluster import build_cluster, format_dump
+from scripts.make_big_dump import a_node, a_pod
+from scripts.support import ROOT
 
-PARTS = ("start", "small", "explain", "diagnose", "busy", "growth", "shapes", "fixes", "play", "trace")
+PARTS = ("start", "explain", "diagnose", "busy", "growth", "shapes", "fixes", "play", "trace")
 PENDING = 2_000
 _EXAMPLE = ROOT / "docs/examples/cluster.yaml"
 _STEPS = """
@@ -214,7 +215,7 @@ def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
         ours, theirs = (partial(run_command, checkout, "diagnose", "-f", busy) for checkout in (ROOT, baseline))
         compare_commands("diagnose, 5,000 busy nodes", ours, theirs, runs)
         return
-    sizes = {"small": (5, 10, 1), "explain": (2_000, 20_000, 1_000)}.get(part, (5_000, 50_000, PENDING))
+    sizes = (2_000, 20_000, 1_000) if part == "explain" else (5_000, 50_000, PENDING)
     file = write_dump(directory, *sizes)
     if part == "growth":
         tenth = write_dump(directory, 500, 4_800 + PENDING, PENDING)
@@ -227,7 +228,7 @@ def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
         compare_commands("diagnose / import", diagnose, partial(import_dump, baseline, file), runs)
     else:
         ours, theirs = (partial(run_command, checkout, "explain", "-f", file) for checkout in (ROOT, baseline))
-        compare_commands(f"explain, {sizes[0]:,} nodes", ours, theirs, runs * 3 if part == "small" else runs)
+        compare_commands(f"explain, {sizes[0]:,} nodes", ours, theirs, runs)
 
 
 def main() -> None:

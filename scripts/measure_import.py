@@ -7,7 +7,6 @@ Celery, polls the progress as a browser does, and opens the board. Prints JSON, 
 
 import argparse
 import http.client
-import http.cookiejar
 import json
 import os
 import re
@@ -16,32 +15,37 @@ import sys
 import tempfile
 import threading
 import time
-import urllib.parse
-import urllib.request
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from measure_run import PASSWORD, ROOT, database, free_port, podium
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.measure_run import database
+from scripts.support import ROOT
+from scripts.support.processes import stop_on_sigterm
+from scripts.support.server import Server, run_server
+from scripts.support.temporary import use_settings
 
 NAME, POLL_SECONDS, LOOK_SECONDS = "measured", 0.25, 0.05
 BOUNDARY = "podium-measures-an-import"
 MANAGE = [sys.executable, str(ROOT / "manage.py")]
 
 
+@stop_on_sigterm()
 def main() -> None:
     options = arguments()
     with ExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="podium-measure-")))
-        os.environ |= {"PODIUM_HOME": str(home), "PODIUM_ADMIN_PASSWORD": PASSWORD, "PORT": str(free_port())}
-        os.environ["PODIUM_DATABASE_URL"] = f"sqlite:///{home}/podium.sqlite3"
-        os.environ |= {"SECRET_KEY": "measure", **stack.enter_context(database(options.database))}
+        address = stack.enter_context(database(options.database))
+        use_settings({"PODIUM_HOME": str(home), **address})
         file = options.file or made(home / "dump.json", options)
         peaks = stack.enter_context(Peaks())
         if options.page:
-            _, site = stack.enter_context(podium(home))
-            result = through_the_page(site, file, peaks)
+            server = stack.enter_context(run_server(ROOT, address))
+            result = through_the_page(server, file, peaks)
         else:
             result = on_the_command_line(file)
         result |= {"peak_mib": peaks.mib()}
@@ -84,8 +88,8 @@ def on_the_command_line(file: Path) -> dict[str, Any]:
     return {"seconds": round(time.monotonic() - began, 1), "cpu_seconds": round(cpu, 1)}
 
 
-def through_the_page(site: str, file: Path, peaks: "Peaks") -> dict[str, Any]:
-    visitor = Visitor(site)
+def through_the_page(server: Server, file: Path, peaks: "Peaks") -> dict[str, Any]:
+    visitor = Visitor(server)
     began = time.monotonic()
     job = visitor.upload(file)
     sent = time.monotonic()
@@ -122,17 +126,13 @@ def follow(ask: Callable[[], dict[str, Any]]) -> tuple[dict[str, float], float]:
 
 
 class Visitor:
-    """A minimal HTTP client that logs in, keeps cookies and streams an upload from disk."""
+    """Streams an upload from disk, and opens its board."""
 
-    def __init__(self, site: str) -> None:
-        self.site, self.cookies = site, http.cookiejar.CookieJar()
-        self.opener = urllib.request.build_opener(urllib.request.HTTPCookieProcessor(self.cookies))
-        fields = {"username": "admin", "password": PASSWORD, "csrfmiddlewaretoken": self.token("/login/")}
-        self.opener.open(site + "/login/", urllib.parse.urlencode(fields).encode()).close()
+    def __init__(self, server: Server) -> None:
+        self.server, self.site, self.cookies = server, server.site, server.http.cookies
 
     def get(self, path: str) -> str:
-        with self.opener.open(self.site + path) as answer:
-            return str(answer.read().decode())
+        return self.server.request("GET", path).text
 
     def token(self, path: str) -> str:
         found = re.search(r'name="csrfmiddlewaretoken" value="(\w+)"', self.get(path))

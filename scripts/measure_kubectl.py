@@ -7,13 +7,11 @@ which needs kubectl on PATH. `--writes` then compares only the writes of objects
 """
 
 import argparse
-import json
 import os
 import subprocess
 import sys
 import tempfile
 import time
-from base64 import b64decode
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from functools import partial
@@ -23,10 +21,14 @@ from statistics import median
 
 import requests
 
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
 from scheduler.engine.state.definitions import MAX_DEFINITIONS
-from scripts.measure_loop.client import Board, Server, run_server
 from scripts.measure_loop.clusters import make_cluster
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.client import Board
+from scripts.support.server import Server, connect_client, run_server
 from tests.cluster.random_writes import OBJECTS, locate_kind, locate_object, name_object
 
 _NODES, _ROUNDS, _WATCHES, _MAX_GROWTH = (100, 1_000), 9, 10, 3
@@ -36,17 +38,6 @@ _MAX_WRITE_RATIO = 1.1
 _MANY_DEFINITIONS, _MAX_DISCOVERY_RATIO, _MAX_DISCOVERY_SECONDS = 200, 1.05, 1
 _PODS = "api/v1/namespaces/bench/pods"
 _DEPLOYMENTS = "apis/apps/v1/namespaces/default/deployments"
-
-
-def connect_client(server: Server, name: str) -> tuple[requests.Session, str]:
-    command = [sys.executable, "manage.py", "kubeconfig", name]
-    written = subprocess.run(command, cwd=server.checkout, env=server.env, capture_output=True, check=True)
-    config = json.loads(written.stdout)
-    paused, authority, http = config["clusters"][1]["cluster"], server.home / "authority.pem", requests.Session()
-    authority.write_bytes(b64decode(paused["certificate-authority-data"]))
-    http.trust_env, http.verify = False, str(authority)
-    http.headers["Authorization"] = f"Bearer {config['users'][0]['user']['token']}"
-    return http, paused["server"]
 
 
 def _measure(server: Server, action: Callable[[], object]) -> float:

@@ -21,9 +21,10 @@ from typing import IO, Any, NamedTuple
 
 from playwright.sync_api import Browser, sync_playwright
 
-from scripts.measure_kubectl import connect_client
-from scripts.measure_loop.client import Server, run_server, wait_until
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.browser import create_page, launch_chromium
+from scripts.support.processes import wait_until
+from scripts.support.server import Server, connect_client, run_server
 
 _NODES, _DEPLOYMENTS, _MAX_GROWTH = (20, 200), 8, 1.5
 _CONFIGURATION = ROOT / "docs/examples/kube-scheduler.yaml"
@@ -95,11 +96,8 @@ def _measure_cluster(
     http, paused = connect_client(server, name)
     deployments = f"{paused.removesuffix('paused')}live/apis/apps/v1/namespaces/default/deployments"
     scheduler = run_kube_scheduler(program, _CONFIGURATION, server.home, reports_scores=reports_scores)
-    with browser.new_context() as context, scheduler as log:
-        context.add_cookies(
-            [{"name": key, "value": value, "url": server.site} for key, value in server.http.cookies.items()]
-        )
-        context.new_page().goto(f"{server.site}/c/{name}/")
+    with create_page(browser, server) as page, scheduler as log:
+        page.goto(f"{server.site}/c/{name}/")
         server.calibrate()
         before, began = server.read_cpu(), time.monotonic()
         for number in range(_DEPLOYMENTS):
@@ -137,7 +135,7 @@ def main() -> int:
     results, has_other_totals = [], False
     with (
         sync_playwright() as playwright,
-        playwright.chromium.launch(executable_path=shutil.which("chromium")) as browser,
+        launch_chromium(playwright) as browser,
     ):
         for nodes in _NODES:
             with run_server(ROOT) as server:

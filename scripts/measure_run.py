@@ -14,14 +14,9 @@ import json
 import os
 import random
 import re
-import shutil
-import signal
-import socket
 import subprocess
 import sys
-import tempfile
 import time
-import urllib.request
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -31,8 +26,17 @@ from pathlib import Path
 from statistics import mean, quantiles
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[1]
-CLUSTER, PASSWORD = "measured", "only-to-measure-1"
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.openb import manifests
+from scripts.support import ROOT
+from scripts.support.browser import launch_chromium
+from scripts.support.processes import stop_on_sigterm
+from scripts.support.server import run_server
+from scripts.support.temporary import use_settings
+
+CLUSTER = "measured"
 LOOK_MS, BACK, FRESH = 50, 10_000, 5
 COUNT_FRAMES = """
   window.framesSeen = 0;
@@ -48,18 +52,14 @@ TIME_FRAMES = """() => {
 }"""
 
 
+@stop_on_sigterm()
 def main() -> None:
     options = arguments()
-    with tempfile.TemporaryDirectory(prefix="podium-measure-") as home, database(options.database) as address:
-        for name in ("REDIS_URL", "DATABASE_URL", "HOST", "PORT"):
-            os.environ.pop(name, None)
-            os.environ.pop(f"PODIUM_{name}", None)
-        os.environ |= {"PODIUM_HOME": home, "PODIUM_ADMIN_PASSWORD": PASSWORD, "PORT": str(free_port())}
-        os.environ |= {"DJANGO_SETTINGS_MODULE": "config.settings", "SECRET_KEY": "measure", **address}
-        with podium(Path(home), options.checkout) as (process, site):
-            sys.path.insert(0, str(options.checkout.resolve()))
-            given = {"database": options.database, "load": round(os.getloadavg()[0], 1)}  # of others, before it begins
-            result = given | measured(options, process, site)
+    checkout = options.checkout.resolve()
+    with database(options.database) as address, run_server(checkout, address) as server:
+        use_settings(server.env | address, checkout)
+        given = {"database": options.database, "load": round(os.getloadavg()[0], 1)}  # of others, before it begins
+        result = given | measured(options, server.up.pid, server.site)
     print(json.dumps(result))
 
 
@@ -87,7 +87,7 @@ def database(kind: str) -> Iterator[dict[str, str]]:
     if kind == "sqlite":
         yield {}
         return
-    script = "source scripts/postgres.sh; start_postgres >&2; echo $TEST_POSTGRES_URL; read; stop_postgres"
+    script = "source scripts/postgres.sh; trap stop_postgres EXIT; start_postgres >&2; echo $TEST_POSTGRES_URL; read"
     shell = subprocess.Popen(
         ["bash", "-c", script],
         cwd=ROOT,
@@ -103,42 +103,6 @@ def database(kind: str) -> Iterator[dict[str, str]]:
         shell.communicate("\n")
 
 
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
-
-
-@contextmanager
-def podium(home: Path, checkout: Path = ROOT) -> Iterator[tuple[int, str]]:
-    """Run `manage.py up` for the duration of the block, and yield its process id and the site's URL."""
-    site = f"http://127.0.0.1:{os.environ['PORT']}"
-    log = home / "up.log"
-    with log.open("w") as said:
-        up = subprocess.Popen([sys.executable, "manage.py", "up"], cwd=checkout, stdout=said, stderr=said)
-    try:
-        wait_for(site + "/healthz")
-        yield up.pid, site
-    finally:
-        up.send_signal(signal.SIGINT)
-        up.wait(30)
-        if "Traceback" in log.read_text():
-            print(log.read_text(), file=sys.stderr)
-
-
-def wait_for(address: str) -> None:
-    deadline = time.monotonic() + 60
-    while True:
-        try:
-            urllib.request.urlopen(address, timeout=2).close()
-        except OSError:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.2)
-        else:
-            time.sleep(3)  # the workers report themselves
-            return
-
-
 # --- what is measured -------------------------------------------------------------------------------------------------
 
 
@@ -148,7 +112,7 @@ def measured(options: argparse.Namespace, up: int, site: str) -> dict[str, Any]:
     os.environ["DJANGO_ALLOW_ASYNC_UNSAFE"] = "true"  # Playwright's synchronous interface runs an event loop here
     cluster_id = make_cluster(options)
     with sync_playwright() as playwright:
-        launch = partial(chromium, playwright)
+        launch = partial(launch_chromium, playwright)
         browser = launch()
         pages = [watch(browser, site) for _ in range(options.watchers)]
         before = cpu_seconds(up)
@@ -173,20 +137,12 @@ def make_cluster(options: argparse.Namespace) -> int:
     from scheduler.services import cluster_create
 
     if options.openb:
-        from openb import manifests
-
         made = list(manifests(Path(os.environ["PODIUM_DATA_DIR"]) / "openb"))
     else:
         made = list(WORKLOADS[options.workload].manifests(Size(options.nodes, options.pods)))
     cluster = cluster_create(CLUSTER, made)
     store.forget()
     return int(cluster.pk)
-
-
-def chromium(playwright: Any) -> Any:
-    """Launch the locally installed Chromium in headless mode, and return the browser."""
-    found = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
-    return playwright.chromium.launch(executable_path=found, args=["--no-sandbox"])
 
 
 def watch(browser: Any, site: str, script: str = "") -> Any:

@@ -8,22 +8,22 @@ ten times the steps cost over twelve times as much.
 """
 
 import os
-import signal
-import subprocess
 import sys
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
 
-from measure_run import chromium, free_port, wait_for
-from playwright.sync_api import Page, Playwright, sync_playwright
-from temporary import ROOT, temporary_site
+from playwright.sync_api import Page, sync_playwright
+
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
 
 from scripts.measure_loop.clusters import make_empty_cluster
+from scripts.support import ROOT
+from scripts.support.browser import create_page, launch_chromium
+from scripts.support.server import run_server
+from scripts.support.temporary import temporary_site
 
-_PASSWORD = "only-to-measure-1"
 _RUNS = {60: 500, 1_000: 50}
 _MAX_BYTES, _MAX_GROWTH, _TOUR_STEPS = 2_000_000, 12, 28
 _STEP = """async () => {
@@ -99,10 +99,11 @@ def _open(page: Page, url: str) -> Page:
 
 
 def _compare_steps(tour: Path) -> float:
-    with _serve() as address, sync_playwright() as playwright:
-        served = _log_in(playwright, address)
+    settings = {name: os.environ[name] for name in ("PODIUM_HOME", "SECRET_KEY")}
+    with run_server(ROOT, settings) as server, sync_playwright() as playwright:
+        address, served = server.site, create_page(launch_chromium(playwright), server)
         start = served.request.get(f"{address}/c/tour/position.json?to=restart").json()["at"]
-        saved = chromium(playwright).new_page(viewport=served.viewport_size)  # a second tab would be throttled
+        saved = launch_chromium(playwright).new_page(viewport=served.viewport_size)  # a second tab would be throttled
         pages = (_open(saved, tour.as_uri()), _open(served, f"{address}/c/tour/?at={start}"))
         turns = [[page.evaluate(_STEP) for page in pages] for _ in range(_TOUR_STEPS)]
         in_file, on_server = map(median, zip(*turns, strict=True))
@@ -116,16 +117,6 @@ def _compare_steps(tour: Path) -> float:
     return float(in_file / on_server)
 
 
-def _log_in(playwright: Playwright, address: str) -> Page:
-    page = chromium(playwright).new_page(viewport={"width": 1440, "height": 900})
-    page.goto(f"{address}/login/")
-    page.fill("[name=username]", "admin")
-    page.fill("[name=password]", _PASSWORD)
-    with page.expect_navigation():
-        page.press("[name=password]", "Enter")
-    return page
-
-
 def _create_cluster(name: str, cycles: int, nodes: int) -> None:
     from scheduler import services, store
     from scheduler.engine.commands import Schedule
@@ -134,18 +125,6 @@ def _create_cluster(name: str, cycles: int, nodes: int) -> None:
     while not store.state_at(cluster.pk).can_schedule:
         services.take_step(cluster.pk)
     services.execute(cluster.pk, *[Schedule()] * cycles)
-
-
-@contextmanager
-def _serve() -> Iterator[str]:
-    port = free_port()
-    env = os.environ | {"HOST": "127.0.0.1", "PORT": str(port), "PODIUM_ADMIN_PASSWORD": _PASSWORD}
-    with subprocess.Popen([sys.executable, "manage.py", "up"], cwd=ROOT, env=env, stdout=subprocess.DEVNULL) as podium:
-        try:
-            wait_for(f"http://127.0.0.1:{port}/healthz")
-            yield f"http://127.0.0.1:{port}"
-        finally:
-            podium.send_signal(signal.SIGINT)
 
 
 if __name__ == "__main__":

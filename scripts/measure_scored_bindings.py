@@ -15,10 +15,11 @@ from pathlib import Path
 from statistics import median
 
 from scheduler.engine.objects.result_annotations import FINAL_SCORES
-from scripts.measure_kubectl import connect_client
-from scripts.measure_loop.client import FRAME, Board, Server, run_server, wait_until
 from scripts.measure_own_scheduler import build_deployment, build_node
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.client import Board
+from scripts.support.processes import wait_until
+from scripts.support.server import Server, connect_client, run_server
 
 _NODES, _ROUNDS, _BINDINGS = 200, 20, 10
 _MAX_SCORED, _MAX_PLAIN = 1.5, 1.05
@@ -31,10 +32,11 @@ _PLUGINS = (
 class _Scheduler:
     """Binds new pods to a cluster's nodes in turn."""
 
-    def __init__(self, server: Server, *, reports_scores: bool) -> None:
+    def __init__(self, server: Server, stack: ExitStack, *, reports_scores: bool) -> None:
         nodes = list(map(build_node, range(_NODES)))
         server.run_command("import_cluster", "scored", "--controllers", file=nodes)
         self.board, self._reports_scores = Board(server, "scored"), reports_scores
+        self._tab = stack.enter_context(self.board.open_tab())
         self._http, paused = connect_client(server, "scored")
         self._pods = f"{paused.removesuffix('paused')}scheduler/api/v1/namespaces/default/pods"
         self._nodes, self._numbers = [node["metadata"]["name"] for node in nodes], count()
@@ -49,7 +51,6 @@ class _Scheduler:
             metadata = {"name": f"pod-{number}", "annotations": self._build_annotations(number)}
             target = {"name": self._nodes[number % _NODES]}
             self._post(f"{self._pods}/pod-{number}/binding", {"metadata": metadata, "target": target})
-            self.board.open(*FRAME)
         return (self.board.server.read_cpu() - before) / _BINDINGS
 
     def _build_annotations(self, seed: int) -> dict[str, str]:
@@ -58,22 +59,21 @@ class _Scheduler:
         return {FINAL_SCORES: json.dumps(scores)} if self._reports_scores else {}
 
     def _post(self, url: str, body: object) -> None:
-        seq = self.board.seen["seq"]
+        seq = self._tab.cluster["seq"]
         self._http.post(url, json=body).raise_for_status()
-        wait_until(lambda: self.board.seen["seq"] > seq, 0.01)
+        wait_until(lambda: self._tab.is_settled(seq + 1), 0.01)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--baseline", type=Path, help="another checkout, to compare plain Bindings with")
+    parser.add_argument("--baseline", type=Path, help="a checkout of 0.6.0 or later, to compare plain Bindings with")
     baseline = parser.parse_args().baseline
     checkouts = {"scored": ROOT, "plain": ROOT} | ({"baseline": baseline.resolve()} if baseline else {})
     with ExitStack() as stack:
         schedulers = {}
         for name, checkout in checkouts.items():
             server = stack.enter_context(run_server(checkout))
-            schedulers[name] = _Scheduler(server, reports_scores=name == "scored")
-            stack.enter_context(schedulers[name].board.listen())
+            schedulers[name] = _Scheduler(server, stack, reports_scores=name == "scored")
             server.calibrate()
         rounds = [{name: scheduler.measure_round() for name, scheduler in schedulers.items()} for _ in range(_ROUNDS)]
     for name in checkouts:

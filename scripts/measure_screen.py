@@ -17,11 +17,8 @@ It also reports the longest task of a first visit to the board, with the whole o
 """
 
 import argparse
-import os
-import signal
-import subprocess
+import json
 import sys
-import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -29,13 +26,23 @@ from statistics import median, quantiles
 from typing import Any
 
 import plotly
-from measure_run import chromium, free_port, wait_for
 from playwright.sync_api import sync_playwright
 
-ROOT = Path(__file__).resolve().parents[1]
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.support import ROOT
+from scripts.support.browser import create_page, launch_chromium
+from scripts.support.server import Server, run_server
+
 STEPS, WARM_UP, LOADS = 30, 3, 10
 _RUNS, _RUN_SECONDS, _PACE = 5, 2, 10
-PASSWORD = "only-to-measure-1"
+_CREATE = """
+import json, pathlib
+from scheduler.services import cluster_create
+manifests, configuration = json.loads(pathlib.Path({file!r}).read_text())
+cluster_create({name!r}, manifests, configuration=configuration)
+"""
 TARGETS = {1_000: 150, 5_000: 300}
 MAX_SLOWDOWN = 1.1
 PREVIEW_TARGETS = {1_000: 0.5}  # as a share of a step
@@ -137,44 +144,25 @@ def main() -> None:
     options = parser.parse_args()
     roots = [ROOT, options.baseline.resolve()] if options.baseline else [ROOT]
     with ExitStack() as stack:
-        addresses = [stack.enter_context(serve_checkout(root, options.nodes)) for root in roots]
+        servers = [stack.enter_context(serve_checkout(root, options.nodes)) for root in roots]
         playwright = stack.enter_context(sync_playwright())
-        missed = [miss for nodes in options.nodes for miss in report_steps(playwright, addresses, nodes)]
+        missed = [miss for nodes in options.nodes for miss in report_steps(playwright, servers, nodes)]
         if not options.steps_only:
-            report_loads(playwright, addresses[0], options.nodes)
+            report_loads(playwright, servers[0], options.nodes)
     if missed:
         sys.exit(" ".join(missed))
 
 
 @contextmanager
-def serve_checkout(root: Path, sizes: list[int]) -> Iterator[str]:
-    """Start a checkout's Podium with a cluster of each size, and yield its address."""
-    with tempfile.TemporaryDirectory(prefix="podium-measure-") as home, (Path(home) / "up.log").open("w") as log:
-        port = free_port()
-        address = f"http://127.0.0.1:{port}"
-        env = os.environ | {"PODIUM_HOME": home, "PORT": str(port), "PODIUM_ADMIN_PASSWORD": PASSWORD}
-        env |= {"DJANGO_SETTINGS_MODULE": "config.settings", "SECRET_KEY": "measure", "PYTHONPATH": str(root)}
-        for name in ("REDIS_URL", "DATABASE_URL", "HOST"):
-            env.pop(name, None)
-            env.pop(f"PODIUM_{name}", None)
-        podium = subprocess.Popen([sys.executable, "manage.py", "up"], cwd=root, env=env, stdout=log, stderr=log)
-        try:
-            wait_for(address + "/healthz")
-            for nodes in sizes:  # in a process that imports this script, but the checkout's packages
-                code = f"import measure_screen; measure_screen.make_cluster({nodes})"
-                subprocess.run([sys.executable, "-c", code], cwd=ROOT / "scripts", env=env, check=True)
-            yield address
-        finally:
-            podium.send_signal(signal.SIGINT)
-            podium.wait(30)
+def serve_checkout(root: Path, sizes: list[int]) -> Iterator[Server]:
+    """Start a checkout's Podium with a cluster of each size."""
+    with run_server(root) as server:
+        for nodes in sizes:
+            make_cluster(server, nodes)
+        yield server
 
 
-def make_cluster(nodes: int) -> None:
-    import django
-
-    django.setup()
-    from scheduler.services import cluster_create
-
+def make_cluster(server: Server, nodes: int) -> None:
     configuration = {
         "apiVersion": "kubescheduler.config.k8s.io/v1",
         "kind": "KubeSchedulerConfiguration",
@@ -183,7 +171,8 @@ def make_cluster(nodes: int) -> None:
     manifests = [node_manifest(i) for i in range(nodes)]
     manifests += [pod_manifest(f"run-{i}", i, node=f"node-{i % nodes:05d}") for i in range(nodes * 5)]
     manifests += [pod_manifest(f"web-{i}", i) for i in range(STEPS + WARM_UP + 50 + _RUNS * _RUN_SECONDS * _PACE)]
-    cluster_create(f"measure-{nodes}", manifests, configuration=configuration)
+    (file := server.home / "cluster.json").write_text(json.dumps([manifests, configuration]))
+    server.run_command("shell", "-c", _CREATE.format(file=str(file), name=f"measure-{nodes}"))
 
 
 def node_manifest(i: int) -> dict[str, Any]:
@@ -202,10 +191,10 @@ def pod_manifest(name: str, i: int, node: str = "") -> dict[str, Any]:
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
 
 
-def report_steps(playwright: Any, addresses: list[str], nodes: int) -> list[str]:
+def report_steps(playwright: Any, servers: list[Server], nodes: int) -> list[str]:
     """Print the times of steps and previews, and return the targets that they miss."""
-    browser = chromium(playwright)
-    pages = [open_board(browser, address, nodes) for address in addresses]
+    browser = launch_chromium(playwright)
+    pages = [open_board(browser, server, nodes) for server in servers]
     rounds = [measure_round(*pages) for _ in range(WARM_UP + STEPS)][WARM_UP:]
     for page in pages:
         executor = page.evaluate("fetch('state.json').then(r => r.json()).then(s => s.cluster.executor)")
@@ -265,22 +254,22 @@ def measure_step(page: Any) -> dict[str, float]:
     return times
 
 
-def report_loads(playwright: Any, address: str, sizes: list[int]) -> None:
-    browser = chromium(playwright)
+def report_loads(playwright: Any, server: Server, sizes: list[int]) -> None:
+    browser = launch_chromium(playwright)
     print("first useful paint, ms: cold, p50")
     for nodes in sizes:
-        cold, *warm = first_paints(browser, f"{address}/c/measure-{nodes}/")
+        cold, *warm = first_paints(browser, f"{server.site}/c/measure-{nodes}/")
         print(f"{nodes:<9} {cold:5.0f} {median(warm):5.0f}")
     browser.close()
     print("longest task of a first visit, ms: whole plotly.js, as served")
-    url = f"{address}/c/measure-{sizes[0]}/"
+    url = f"{server.site}/c/measure-{sizes[0]}/"
     rounds = [[measure_longest_task(playwright, url, is_whole) for is_whole in (True, False)] for _ in range(5)]
     print(f"{sizes[0]:<9}", *(f"{median(times):5.0f}" for times in zip(*rounds, strict=True)))
 
 
 def measure_longest_task(playwright: Any, address: str, is_whole: bool) -> float:
     """Open a page in a new browser, and return the ms of its longest task until Plotly has drawn."""
-    browser = chromium(playwright)
+    browser = launch_chromium(playwright)
     page = browser.new_page(viewport={"width": 1440, "height": 900})
     page.add_init_script(LONG_TASKS)
     if is_whole:
@@ -307,13 +296,10 @@ def first_paints(browser: Any, address: str) -> list[float]:
     return times
 
 
-def open_board(browser: Any, address: str, nodes: int) -> Any:
-    page = browser.new_context(viewport={"width": 1440, "height": 900}).new_page()
+def open_board(browser: Any, server: Server, nodes: int) -> Any:
+    page = create_page(browser, server)
     page.add_init_script("localStorage.setItem('podium-tour', 'seen')")  # an older baseline opens with an overlay
-    page.goto(f"{address}/login/?next=/c/measure-{nodes}/")
-    page.fill("[name=username]", "admin")
-    page.fill("[name=password]", PASSWORD)
-    page.locator("form").get_by_role("button", name="Log in").click()
+    page.goto(f"{server.site}/c/measure-{nodes}/")
     page.wait_for_selector("connection-chip [data-state=live]", state="attached")
     return page
 

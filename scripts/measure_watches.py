@@ -13,10 +13,12 @@ from contextlib import ExitStack
 from itertools import islice
 from pathlib import Path
 
-from scripts.measure_kubectl import connect_client
-from scripts.measure_loop.client import Server, run_server
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
 from scripts.measure_loop.clusters import make_cluster
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.server import Server, connect_client, run_server
 
 _IDLE_WATCHES, _ALLOWED_WATCHES, _MAX_RATIO, _MAX_BYTES = 20, 100, 0.35, 1 << 30
 _PODS_PER_NODE, _SETTLE_SECONDS = 20, 3

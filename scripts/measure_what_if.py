@@ -21,8 +21,8 @@ from statistics import median
 from typing import NamedTuple
 
 from scripts.busy_cluster import HOSTNAME, ZONE
+from scripts.support import ROOT
 
-ROOT = Path(__file__).resolve().parent.parent
 OUTAGE, SURGE = ("outage", "--each", ZONE), ("drain", "--selector", HOSTNAME, "--surge", "1")
 QUESTIONS: dict[str, tuple[int, tuple[str, ...]]] = {
     "outage-30": (30, OUTAGE),

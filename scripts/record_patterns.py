@@ -5,13 +5,16 @@ replaced with fixed values, so that the files change only when a payload does.
 """
 
 import json
-import os
 import sys
-import tempfile
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parent.parent
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.support import ROOT
+from scripts.support.temporary import temporary_site
+
 OUT = ROOT / "dashboard" / "samples"
 START_US = 1_767_225_600_000_000
 CLUSTER = "patterns"
@@ -23,16 +26,7 @@ MAP_MS, REDUCE_MS, PHASE_MS = 2.4, 0.6, 0.12
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory(prefix="podium-patterns-") as home:
-        os.environ |= {"PODIUM_HOME": home, "DJANGO_SETTINGS_MODULE": "config.settings", "SECRET_KEY": "patterns"}
-        os.environ["PODIUM_DATABASE_URL"] = f"sqlite:///{home}/podium.sqlite3"
-        sys.path.insert(0, str(ROOT))
-        import django
-
-        django.setup()
-        from django.core.management import call_command
-
-        call_command("migrate", verbosity=0)
+    with temporary_site():
         for name, record in (("patterns.json", sample), ("united.json", united)):
             text = json.dumps(record(), indent=1, ensure_ascii=False)
             (OUT / name).write_text(text + "\n")

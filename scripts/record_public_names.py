@@ -13,7 +13,11 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[1]
+if not __package__:  # run by its path
+    sys.path[0] = str(Path(__file__).resolve().parents[1])
+
+from scripts.support import ROOT
+
 PACKAGES = ("config", "dashboard", "scheduler")
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 

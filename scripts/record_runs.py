@@ -7,7 +7,6 @@ file with scripts.compare_runs. An existing file is continued.
 
 import argparse
 import itertools
-import signal
 import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor, as_completed
@@ -15,6 +14,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.run_recorder import LateError, Recorder
 from tests.runs.facts import find_reason_to_set_aside
@@ -72,6 +72,7 @@ def _record_runs(recorder: Recorder, collection: _Collection) -> None:
         collection.add_run(run)
 
 
+@stop_on_sigterm()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binaries", type=Path, help="directory with etcd and the server binaries")
@@ -80,7 +81,6 @@ def main() -> None:
     parser.add_argument("--count", type=int, default=60)
     parser.add_argument("--planes", type=int, default=6, help="how many control planes play at once")
     arguments = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
     collection = _Collection(arguments.file, arguments.seed, arguments.count)
     # The control planes stop first, which ends the threads after an interrupt.
     with ThreadPoolExecutor(arguments.planes) as pool, ExitStack() as stack:

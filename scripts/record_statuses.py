@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
+from scripts.support.processes import stop_on_sigterm
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.failing_plane import FailingPlane, build_node_conditions
 from tests.dashboard.kube.status_cases import CASES, DEADLINE_SECONDS, NODES, RECORDING, play_case
@@ -32,6 +33,7 @@ def _record_case(plane: ControlPlane, name: str) -> str:
     return "".join(f"{json.dumps(record)}\n" for record in records)
 
 
+@stop_on_sigterm()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binaries", type=Path)

@@ -24,6 +24,7 @@ from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.driver import Driver
+from scripts.support.processes import stop_on_sigterm, wait_until
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.differential import delete, get_collection
 from tests.cluster.random_objects import HOST, PREFERRED, REQUIRED, ZONE, make, term
@@ -95,11 +96,16 @@ def time_real_scheduler(plane: ControlPlane, pending: list[Manifest], configurat
     log = plane.directory / "kube-scheduler.log"
     log.unlink(missing_ok=True)
     plane.start_scheduler(configuration, verbosity=2)
-    deadline = time.monotonic() + 600
-    while len(times := re.findall(r"(?m)^I\d+ (\S+) .*Successfully bound", log.read_text())) < len(pending):
-        if time.monotonic() > deadline:
-            sys.exit(f"error: kube-scheduler bound only {len(times)} of {len(pending)} pods")
-        time.sleep(1)
+
+    def read_times() -> list[str]:
+        return re.findall(r"(?m)^I\d+ (\S+) .*Successfully bound", log.read_text())
+
+    wait_until(
+        lambda: len(read_times()) >= len(pending),
+        1,
+        describe=lambda: f"{len(pending)} bindings, not {len(read_times())}",
+    )
+    times = read_times()
     plane.stop("kube-scheduler")
     send_all(plane, delete, pending)
     first, last = (datetime.strptime(text, "%H:%M:%S.%f") for text in (times[0], times[-1]))
@@ -133,6 +139,7 @@ def time_podium(file: Path, configuration: Manifest) -> tuple[float, float]:
     return engine, time.perf_counter() - start
 
 
+@stop_on_sigterm()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binaries", type=Path)

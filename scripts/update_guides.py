@@ -19,7 +19,8 @@ from contextlib import redirect_stderr, redirect_stdout
 
 from django.core.management import call_command
 
-from scripts.temporary import ROOT, temporary_site
+from scripts.support import ROOT
+from scripts.support.temporary import temporary_site
 
 _PAGES = [ROOT / "README.md", ROOT / "docs/tutorial.md", *sorted(ROOT.glob("docs/guides/*.md"))]
 _EXAMPLE = re.compile(r"^\$ podium (?P<arguments>[^\n]+)\n(?P<output>.*?)(?=^\$ |^```)", re.MULTILINE | re.DOTALL)

@@ -17,7 +17,10 @@ from pathlib import Path
 from PIL import Image
 
 from scripts.check_browsers.drivers import BROWSERS, HEIGHT, WIDTH, Browser
-from scripts.measure_loop.client import Board, Server, run_server
+from scripts.support import ROOT
+from scripts.support.client import Board
+from scripts.support.processes import wait_until
+from scripts.support.server import Server, run_server
 
 PAGES = {
     "clusters": "/",
@@ -77,11 +80,10 @@ def _prepare_demos(server: Server) -> None:
 
 
 def _wait_for(browser: Browser, condition: str) -> bool:
-    deadline = time.monotonic() + _PATIENCE_SECONDS
-    while not browser.evaluate(condition):
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.2)
+    try:
+        wait_until(lambda: browser.evaluate(condition), 0.2, patience=_PATIENCE_SECONDS)
+    except TimeoutError:
+        return False
     return True
 
 
@@ -132,7 +134,7 @@ def main() -> int:
     options = parser.parse_args()
     pictures: dict[str, list[bytes]] = defaultdict(list)
     faults: list[str] = []
-    with run_server(Path(__file__).parents[2]) as server:
+    with run_server(ROOT) as server:
         _prepare_demos(server)
         saved_run = options.folder.resolve() / "tour.html"
         saved_run.parent.mkdir(parents=True, exist_ok=True)

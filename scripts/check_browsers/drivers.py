@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 import requests
 from playwright.sync_api import sync_playwright
 
-from scripts.measure_loop.client import wait_until
-from scripts.team import find_free_port, is_listening
+from scripts.support.browser import launch_chromium
+from scripts.support.processes import find_free_port, is_listening, wait_until
 
 WIDTH, HEIGHT = 1440, 900
 # Whatever Firefox would fetch for itself goes to a port on which nothing listens. Loopback is never proxied.
@@ -120,8 +120,7 @@ def open_webkit() -> Iterator[Browser]:
 
 @contextmanager
 def open_chromium() -> Iterator[Browser]:
-    executable = shutil.which("chromium-headless-shell") or shutil.which("chromium")
-    with sync_playwright() as playwright, playwright.chromium.launch(executable_path=executable) as chromium:
+    with sync_playwright() as playwright, launch_chromium(playwright) as chromium:
         page = chromium.new_page(viewport={"width": WIDTH, "height": HEIGHT})
         yield Browser(chromium.version, page.goto, lambda script: page.evaluate(f"() => {{{script}}}"), page.screenshot)
 

@@ -5,28 +5,20 @@ in the baseline. The calls of the others also depend on timing.
 """
 
 import argparse
-import signal
 import sys
-from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from contextlib import ExitStack
 from pathlib import Path
 
-from scripts.count_work.checkouts import create_folder, prepare_checkout
-from scripts.count_work.meter import COLUMNS, Function, Meter, Work
+from scripts.count_work.meter import COLUMNS, Meter, Work, print_top
 from scripts.count_work.scenarios import SCENARIOS
-from scripts.measure_loop.client import Server, run_server
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.checkouts import create_folder, prepare_checkout
+from scripts.support.server import Server, run_server
 
 _MAX_GROWTH = 1.03
 _MIN_DIVISOR = 0.2  # a smaller figure is what subtracting the idle work has left
 _WHOLE_COLUMNS = ("Calls", "CPU ms", "Peak MiB", "All MiB")
-_GROUPS: dict[str, Callable[[Function], str]] = {
-    "process": lambda one: one.process,
-    "package": lambda one: ".".join(one.module.split(".")[:2]),
-    "module": lambda one: f"{one.process}: {one.module}",
-    "function": lambda one: f"{one.process}: {one.module}.{one.name}",
-}
 
 
 def _build_parser() -> argparse.ArgumentParser:
@@ -66,18 +58,6 @@ def _print_figures(title: str, work: Work) -> None:
     _print_row(title, (f"{figures[one]:z,.{0 if one in _WHOLE_COLUMNS else 1}f}" for one in COLUMNS))
 
 
-def _print_top(works: list[Work], limit: int) -> None:
-    """Print where the first work's calls went, and beside them those of the baseline, if there is one."""
-    for title, name_group in _GROUPS.items():
-        totals = [Counter[str]() for _ in works]
-        for work, total in zip(works, totals, strict=True):
-            for function, count in work.calls.items():
-                total[name_group(function)] += count
-        print(f"  Calls by {title}" + (", and the baseline's" if len(works) > 1 else ""))
-        for group, _ in (+totals[0]).most_common(limit):
-            print(*(f"{total[group]:z12,.0f}" for total in totals), f" {group}", flush=True)
-
-
 def _report_scenario(name: str, sides: list[tuple[Server, Meter]], top: int) -> bool:
     """Measure and print it, and return whether its calls have grown too much."""
     works, has_grown = [], False
@@ -90,18 +70,17 @@ def _report_scenario(name: str, sides: list[tuple[Server, Meter]], top: int) -> 
         ratios = [f"{new[one] / old[one]:z.2f}" if old[one] >= _MIN_DIVISOR else "-" for one in COLUMNS]
         _print_row("  ratio", [*ratios, "GROWN"] if has_grown else ratios)
     if top:
-        _print_top(works, top)
+        print_top(works, top)
     return has_grown
 
 
-def main() -> int:
+def main(arguments: list[str] | None = None) -> int:
     parser = _build_parser()
-    options = parser.parse_intermixed_args()
+    options = parser.parse_intermixed_args(arguments)
     if unknown := [name for name in options.names if name not in SCENARIOS]:
         parser.error(f"unknown scenario {unknown[0]!r}; choose from {', '.join(SCENARIOS)}")
     if options.top < 0:
         parser.error("--top cannot be negative")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
     with ExitStack() as stack:
         sources = [one for one in (options.checkout, options.baseline) if one is not None]
         checkouts = [prepare_checkout(one, stack, parser) for one in sources]

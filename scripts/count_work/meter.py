@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 import psutil
 
-from scripts.measure_loop.client import wait_until
+from scripts.support.processes import wait_until
 
 _IDLE_PERIOD_SECONDS = 2.0  # of the polls and heartbeats
 _IDLE_SECONDS = 6.0  # also a multiple of the runner's period of 3 s
@@ -79,7 +79,7 @@ class Work:
         return sum(n for one, n in self.calls.items() if one.module.startswith(module) and one.name.endswith(names))
 
 
-def _read_peak_mib(pid: int) -> float:
+def read_peak_mib(pid: int) -> float:
     """Return 0 for a process that has ended, and outside Linux."""
     with suppress(OSError):
         if found := re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{pid}/status").read_text()):
@@ -106,7 +106,7 @@ class Meter:
         calls, peak_mib = defaultdict[Function, float](float), defaultdict[str, float](float)
         for pid, counts in counters.items():
             lines = (self._folder / f"{pid}.names").read_text().split("\n")
-            peak_mib[lines[0]] += _read_peak_mib(pid)
+            peak_mib[lines[0]] += read_peak_mib(pid)
             for line in lines[1:-1]:  # the last is empty, or being written
                 slot, module, name = line.split("\t")
                 calls[Function(lines[0], module, name)] += int(counts[int(slot)])
@@ -139,3 +139,23 @@ class Meter:
         self.wait_for_quiet()
         time.sleep((before.seconds - time.monotonic()) % _IDLE_PERIOD_SECONDS)
         return self.read().subtract(before).subtract_idle(before.subtract(start))
+
+
+_GROUPS: dict[str, Callable[[Function], str]] = {
+    "process": lambda one: one.process,
+    "package": lambda one: ".".join(one.module.split(".")[:2]),
+    "module": lambda one: f"{one.process}: {one.module}",
+    "function": lambda one: f"{one.process}: {one.module}.{one.name}",
+}
+
+
+def print_top(works: list[Work], limit: int) -> None:
+    """Print where the first work's calls went, and beside them those of the baseline, if there is one."""
+    for title, name_group in _GROUPS.items():
+        totals = [Counter[str]() for _ in works]
+        for work, total in zip(works, totals, strict=True):
+            for function, count in work.calls.items():
+                total[name_group(function)] += count
+        print(f"  Calls by {title}" + (", and the baseline's" if len(works) > 1 else ""))
+        for group, _ in (+totals[0]).most_common(limit):
+            print(*(f"{total[group]:z12,.0f}" for total in totals), f" {group}", flush=True)

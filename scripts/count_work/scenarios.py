@@ -14,8 +14,10 @@ from typing import NamedTuple
 from scripts.count_work.meter import Meter, Work
 from scripts.count_work.viewers import open_viewers
 from scripts.make_big_dump import objects as make_dump
-from scripts.measure_loop.client import Board, Server, wait_until
 from scripts.measure_loop.clusters import make_cluster, make_empty_cluster
+from scripts.support.client import Board
+from scripts.support.processes import wait_until
+from scripts.support.server import Server
 
 _STEPS = 4
 _SCALES, _SCALE_BY = 3, 3
@@ -54,6 +56,14 @@ def _measure_steps(server: Server, meter: Meter, name: str, **options: int) -> W
         viewers.open_board(warm_up)
         viewers.press("Step", _STEPS)
         viewers.open_board(measured, **options)
+        return meter.measure(lambda: viewers.press("Step", _STEPS)).scale(1 / _STEPS)
+
+
+def _measure_large_steps(server: Server, meter: Meter, name: str) -> Work:
+    server.run_command("import-cluster", name, file=list(make_cluster(100)))
+    with open_viewers(server, meter) as viewers:
+        viewers.open_board(name)
+        viewers.press("Step")
         return meter.measure(lambda: viewers.press("Step", _STEPS)).scale(1 / _STEPS)
 
 
@@ -136,9 +146,9 @@ def _measure_forecast(server: Server, meter: Meter, name: str, nodes: int) -> Wo
     objects = list(make_cluster(nodes, _FORECAST_PODS_PER_NODE))
     server.run_command("import-cluster", name, file={"kind": "List", "items": objects})
     board = Board(server, name)
-    board.cordon_node()
+    board.send("cordon", node="node-0011")
     board.get("status/wait/")
-    board.cordon_node()
+    board.send("cordon", node="node-0012")
     return _require_forecast(meter.measure(lambda: board.get("status/wait/")))
 
 
@@ -185,6 +195,7 @@ SCENARIOS = {
     "step": _Scenario(f"A Step on tour, as the mean of the first {_STEPS}", _measure_steps),
     "viewers": _Scenario("The same with four viewers", partial(_measure_steps, viewers=4)),
     "slow": _Scenario("The same with one, if each HTTP answer takes 1.2 s", partial(_measure_steps, delay_ms=1200)),
+    "step-100": _Scenario("A Step to a cycle on 100 nodes", _measure_large_steps),
     "drain": _Scenario("A drain of the first node of outage, with its forecast", _measure_drain),
     "scale": _Scenario("`kubectl scale` by 3 on lab, with a watch and a board. Needs kubectl", _measure_scale),
     "nodes": _Scenario("The page Nodes after a Step, at 1,000 nodes", _measure_nodes, is_steady=True),

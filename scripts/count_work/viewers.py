@@ -6,8 +6,8 @@ from contextlib import contextmanager
 from playwright.sync_api import Browser, Locator, Page, Request, Response, sync_playwright
 
 from scripts.count_work.meter import Meter
-from scripts.measure_loop.client import Server
-from scripts.measure_run import chromium
+from scripts.support.browser import create_page, launch_chromium
+from scripts.support.server import Server
 
 # Long timers stand still while the server answers. Otherwise a busy machine would change what the page asks for.
 # So to those timers, each answer takes `delay` ms. Shorter ones only pace the drawing.
@@ -81,10 +81,8 @@ class Viewers:
         return self._pages[0].get_by_role("button", name=name, exact=True).first
 
     def _create_page(self, delay_ms: int) -> Page:
-        page = self._browser.new_page(viewport={"width": 1440, "height": 900})
+        page = create_page(self._browser, self._server)
         page.set_default_timeout(_PATIENCE_MS)
-        site, cookies = self._server.site, self._server.http.cookies.items()
-        page.context.add_cookies([{"name": name, "value": value, "url": site} for name, value in cookies])
         page.add_init_script(f"({_CONTROL_TIME})({delay_ms})")
         page.on("request", lambda request: self._open_requests.add(request))
         page.on("requestfinished", self._end_request)
@@ -116,4 +114,4 @@ class Viewers:
 @contextmanager
 def open_viewers(server: Server, meter: Meter) -> Iterator[Viewers]:
     with sync_playwright() as playwright:  # its end also closes the browser
-        yield Viewers(chromium(playwright), server, meter)
+        yield Viewers(launch_chromium(playwright), server, meter)

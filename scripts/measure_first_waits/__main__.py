@@ -18,7 +18,7 @@ from statistics import median
 from threading import Barrier
 
 from scripts.measure_loop.clusters import make_cluster
-from scripts.temporary import ROOT
+from scripts.support import ROOT
 
 _PODS_PER_NODE = 30  # 150,000 pods on 5,000 nodes, which are the limits of Kubernetes
 _ROUNDS = 3  # new processes, of which the median counts

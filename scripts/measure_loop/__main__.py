@@ -1,9 +1,10 @@
 """Measure how the dashboard's main loop grows with the cluster and with its history: `python -m scripts.measure_loop`.
 
-On Linux, it starts `podium up` with a temporary home, sends the requests that the pages send, and holds the board's
-websocket. A figure is the CPU seconds of all server processes, less what they use when idle, as the median over
+On Linux, it starts `podium up` with a temporary home, keeps an imitated board open, and visits other pages.
+An edit includes the forecast that the board asks for.
+A figure is the CPU seconds of all server processes, less what they use when idle, as the median over
 all rounds. A floor is missed if every round is over it, because noise alone can put a median there.
-If a page's requests change, change them here too.
+If a page's panels change, change them here too.
 """
 
 import argparse
@@ -13,18 +14,19 @@ from functools import partial
 from pathlib import Path
 from statistics import median
 
-from scripts.measure_loop.client import FRAME, Board, Server, run_server, wait_until
+from scripts.measure_loop.client import LoopBoard, serve_boards
 from scripts.measure_loop.clusters import make_cluster, make_history
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.processes import wait_until
+from scripts.support.server import Server
 
 _Action = Callable[..., None]
 _NODES, _CYCLES = (100, 1_000), (300, 3_000)
-_FORECAST = "status/wait/"
 _AFTER_RUN = ", after Run"
 _FORECASTS = {
-    "Forecast: cordon": Board.cordon_node,
-    "Forecast: scale": Board.scale_up,
-    "Forecast: new pod": Board.add_pod,
+    "Forecast: cordon": LoopBoard.cordon_node,
+    "Forecast: scale": LoopBoard.scale_up,
+    "Forecast: new pod": LoopBoard.add_pod,
 }
 # The most that an action may cost at the larger size, as a multiple of its cost at the smaller one.
 _LEVEL = dict.fromkeys(("Board", "Step", "Back", "Restart", "Edit a node", "Nodes", "Pods", "Queue", "Running pod"), 3)
@@ -45,95 +47,95 @@ _MAX_GROWTH = {
 # The most that an action may cost at the larger size, as a multiple of a Step there.
 _MAX_STEPS = {"cluster": {"Pending pod, again": 2}, "history": {}}
 _MAX_MEMORY_RATIO = 1.1
+# A page's kind, its path, and the panels that it fetches.
 _PAGES = {
-    "Nodes": ["nodes/"],
-    "Pods": ["pods/"],
-    "Queue": ["queue/", *FRAME],
-    "Running pod": ["pods/shop/front-abc-3/", "pods/shop/front-abc-3/again/"],
-    "Node": ["nodes/node-0007/", "nodes/node-0007/lately/?whole=1"],
-    "Deployment": ["workloads/Deployment/shop/front/", "status/?page=quiet"],
-    "Deployment's later panels": [
-        f"workloads/Deployment/shop/front/{panel}/" for panel in ("placement", "eviction", "room")
-    ],
-    "UnitedDeployment": ["uniteddeployments/shop/cart/", *FRAME],
+    "Nodes": ["quiet", "nodes/"],
+    "Pods": ["quiet", "pods/"],
+    "Queue": ["queue", "queue/"],
+    "Running pod": ["quiet", "pods/shop/front-abc-3/", "cycles/0/node-rows.json", "again/"],
+    "Node": ["quiet", "nodes/node-0007/", "lately/"],
+    "Deployment": ["quiet", "workloads/Deployment/shop/front/"],
+    "UnitedDeployment": ["lanes", "uniteddeployments/shop/cart/"],
 }
+_LATER_PANELS = [f"workloads/Deployment/shop/front/{panel}/" for panel in ("eviction", "room")]
 
 
-def _measure_action(boards: list[Board], label: str, action: _Action, *arguments: str, times: int = 1) -> None:
+def _measure_action(boards: list[LoopBoard], label: str, action: _Action, *arguments: str, times: int = 1) -> None:
     """Take an action on each board in turn, so that a change in the machine's speed reaches both sizes."""
     server = boards[0].server
     for board in boards * times:
-        cpu, received = server.read_cpu(), server.received
+        cpu, received = server.read_cpu(), board.count_received()
         action(board, *arguments)
-        wait_until(lambda: server.measure_rate(0.1) < 0.05, 0)  # work that outlasts the response counts too
+        wait_until(board.is_quiet, 0)  # work that outlasts the response counts too
         if label:
-            board.samples[label].append((max(server.read_cpu() - cpu, 0.001), server.received - received))
+            board.samples[label].append((max(server.read_cpu() - cpu, 0.001), board.count_received() - received))
 
 
 def _play_loop(measure: _Action) -> None:
     """Take the actions that both comparisons share. Pages are opened after a Step, as a user opens them."""
-    measure("Board, first", Board.open, "", *FRAME)
-    measure("Board", Board.open, "", *FRAME, times=3)
-    measure("Step, first", Board.change, "next")
-    measure("Step", Board.change, "next", times=9)
-    measure("Back", Board.move, "back", times=7)
-    measure("Restart", Board.move, "start")
-    measure("Weight", Board.apply_weight, times=3)
-    measure("", Board.find_node_form)
+    measure("Board, first", LoopBoard.load)
+    measure("Board", LoopBoard.load, times=3)
+    measure("Step, first", LoopBoard.change, "next")
+    measure("Step", LoopBoard.change, "next", times=9)
+    measure("Back", LoopBoard.move, "back", times=7)
+    measure("Restart", LoopBoard.move, "restart")
+    measure("", LoopBoard.load)
+    measure("Weight", LoopBoard.apply_weight, times=3)
+    measure("", LoopBoard.find_node_form)
     for cordon in ("on", "", "on"):
-        measure("Edit a node", Board.edit_node, cordon)
+        measure("Edit a node", LoopBoard.edit_node, cordon)
     for _ in range(3):
-        measure("", Board.change, "next")
+        measure("", LoopBoard.change, "next")
         for label, paths in _PAGES.items():
-            measure(label, Board.open, *paths)
-        measure("Findings, after their page", Board.open, "problems/count.json")
-        measure("", Board.change, "next")  # or Problems would reuse that diagnosis
-        measure("Problems, without fixes", Board.open, "problems/")
+            measure(label, LoopBoard.visit, *paths)
+        measure("Deployment's later panels", LoopBoard.fetch, *_LATER_PANELS)
+        measure("Findings, after their page", LoopBoard.fetch, "problems/count.json")
+        measure("", LoopBoard.change, "next")  # or Problems would reuse that diagnosis
+        measure("Problems, without fixes", LoopBoard.fetch, "problems/")
 
 
 def _play_to_end(measure: _Action) -> None:
     _play_loop(measure)
-    measure("Pending pod, first", Board.open_pending_pod)
-    measure("Pending pod, again", Board.open_pending_pod, times=3)
-    measure("Run 28 cycles", Board.run, "active=1")
-    measure("Step that empties ActiveQ", Board.change, "next")
-    measure("Weight, ActiveQ empty", Board.apply_weight, times=3)
-    measure("Step that starts controllers", Board.change, "next")
-    measure("Run to the end", Board.run)
-    measure("Back after Run", Board.move, "back", times=7)
-    measure("", Board.edit_node, "")
-    measure("Forecast, first", Board.open, _FORECAST, "edits/forecast/bricks.json", "edits/forecast/lanes.json")
+    measure("Pending pod, first", LoopBoard.open_pending_pod)
+    measure("Pending pod, again", LoopBoard.open_pending_pod, times=3)
+    measure("Run 28 cycles", LoopBoard.run, "active=1")
+    measure("Step that empties ActiveQ", LoopBoard.change, "next")
+    measure("Weight, ActiveQ empty", LoopBoard.apply_weight, times=3)
+    measure("Step that starts controllers", LoopBoard.change, "next")
+    measure("Run to the end", LoopBoard.run)
+    measure("Back after Run", LoopBoard.move, "back", times=7)
+    measure("", LoopBoard.load)
+    measure("Forecast, first", LoopBoard.edit_node, "")
     _measure_forecasts(measure, _AFTER_RUN)
-    measure("", Board.return_to_snapshot)
+    measure("", LoopBoard.return_to_snapshot)
     _measure_forecasts(measure)
 
 
 def _measure_forecasts(measure: _Action, suffix: str = "") -> None:
     for label, edit in [*_FORECASTS.items()] * 5:
-        measure("", edit)
-        measure(label + suffix, Board.open, _FORECAST)
+        measure(label + suffix, edit)
 
 
-def _load_cluster(server: Server, nodes: int) -> Board:
-    board = Board(server, f"nodes-{nodes}")
-    server.run_command("import-cluster", board.name, file=list(make_cluster(nodes)))
-    return board
+def _load_cluster(server: Server, nodes: int) -> str:
+    name = f"nodes-{nodes}"
+    server.run_command("import-cluster", name, file=list(make_cluster(nodes)))
+    return name
 
 
-def _load_history(server: Server, cycles: int) -> Board:
-    board = Board(server, f"cycles-{cycles}")
-    server.run_command("import-cluster", board.name, "--controllers", file=list(make_cluster(20)))
-    server.run_command("scenario", board.name, file=make_history(cycles))
-    server.run_command("run", board.name, "--until", f"cycle={cycles}")
-    return board
+def _load_history(server: Server, cycles: int) -> str:
+    name = f"cycles-{cycles}"
+    server.run_command("import-cluster", name, "--controllers", file=list(make_cluster(20)))
+    server.run_command("scenario", name, file=make_history(cycles))
+    server.run_command("run", name, "--until", f"cycle={cycles}")
+    return name
 
 
-def _compute_cpu(boards: Iterable[Board], label: str) -> float:
+def _compute_cpu(boards: Iterable[LoopBoard], label: str) -> float:
     """Return an action's median CPU seconds on these boards."""
     return median(cpu for board in boards for cpu, _ in board.samples[label])
 
 
-def _judge_floors(part: str, label: str, rounds: list[list[Board]]) -> Iterator[tuple[str, bool]]:
+def _judge_floors(part: str, label: str, rounds: list[list[LoopBoard]]) -> Iterator[tuple[str, bool]]:
     """Yield each floor of an action with the range of the rounds, and whether every round is over it."""
     growth = [_compute_cpu([large], label) / _compute_cpu([small], label) for small, large in rounds]
     steps = [_compute_cpu([large], label) / _compute_cpu([large], "Step") for _, large in rounds]
@@ -142,7 +144,7 @@ def _judge_floors(part: str, label: str, rounds: list[list[Board]]) -> Iterator[
             yield f"{name} <= {limits[label]} ({min(values):.1f} to {max(values):.1f})", min(values) > limits[label]
 
 
-def _print_comparison(part: str, rounds: list[list[Board]]) -> int:
+def _print_comparison(part: str, rounds: list[list[LoopBoard]]) -> int:
     """Print one comparison from each round's small and large board, and return the number of floors that it misses."""
     small, large = zip(*rounds, strict=True)
     print(
@@ -163,16 +165,14 @@ def _print_comparison(part: str, rounds: list[list[Board]]) -> int:
 _PARTS = {"cluster": (_load_cluster, _NODES, _play_to_end), "history": (_load_history, _CYCLES, _play_loop)}
 
 
-def _play_round(checkout: Path, part: str) -> tuple[list[Board], int]:
+def _play_round(checkout: Path, part: str) -> tuple[list[LoopBoard], int]:
     """Play one comparison on a new server. Return its two boards, and the MiB of the web process."""
     load, sizes, play = _PARTS[part]
-    with run_server(checkout) as server:
-        small, large = (load(server, size) for size in sizes)
-        with small.listen(), large.listen():
-            server.calibrate()
-            play(partial(_measure_action, [small, large]))
+    with serve_boards(checkout, load, sizes) as boards:
+        play(partial(_measure_action, boards))
+        server = boards[0].server
         memory = max(process.memory_info().rss for process in server.processes if "web" in process.cmdline()) >> 20
-    return [small, large], memory
+    return boards, memory
 
 
 def _measure_part(checkout: Path, part: str, rounds: int) -> tuple[int, float]:

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts.check_install import ROOT, build_wheel, check_assistant, check_dashboard, create_user, run
+from scripts.check_install import build_wheel, check_assistant, check_dashboard, create_user, run
+from scripts.support import ROOT
 from tests.scheduler.builders import a_node, a_pod
 
 

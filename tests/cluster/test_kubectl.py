@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 import requests
 
-from scripts.measure_loop.client import Board, run_server
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.client import Board
+from scripts.support.server import run_server
 from tests.cluster.transcripts import LABS, Shell, read_lab
 
 IS_FULL = bool(os.environ.get("TEST_FULL"))

@@ -8,9 +8,8 @@ from typing import NamedTuple
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.field_sets import LAST_APPLIED, condense_managed_fields
-from scripts.measure_kubectl import connect_client
-from scripts.measure_loop.client import run_server
-from scripts.temporary import ROOT
+from scripts.support import ROOT
+from scripts.support.server import connect_client, run_server
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.random_writes import OBJECTS, locate_kind, locate_object
 from tests.what_if.asking import ask

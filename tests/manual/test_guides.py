@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from scripts.temporary import ROOT
+from scripts.support import ROOT
 
 
 @pytest.mark.slow

@@ -6,10 +6,10 @@ Needs nginx, postgresql, pgbouncer, redis-server and openssl.
 """
 
 import os
+import re
 import secrets
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -22,7 +22,9 @@ from typing import Any
 import psycopg
 import requests
 
-from scripts.kill_test import ROOT, wait_for
+from scripts.support import ROOT
+from scripts.support.processes import find_free_port, is_listening, stop_on_sigterm, wait_until
+from scripts.support.temporary import use_settings
 
 BASE_PATH = "/podium"
 SERVERS = ("postgres", "pgbouncer", "redis", "nginx")
@@ -33,22 +35,8 @@ events {{ worker_connections 4096; }}
 http {{
     access_log off;
     client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-    upstream podium {{ {upstream} }}
-    server {{
-        listen 127.0.0.1:{nginx} ssl;
-        ssl_certificate cert.pem; ssl_certificate_key key.pem;
-        location /podium/ {{
-            proxy_pass http://podium;
-            proxy_http_version 1.1;
-            proxy_set_header Host $http_host;
-            proxy_set_header X-Forwarded-For $remote_addr;
-            proxy_set_header X-Forwarded-Proto $scheme;
-            proxy_set_header Upgrade $http_upgrade;
-            proxy_set_header Connection $http_connection;
-            proxy_request_buffering off;
-            client_max_body_size 1025m;
-        }}
-    }}
+    ssl_certificate cert.pem; ssl_certificate_key key.pem;
+    {example}
 }}
 """
 PGBOUNCER = """
@@ -70,21 +58,12 @@ def find_program(name: str) -> str:
     return shutil.which(name, path=os.pathsep.join(places)) or sys.exit(f"error: {name} is not installed")
 
 
-def find_free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
-
-
-def is_listening(port: int) -> bool:
-    with suppress(OSError), socket.create_connection(("127.0.0.1", port), 1):
-        return True
-    return False
-
-
 class Team:
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, parts: Sequence[str], checkout: Path, env: dict[str, dict[str, str]]) -> None:
+        self.checkout, self._env = checkout, env
+        self.webs = [name for name in parts if name.startswith("web")]
         self.directory, self.certificate = directory, str(directory / "cert.pem")
-        self.ports = {name: find_free_port() for name in (*SERVERS, "web-1", "web-2")}
+        self.ports = {name: find_free_port() for name in (*SERVERS, *self.webs)}
         self.origin = f"https://127.0.0.1:{self.ports['nginx']}"
         self.url = self.origin + BASE_PATH
         self.password = secrets.token_urlsafe()
@@ -108,10 +87,23 @@ class Team:
             "PORT": str(self.ports.get(name, 1)),
         }
 
-    def prepare(self, parts: Sequence[str] = PARTS) -> None:
+    def _adapt_example(self, routes_by_cluster: bool) -> str:
+        """Return the nginx example of the deployment guide, with this team's ports."""
+        (example,) = re.findall(r"(?s)```nginx\n(.*?)```", (ROOT / "docs/operate/deploy.md").read_text())
+        options = "" if routes_by_cluster else " max_fails=0"
+        servers = "".join(f"server 127.0.0.1:{self.ports[name]}{options};\n" for name in self.webs)
+        changes = {r"( *server 127.*\n)+": servers, r"listen 443": f"listen 127.0.0.1:{self.ports['nginx']}"}
+        if not routes_by_cluster:
+            changes[r"hash \$.*"] = ""
+        for pattern, replacement in changes.items():
+            example, count = re.subn(pattern, replacement, example)
+            if count != 1:
+                sys.exit(f"error: the nginx example of the deployment guide must match {pattern} once")
+        return example
+
+    def prepare(self, routes_by_cluster: bool) -> None:
         self.directory.chmod(0o755)
-        servers = [f"server 127.0.0.1:{self.ports[name]} max_fails=0;" for name in parts if name.startswith("web")]
-        (self.directory / "nginx.conf").write_text(NGINX.format(upstream=" ".join(servers), **self.ports))
+        (self.directory / "nginx.conf").write_text(NGINX.format(example=self._adapt_example(routes_by_cluster)))
         (self.directory / "pgbouncer.ini").write_text(PGBOUNCER.format_map(self.ports))
         (self.directory / "postgres").mkdir()
         if self.database_user:
@@ -132,7 +124,7 @@ class Team:
             "nginx": f"nginx -p {self.directory} -c nginx.conf",
         }
         if name not in commands:
-            return [sys.executable, str(ROOT / "manage.py"), name.partition("-")[0]]
+            return [sys.executable, str(self.checkout / "manage.py"), name.partition("-")[0]]
         program, *arguments = commands[name].split()
         return [find_program(program), *arguments]
 
@@ -142,20 +134,25 @@ class Team:
                 self.processes[name] = subprocess.Popen(
                     self.build_command(name),
                     cwd=self.directory,
-                    env=os.environ | self.get_environment(name),
+                    env=os.environ | self.get_environment(name) | self._env.get(name, {}),
                     user=self.database_user if name in ("postgres", "pgbouncer") else None,
                     start_new_session=True,
                     stdout=log,
                     stderr=log,
                 )
         for name in names:
-            deadline = time.monotonic() + 120
-            while name in self.ports and not is_listening(self.ports[name]):
-                if self.processes[name].poll() is not None or time.monotonic() > deadline:
-                    sys.exit(f"FAILED: {name} did not start:\n{self.read_log(name)}")
-                time.sleep(0.1)
+            if name in self.ports:
+                self._wait_for_port(name)
         if "postgres" in names:
-            wait_for("PostgreSQL accepts connections", self._is_database_ready)
+            wait_until(self._is_database_ready, describe=lambda: "PostgreSQL accepts connections")
+
+    def _wait_for_port(self, name: str) -> None:
+        process = self.processes[name]
+        wait_until(
+            lambda: is_listening(self.ports[name]) or process.poll() is not None, describe=lambda: f"{name} starts"
+        )
+        if process.poll() is not None:
+            sys.exit(f"FAILED: {name} did not start:\n{self.read_log(name)}")
 
     def _is_database_ready(self) -> bool:
         with suppress(psycopg.Error), psycopg.connect(self.get_environment("script")["PODIUM_DATABASE_URL"]):
@@ -189,15 +186,24 @@ class Team:
 
 
 @contextmanager
-def run_team(parts: Sequence[str] = PARTS) -> Iterator[Team]:
-    """Start everything, and set Django up in this process as one more member."""
-    with tempfile.TemporaryDirectory(prefix="podium-team-") as directory:
-        team = Team(Path(directory))
+def run_team(
+    parts: Sequence[str] = PARTS,
+    checkout: Path = ROOT,
+    env: dict[str, dict[str, str]] | None = None,
+    *,
+    routes_by_cluster: bool = False,
+) -> Iterator[Team]:
+    """Start everything, and set Django up in this process as one more member.
+
+    `env` has further variables for some parts. Unless nginx routes by cluster, the web processes take turns.
+    """
+    with stop_on_sigterm(), tempfile.TemporaryDirectory(prefix="podium-team-") as directory:
+        team = Team(Path(directory), parts, checkout, env or {})
         try:
-            team.prepare(parts)
+            team.prepare(routes_by_cluster)
             needs_pgbouncer = any(name.endswith("-1") for name in parts)
             team.start(*(name for name in SERVERS if needs_pgbouncer or name != "pgbouncer"))
-            os.environ |= team.get_environment("script")
+            use_settings(team.get_environment("script"), checkout)
             import django
 
             django.setup()
@@ -210,7 +216,7 @@ def run_team(parts: Sequence[str] = PARTS) -> Iterator[Team]:
             team.start(*parts)
             yield team
         except BaseException:
-            for name in set(PARTS) & set(team.processes):
+            for name in set(parts) & set(team.processes):
                 print(f"--- {name}\n{team.read_log(name)[-2000:]}", file=sys.stderr)
             raise
         finally:

@@ -6,7 +6,7 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from scripts.temporary import ROOT
+from scripts.support import ROOT
 
 
 def create_folder(stack: ExitStack) -> Path:
