@@ -227,7 +227,7 @@ def test_no_answer_predicts_the_scheduler_or_offers_to_replace_it(cluster, kube,
     bind(mine, "rejected", "node-0")
     fail(mine, "huge", "too large")
     diagnosis, explanation = run_command("diagnose", "--fixes"), run_command("explain", "--fixes")
-    assert "Make your own scheduler, mine, check this first." in diagnosis
+    assert "Check the filters of your own scheduler, mine." in diagnosis
     assert "Podium cannot test a fix, because your own scheduler, mine, decides." in diagnosis
     assert "Your own scheduler, mine, has not answered for it." in diagnosis
     assert "schedulerName" not in diagnosis + explanation
