@@ -42,6 +42,7 @@ def main() -> None:
         address = stack.enter_context(database(options.database))
         use_settings({"PODIUM_HOME": str(home), **address})
         file = options.file or made(home / "dump.json", options)
+        mb = file.stat().st_size // 1_000_000
         peaks = stack.enter_context(Peaks())
         if options.page:
             server = stack.enter_context(run_server(ROOT, address))
@@ -49,7 +50,7 @@ def main() -> None:
         else:
             result = on_the_command_line(file)
         result |= {"peak_mib": peaks.mib()}
-    print(json.dumps({"database": options.database, "mb": file_mb(file, options), **result}))
+    print(json.dumps({"database": options.database, "mb": mb, **result}))
 
 
 def arguments() -> argparse.Namespace:
@@ -67,12 +68,7 @@ def made(path: Path, options: argparse.Namespace) -> Path:
     command = [sys.executable, str(ROOT / "scripts/make_big_dump.py"), *map(str, (options.nodes, options.pods))]
     with path.open("wb") as target:
         subprocess.run([*command, str(options.pending)], stdout=target, check=True)
-    options.mb = path.stat().st_size // 1_000_000
     return path
-
-
-def file_mb(file: Path, options: argparse.Namespace) -> int:
-    return int(getattr(options, "mb", 0) or file.stat().st_size // 1_000_000)
 
 
 # --- the two ways in --------------------------------------------------------------------------------------------------
