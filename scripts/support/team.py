@@ -215,7 +215,7 @@ def run_team(
             User.objects.create_superuser("admin", password=team.password)
             team.start(*parts)
             yield team
-        except BaseException:
+        except Exception:
             for name in set(parts) & set(team.processes):
                 print(f"--- {name}\n{team.read_log(name)[-2000:]}", file=sys.stderr)
             raise
