@@ -31,7 +31,7 @@ _STEP = """async () => {
   const seq = line.store.state.cluster.seq;
   const began = performance.now();
   document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 's', bubbles: true }));
-  while (line.seq === seq) {
+  while (line.store.state.cluster.seq === seq || line.ariaBusy === 'true') {
     if (performance.now() - began > 30000) throw new Error('no step within 30 seconds');
     await new Promise(requestAnimationFrame);
   }
