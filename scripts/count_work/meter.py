@@ -26,9 +26,8 @@ _MARKERS = {
     "New DB": [("django.db.backends.base.base", ("BaseDatabaseWrapper.connect",))],
     # Only the asynchronous Redis client opens asyncio streams.
     "New Redis": [("redis.connection", ("Connection._connect",)), ("asyncio.streams", ("StreamWriter.__init__",))],
-    "Map tasks": [("scheduler.execution.tasks", ("map_range", "map_whole"))],
 }
-COLUMNS = ("Calls", *_MARKERS, "CPU ms", "Peak MiB", "All MiB")
+COLUMNS = ("Calls", *_MARKERS, "Map tasks", "CPU ms", "Peak MiB", "All MiB")
 
 
 class Function(NamedTuple):
@@ -66,6 +65,10 @@ class Work:
     def summarize(self) -> dict[str, float]:
         """Return a figure for each of `COLUMNS`."""
         marked = {title: sum(self._count_calls(*one) for one in markers) for title, markers in _MARKERS.items()}
+        # The sender calls a function of the same name, with which Celery checks the arguments.
+        marked["Map tasks"] = self.select_calls("worker")._count_calls(
+            "scheduler.execution.tasks", ("map_range", "map_whole")
+        )
         memory = {"Peak MiB": self.peak_mib.get(self._find_busiest(), 0), "All MiB": sum(self.peak_mib.values())}
         return {"Calls": sum(self.calls.values()), **marked, "CPU ms": 1000 * self.cpu_seconds, **memory}
 

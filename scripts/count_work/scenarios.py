@@ -20,6 +20,7 @@ from scripts.support.processes import wait_until
 from scripts.support.server import Server
 
 _STEPS = 4
+_RUNS = 6  # one is so short that a burst of idle work changes it by 5%
 _SCALES, _SCALE_BY = 3, 3
 # Runs `podium`, and keeps the process until its memory has been read.
 _COMMAND = """
@@ -40,13 +41,13 @@ class _Scenario(NamedTuple):
     is_steady: bool = False  # whether its calls are independent of the machine's speed
 
 
-def _create_demos(server: Server, demo: str, name: str) -> tuple[str, str]:
-    """Return the names of two new copies: one to warm up on, and one to measure."""
-    names = (f"{name}-warm-up", name)
+def _create_demos(server: Server, demo: str, name: str, count: int = 1) -> list[str]:
+    """Return the names of new copies: one to warm up on, and `count` to measure."""
+    names = [f"{name}-{number}" for number in range(1 + count)]
     script = (
         f"from django.core.management import call_command\nfor n in {names}: call_command('demo', n, *{demo.split()})"
     )
-    server.run_command("shell", "-c", script)  # one process for both
+    server.run_command("shell", "-c", script)  # one process for all
     return names
 
 
@@ -134,12 +135,16 @@ def _measure_large_save(server: Server, meter: Meter, name: str) -> Work:
 
 
 def _measure_run(server: Server, meter: Meter, name: str) -> Work:
-    warm_up, measured = (Board(server, one) for one in _create_demos(server, "", name))
-    warm_up.send("run", speed=0, until="done")
-    work = meter.measure(lambda: measured.send("run", speed=0, until="done"))
-    if measured.get("state.json").json()["cluster"]["wanted"] != "paused":
+    def run(board: Board) -> None:
+        board.send("run", speed=0, until="done")
+        meter.wait_for_quiet()
+
+    warm_up, *boards = (Board(server, one) for one in _create_demos(server, "", name, _RUNS))
+    run(warm_up)
+    work = meter.measure(lambda: list(map(run, boards)))
+    if any(board.get("state.json").json()["cluster"]["wanted"] != "paused" for board in boards):
         raise RuntimeError("The server fell quiet before the run had ended.")
-    return work
+    return work.scale(1 / _RUNS)
 
 
 def _measure_forecast(server: Server, meter: Meter, name: str, nodes: int) -> Work:
@@ -206,7 +211,7 @@ SCENARIOS = {
     "save": _Scenario("Saving ten steps of tour", _measure_probe, is_steady=True),
     "save-60": _Scenario("Saving 30 steps on 60 nodes", _measure_large_save, is_steady=True),
     "fixes": _Scenario("`diagnose --fixes` of tour and demo", _measure_probe, is_steady=True),
-    "run": _Scenario("Run on demo, at full speed and unwatched", _measure_run),
+    "run": _Scenario(f"Run on demo, at full speed and unwatched, as the mean of {_RUNS}", _measure_run),
     "writes": _Scenario("100 model writes in one transaction", _measure_probe, is_steady=True),
     "forecast-30": _Scenario(
         "The forecast of a second cordon, at 30 nodes", partial(_measure_forecast, nodes=30), is_steady=True
