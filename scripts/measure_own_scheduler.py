@@ -132,6 +132,8 @@ def main() -> int:
     options = parser.parse_args()
     if not (program := shutil.which("kube-scheduler")):
         parser.error("kube-scheduler is not on PATH")
+    if options.pods <= 0 or options.pods % _DEPLOYMENTS:
+        parser.error(f"--pods must be a positive multiple of {_DEPLOYMENTS}")
     results, has_other_totals = [], False
     with (
         sync_playwright() as playwright,
