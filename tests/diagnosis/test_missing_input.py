@@ -44,7 +44,7 @@ def build_deployment(ready, cpu="1"):
         "kind": "Deployment",
         "metadata": {"name": "web", "namespace": "default", "generation": 1},
         "spec": {"replicas": 2, "selector": {"matchLabels": labels}, "template": template},
-        "status": {"replicas": 2, "readyReplicas": ready, "observedGeneration": 1},
+        "status": {"replicas": 2, "readyReplicas": ready, "updatedReplicas": 2, "observedGeneration": 1},
     }
 
 

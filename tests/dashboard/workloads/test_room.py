@@ -97,4 +97,4 @@ def test_a_claim_that_the_dump_omits_is_not_taken_for_missing(admin_client):
     assert admin_client.get(f"{WEB}room/").context["text"] == ""
     assert send_edit(admin_client, "schedule-one-more", "workload:Deployment/default/web", "c")["ok"]
     settle(Cluster.objects.get())
-    assert admin_client.get("/c/c/status/").context["line"].note.endswith("Its claim `data` is not in the input.")
+    assert admin_client.get("/c/c/status/").context["line"].note.endswith("`default/data`, which is not in the input.")
