@@ -9,7 +9,7 @@ from scheduler.analysis.subset_room import can_allocate
 from scheduler.analysis.subsets import find_composite
 from scheduler.analysis.workloads import find_top_owner
 from scheduler.engine.formatting import count, list_names
-from scheduler.engine.framework.fixes.change import Path
+from scheduler.engine.framework.fixes.change import Delete, Path
 from scheduler.engine.objects import Opaque, Pod, PodDisruptionBudget, PodDisruptionBudgetStatus, get_kind
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.pods import is_active
@@ -70,15 +70,16 @@ def suggest_eviction_remedies(
     """Return the changes that would allow the eviction of `pod`, which these budgets cover, the safest first."""
     if len(budgets) > 1:
         key = get_key(KIND, budgets[-1])
-        title = f"Give each pod one budget: narrow the selectors, or delete {format_key(key)}"
+        title = f"Give each pod one budget: delete {format_key(key)}"
         risk = "Pods that only this budget selects lose their protection."
-        return (Remedy(title, "medium", (risk,), (format_kubectl("delete", key),)),)
+        return (Remedy(title, "medium", (risk,), (format_kubectl("delete", key),), (Delete(key),)),)
     budget, key = budgets[0], get_key(KIND, budgets[0])
     healthy, required, expected = count_budget(state, budget)
     if not is_ready(state, pod):
         if state.settings.behavior.is_classic:
             title, command = f"Delete `{pod.key}`, which is not ready", format_kubectl("delete", get_key("Pod", pod))
-            return (Remedy(title, "low", ("A deletion bypasses the budget.",), (command,)),)
+            edits = (Delete(get_key("Pod", pod)),)
+            return (Remedy(title, "low", ("A deletion bypasses the budget.",), (command,), edits),)
         puts: dict[Path, Any] = {("spec", "unhealthyPodEvictionPolicy"): "AlwaysAllow"}
         title = f"Let {format_key(key)} evict pods that are not ready"
         return (build_patch_remedy(state, title, key, puts, "low", "A pod that is still starting can be evicted."),)

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from tests.diagnosis.objects import assigned, budget, build, event, node, workload
+from tests.engine.builders import a_node, a_pod
 from tests.scheduler.commands import run, written
 
 SET = workload("ReplicaSet")
@@ -58,3 +59,15 @@ def test_quota_fix_that_preempts_another_workload_is_not_said_to_work(ask):
     (remedy,) = finding["remedies"]
     assert (remedy["works"], remedy["risk"]) == (None, "high")
     assert remedy["result"] == "1 of 1 replica would be scheduled, but ReplicaSet default/web would be down."
+
+
+def test_deleting_a_second_budget_is_simulated(answer):
+    labels = {"app": "web"}
+    nodes = [{"apiVersion": "v1", **a_node(name)} for name in "ab"]
+    pod = {"apiVersion": "v1", **a_pod(nodeName="a")}
+    pod["metadata"]["labels"] = labels
+    budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget"}
+    spec = {"minAvailable": 0, "selector": {"matchLabels": labels}}
+    budgets = [budget | {"metadata": {"name": name}, "spec": spec} for name in ("one", "two")]
+    result = json.loads(answer([*nodes, pod, *budgets], "what_if drain a --force -o json"))
+    assert [fix["works"] is not None for fix in result["fixes"] if "one budget" in fix["title"]] == [True]
