@@ -4,12 +4,14 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.analysis.own_schedulers import get_scheduler_name, name_schedulers
+from scheduler.analysis.workloads import list_pending_pods
 from scheduler.engine.events import CycleFinished
 from scheduler.engine.formatting import (
     capitalize,
     count,
     format_name,
     join_sentences,
+    list_names,
     list_objects,
     list_some,
 )
@@ -93,11 +95,7 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
         if claims := pair.assessment.deleted_claims:
             heading += f", and **{count(claims, 'claim')}** {tense.inflect('be', claims)} deleted"
         if result.verdict == "unknown":
-            heading += (
-                ", with scheduling gates left in place"
-                if _doubts_only_gates(pair)
-                else ", but a real cluster may differ"
-            )
+            heading += _name_gates(pair) if _doubts_only_gates(pair) else ", but a real cluster may differ"
         heading += "."
     clauses += [*list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
@@ -107,6 +105,12 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
 def _doubts_only_gates(pair: RunPair) -> bool:
     """A real cluster holds a gated pod too. All that is unknown is whether something will remove the gate."""
     return {caveat.code for caveat in select_level(pair.result.caveats, Level.UNKNOWN)} == {"scheduling-gate"}
+
+
+def _name_gates(pair: RunPair) -> str:
+    pods = list_pending_pods(pair.assessment.run.after)
+    names = sorted({gate.name for pod in pods for gate in pod.spec.scheduling_gates or ()})
+    return f", with the scheduling {'gates' if names[1:] else 'gate'} {list_names(names)} left in place"
 
 
 def list_causes(pair: RunPair) -> list[str]:

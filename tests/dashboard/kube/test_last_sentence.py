@@ -198,7 +198,12 @@ def test_a_gate_is_no_difference_from_a_real_cluster(kube, admin_client):
     deployment = build_deployment("web")
     deployment["spec"]["template"]["spec"]["schedulingGates"] = [{"name": "hold"}]
     kube.create(DEPLOYMENTS, deployment)
-    assert forecast_last(kube.cluster).outcome.heading.endswith("with scheduling gates left in place.")
+    assert forecast_last(kube.cluster).outcome.heading.endswith("with the scheduling gate `hold` left in place.")
     ending = " ".join(read_ending(kube, admin_client))
     assert "scheduling gate hold" in ending
     assert "may differ" not in ending
+
+
+def test_a_bare_pods_gate_is_named(kube, admin_client):
+    kube.create(PODS, build_pod("held", schedulingGates=[{"name": "quota-check"}]))
+    assert "quota-check" in " ".join(read_ending(kube, admin_client))
