@@ -231,9 +231,10 @@ def _list_workload_symptoms(
         cause = (
             trace_failed_job(evidence, summary)
             or trace_inaction(evidence, summary)
+            or (trace_unreported(summary) if summary.omitted else None)
             or next(filter(None, outdated), None)
         )
-        if cause is None and (key in expanded or summary.omitted):
+        if cause is None and key in expanded:
             cause = trace_unreported(summary)
         cause = cause or trace_cron_job(evidence, summary)
         if cause is None and len(summary.pods) > summary.desired:

@@ -446,7 +446,7 @@ def trace_unreported(summary: WorkloadSummary) -> RootCause | None:
     )
     total, ready = (read_status_count(status, field) for field in fields)
     if summary.omitted:
-        total, ready = summary.needed, summary.ready
+        total, ready = max(summary.needed, summary.omitted), summary.ready
     if ready >= total:
         return None
     subject = format_key(summary.key)

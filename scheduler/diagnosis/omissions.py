@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from scheduler.analysis.causes import Progress, RootCause, format_key
-from scheduler.analysis.evidence import Evidence
+from scheduler.analysis.evidence import REACTION_US, Evidence, get_created_us
 from scheduler.analysis.reported import Report
 from scheduler.diagnosis.disputes import list_reasons
 from scheduler.diagnosis.pending import trace_report
@@ -20,6 +20,9 @@ def trace_omission(evidence: Evidence, pod: Pod, conflict: Conflict, failure: Re
     cause = trace_report(evidence, pod, failure, conflict.text, advice)
     if failure and conflict.rest and _is_reported(conflict.rest, failure):
         return replace(cause, title=f"{owner} cannot be scheduled: {conflict.rest.summary}", progress=Progress.STUCK)
+    awaits_binding = failure is not None and "unbound immediate" in failure.message
+    if awaits_binding and evidence.is_recent(get_created_us(pod), REACTION_US):
+        cause = replace(cause, progress=Progress.WAITING)
     return replace(cause, title=f"{owner} is Pending, and {conflict.summary}")
 
 

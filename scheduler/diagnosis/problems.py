@@ -376,7 +376,8 @@ class ProblemFinder:
 
 def _needs_pods(simulation: Simulation, summary: WorkloadSummary) -> bool:
     """Return whether to create a workload's pods. Omitted ones can only tell why its status is short."""
-    if summary.omitted and (not summary.health.is_short or omits_nodes(simulation)):
+    is_ready = summary.ready >= max(summary.needed, summary.omitted)
+    if summary.omitted and (is_ready or omits_nodes(simulation)):
         return False
     return is_expandable(simulation, summary)
 
@@ -386,7 +387,8 @@ def _holds_for_omitted(diagnosis: Diagnosis) -> bool:
     if not diagnosis.is_confirmed or (conflict := diagnosis.conflict) is None:
         return False
     needs_pod = any(party.role == "missing" and party.key[0] == "Pod" for party in conflict.blocker.parties)
-    return not needs_pod and conflict.omitted is None
+    needs_storage = conflict.blocker.plugin.startswith("Volume")  # its claims may have been created anew
+    return not (needs_pod or needs_storage) and conflict.omitted is None
 
 
 def rank_problem(problem: Problem) -> tuple[bool, bool, float, int, int, ObjectKey]:

@@ -240,7 +240,8 @@ def trace_unused_claim(evidence: Evidence, claim: PersistentVolumeClaim) -> Root
     if parties and parties[0].role == "missing" and is_omitted(evidence.state, *parties[0].key):
         kind = parties[0].key[0]
         may_await_pod = kind == "StorageClass" and not evidence.list_warnings(key)
-        progress = Progress.NOTE if may_await_pod else Progress.UNEXPLAINED
+        is_new = evidence.is_recent(get_created_us(claim), REACTION_US)
+        progress = Progress.NOTE if may_await_pod or is_new else Progress.UNEXPLAINED
         return replace(cause, text=links[0].text, advice=f"Add the {kind} objects to the input.", progress=progress)
     near = next((party for party in parties if party.role == "near-match"), None)
     links += [

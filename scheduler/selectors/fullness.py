@@ -6,6 +6,7 @@ This is arithmetic on requests. It knows no volume, taint or affinity, so it nev
 from collections import defaultdict
 from typing import NamedTuple
 
+from scheduler.analysis.coverage import describe_omitted_basics
 from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.engine.formatting import compute_percent, count, format_resource, join_words
 from scheduler.engine.objects.pods import is_node_bound
@@ -26,6 +27,8 @@ class Fullness(NamedTuple):
 
 def describe_fullness(state: Simulation) -> Fullness:
     used, lost = usage(state), list_lost_nodes(state)
+    if omission := describe_omitted_basics(state):
+        return Fullness(omission)
     if not used.infos:
         return Fullness("The cluster has no nodes.")
     ready = [row for row, info in enumerate(used.infos) if info.name not in lost]

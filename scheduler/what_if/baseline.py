@@ -279,6 +279,10 @@ class Baseline:
             yield run.explain_cut("The cluster did not settle")
         if any(source.cluster.select(kind, is_described) for kind in ("Node", "Pod")):
             yield Caveat.unknown("described-input", f"{DESCRIBE_OMITS}. Use kubectl get -o json.")
+        if partial := [summary for summary in summarize_workloads(source).values() if summary.omitted]:
+            kinds = join_words(sorted({summary.omitted_kind for summary in partial}))
+            text = f"The {kinds} objects of {list_some(summary.title for summary in partial)} are not in the input."
+            yield Caveat.unknown("input-omission", text)
         if groups := list_some(_list_undecided_groups(state, self._reports)):
             yield Caveat.unknown("pod-group", f"Where the Pending pods of the group {groups} go is not simulated.")
         for gang in self.partial_gangs:

@@ -12,6 +12,7 @@ from scheduler.engine.objects import decode
 from scheduler.engine.state.listing import omits_nodes
 from scheduler.management.offline import read
 from scheduler.management.simulating import prepare
+from scheduler.selectors.fullness import describe_fullness
 from tests.engine.builders import a_node, a_pod
 from tests.engine.storage_builders import a_claim, using
 from tests.scheduler.commands import written
@@ -102,3 +103,22 @@ def test_an_unready_pod_is_not_blamed_on_omitted_nodes(answer):
     text = answer([pod])
     assert "not ready" in text
     assert "Node n " not in text
+
+
+def test_a_what_if_without_the_pods_is_unknown(answer):
+    nodes = [{"apiVersion": "v1", **a_node(name)} for name in "ab"]
+    text = answer([build_deployment(2), *nodes], "what_if drain a")
+    assert text.startswith("unknown")
+    assert "The Pod objects of Deployment default/web are not in the input" in text
+
+
+def test_a_surge_pod_that_is_not_ready_is_explained(answer):
+    rolling = build_deployment(2, cpu="900")
+    rolling["status"] |= {"replicas": 3, "updatedReplicas": 1}
+    assert "It needs 900 cpu" in answer([rolling, NODE], "diagnose")
+    assert "reports 2 of 3 replicas ready" in answer([rolling], "diagnose")
+
+
+def test_the_board_names_the_omitted_kinds(tmp_path):
+    state = read(written(tmp_path, [build_deployment(2)])[1:], None).load_simulation()
+    assert describe_fullness(state).requests == "The input has no nodes or pods."

@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from scheduler.analysis.omitted_pods import count_omitted_pods
 from scheduler.analysis.placement.closed_domains import explain_closed_domains, read_allowed_skews
 from scheduler.analysis.placement.pods import PodPlacement, explain_placement
 from scheduler.analysis.placement.record import NO_RECORD, PlacementRecord
@@ -105,6 +106,8 @@ def explain_workload_placement(
     placed = [pod for pod in pods if pod.node_name]
     by_node = dict(Counter(sorted(pod.node_name for pod in placed)).most_common())
     workload = state.cluster.get(*key)
+    if not pods and count_omitted_pods(state, key):
+        return None
     if key[0] == "DaemonSet" and isinstance(workload, Workload) and workload.spec.template:
         with suppress(Invalid):
             return _explain_daemon_set(state, workload, by_node)
