@@ -34,6 +34,7 @@ from scheduler.services.notifications import publish
 from scheduler.services.projection import Changes, Rows, prepare, prepare_undo_rows
 from scheduler.services.projection.rebuild import build_head_columns
 from scheduler.services.projection.tables import load_manifest
+from scheduler.store.log import read_cluster_column
 
 ATTEMPTS = 12  # of the runner, and the least of a Step whose cycle another process finishes
 PATIENCE_SECONDS = 10.0  # a user's command is retried for this long
@@ -205,7 +206,7 @@ def _write_once(
     if is_edit:
         _refuse_placeholders(events)
         extras.append(partial(mark, cluster_id, events[len(passed) :], journal=journal))
-    name = Cluster.objects.values_list("name", flat=True).get(pk=cluster_id)  # a branch's state has its parent's name
+    name = read_cluster_column(cluster_id, "name")  # a branch's state has its parent's name
     try:
         _append(cluster_id, simulation, expected, events, actor, by_run, extras, is_step)
     except DatabaseError as error:

@@ -16,6 +16,7 @@ from scheduler.engine.objects.kinds import api_kind, is_custom_kind
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.definitions import load_definitions
+from scheduler.store.log import read_cluster_column
 
 _Journal = Sequence[tuple[Command, Sequence[Event]]]
 _LOGGED = ("manifest", "steps", "configuration", "settings")
@@ -35,7 +36,7 @@ def get_snapshot_seq(cluster: Cluster) -> int:
 
 
 def load_snapshot_seq(cluster_id: int) -> int:
-    return get_snapshot_seq(Cluster.objects.only("snapshot_seq").get(pk=cluster_id))
+    return read_cluster_column(cluster_id, "snapshot_seq") or store.find_creation_seq(cluster_id)
 
 
 class EditMark(NamedTuple):

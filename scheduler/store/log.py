@@ -6,11 +6,9 @@ They use plain SQL because a step runs about twenty of them, and the ORM takes l
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from itertools import compress
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 import msgspec
-from django.db import connection
-from django.db.models import BigIntegerField
 
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
@@ -19,11 +17,11 @@ from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.store import step_references
 from scheduler.store.pool import Identity
+from scheduler.store.queries import read_rows
 from scheduler.store.summary import LogSummary, get_summary, load_summary
 
 CHUNK = 2_000
 KEYS = 500  # parameters of a query
-_MAX_BIGINT = BigIntegerField.MAX_BIGINT
 _LOG = f"FROM {Event._meta.db_table} WHERE cluster_id = %s"
 _WITHIN = "seq > %s AND seq <= %s"
 _CHECKPOINTS = f"FROM {Checkpoint._meta.db_table} WHERE cluster_id = %s"
@@ -111,7 +109,7 @@ def events_in(cluster_id: int, stretches: Sequence[EventRange]) -> Iterator[Happ
         for seq in range(stretch.after + 1, stretch.last + 1):
             if seq not in rows:
                 end = min(seq - 1 + CHUNK, stretches[-1].last)
-                rows = {row[0]: row for row in _rows(statement, cluster_id, seq - 1, end)}
+                rows = {row[0]: row for row in read_rows(statement, cluster_id, seq - 1, end)}
             if seq not in rows:
                 raise UnreadableEvent(seq, f"The log of cluster {cluster_id} has no event {seq}.")
             _, at_us, version, kind, payload = rows[seq]
@@ -145,7 +143,7 @@ def find_unchanged_seq(cluster_id: int, seq: int) -> int:
     """Return an event up to `seq` after which only the queues and the clock have changed."""
     floor = seq - seq % CHUNK
     is_quiet = "kind IN ('PodMoved', 'CycleStarted', 'PhaseReached', 'ClockAdvanced') OR outcome = 'unschedulable'"
-    rows = _rows(
+    rows = read_rows(
         f"SELECT seq {_LOG} AND {_WITHIN} AND NOT ({is_quiet}) ORDER BY seq DESC LIMIT 1", cluster_id, floor, seq
     )
     return int(rows[0][0]) if rows else floor
@@ -154,12 +152,20 @@ def find_unchanged_seq(cluster_id: int, seq: int) -> int:
 def find_last_binding(cluster_id: int, after: int, last: int) -> int:
     """Return the last event with after < seq ≤ last that ended a cycle with a binding, or 0."""
     is_bound = "outcome > '' AND outcome = 'bound'"  # the index has the first condition
-    return int(_rows(f"SELECT MAX(seq) {_LOG} AND {_WITHIN} AND {is_bound}", cluster_id, after, last)[0][0] or 0)
+    return int(read_rows(f"SELECT MAX(seq) {_LOG} AND {_WITHIN} AND {is_bound}", cluster_id, after, last)[0][0] or 0)
+
+
+def read_cluster_column(cluster_id: int, column: Literal["name", "seq", "snapshot_seq"]) -> Any:
+    """Raises `Cluster.DoesNotExist`."""
+    rows = read_rows(f"SELECT {column} FROM {Cluster._meta.db_table} WHERE id = %s", cluster_id)
+    if not rows:
+        raise Cluster.DoesNotExist(f"Cluster {cluster_id} not found.")
+    return rows[0][0]
 
 
 def count_saved_forecasts(cluster_id: int) -> int:
     query = f"SELECT COUNT(*) FROM {Edit._meta.db_table} WHERE cluster_id = %s AND forecast IS NOT NULL"
-    return int(_rows(query, cluster_id)[0][0])
+    return int(read_rows(query, cluster_id)[0][0])
 
 
 def read_time(cluster_id: int, seq: int) -> int | None:
@@ -171,7 +177,9 @@ def read_times(cluster_id: int, seqs: Sequence[int]) -> dict[int, int]:
     times: dict[int, int] = {}
     for first in range(0, len(seqs), KEYS):
         part = seqs[first : first + KEYS]
-        times.update(_rows(f"SELECT seq, at_us {_LOG} AND seq IN ({', '.join(['%s'] * len(part))})", cluster_id, *part))
+        times.update(
+            read_rows(f"SELECT seq, at_us {_LOG} AND seq IN ({', '.join(['%s'] * len(part))})", cluster_id, *part)
+        )
     return times
 
 
@@ -198,12 +206,12 @@ def events_of_cycle(cluster_id: int, number: int, last: int) -> list[EventRow]:
 def list_later_kinds(cluster_id: int, object_key: str, after: int, patch_text: str) -> list[tuple[Any, ...]]:
     """Return the number and kind of an object's later events, without the patches that lack `patch_text`."""
     which = "object_key = %s AND seq > %s AND (kind <> 'ObjectPatched' OR payload LIKE %s) ORDER BY seq"
-    return _rows(f"SELECT seq, kind {_LOG} AND {which}", cluster_id, object_key, after, f"%{patch_text}%")
+    return read_rows(f"SELECT seq, kind {_LOG} AND {which}", cluster_id, object_key, after, f"%{patch_text}%")
 
 
 def kinds_between(cluster_id: int, after: int, last: int) -> set[str]:
     """Return the kinds of the events with after < seq ≤ last. This reads every row, so use it for short ranges."""
-    return {kind for (kind,) in _rows(f"SELECT kind {_LOG} AND {_WITHIN} ORDER BY seq", cluster_id, after, last)}
+    return {kind for (kind,) in read_rows(f"SELECT kind {_LOG} AND {_WITHIN} ORDER BY seq", cluster_id, after, last)}
 
 
 def last_reset(cluster_id: int, after: int, last: int) -> tuple[int, int] | None:
@@ -265,7 +273,7 @@ def first_seq(cluster_id: int) -> int:
 
 def find_last_seq(cluster_id: int) -> int:
     """Return the number of the last event in the log, or 0. It is the cluster's `seq` unless that is damaged."""
-    return int(_rows(f"SELECT MAX(seq) {_LOG}", cluster_id)[0][0] or 0)
+    return int(read_rows(f"SELECT MAX(seq) {_LOG}", cluster_id)[0][0] or 0)
 
 
 def pruned_seq(cluster_id: int) -> int:
@@ -298,17 +306,9 @@ def find_creation_seq(cluster_id: int) -> int:
 def checkpoint_seq(cluster_id: int, last: int) -> int:
     """Return the event number of the newest checkpoint up to `last` in the current format, or 0 if there is none."""
     statement = f"SELECT MAX(seq) {_CHECKPOINTS} AND seq <= %s AND format = %s"
-    return int(_rows(statement, cluster_id, last, codec.CHECKPOINT_FORMAT)[0][0] or 0)
+    return int(read_rows(statement, cluster_id, last, codec.CHECKPOINT_FORMAT)[0][0] or 0)
 
 
 def _query_events(which: str, *parameters: int | str) -> list[EventRow]:
-    rows = _rows(f"SELECT {', '.join(EventRow._fields)} {_LOG} AND {which}", *parameters)
+    rows = read_rows(f"SELECT {', '.join(EventRow._fields)} {_LOG} AND {which}", *parameters)
     return [EventRow._make((*columns, msgspec.json.decode(payload))) for *columns, payload in rows]
-
-
-def _rows(statement: str, *parameters: int | str) -> list[tuple[Any, ...]]:
-    # Numbers can come from URLs. Clamp them, because SQLite's driver raises an error beyond 64 bits.
-    bounded = [one if isinstance(one, str) else max(-_MAX_BIGINT, min(one, _MAX_BIGINT)) for one in parameters]
-    with connection.cursor() as cursor:
-        cursor.execute(statement, bounded)
-        return list(cursor.fetchall())

@@ -1,0 +1,41 @@
+"""Runs the plain SQL of this package, and builds model instances from its rows."""
+
+from collections.abc import Sequence, Sized
+from datetime import datetime
+from typing import Any, Generic, TypeVar
+
+from django.db import DEFAULT_DB_ALIAS, connections, models
+
+_MAX_BIGINT = models.BigIntegerField.MAX_BIGINT
+_Model = TypeVar("_Model", bound=models.Model)
+
+
+def read_rows(statement: str, *parameters: int | str) -> list[tuple[Any, ...]]:
+    # Numbers can come from URLs. Clamp them, because SQLite's driver raises an error beyond 64 bits.
+    bounded = [one if isinstance(one, str) else max(-_MAX_BIGINT, min(one, _MAX_BIGINT)) for one in parameters]
+    with connections[DEFAULT_DB_ALIAS].cursor() as cursor:
+        cursor.execute(statement, bounded)
+        return list(cursor.fetchall())
+
+
+def format_placeholders(values: Sized) -> str:
+    """Return the operand of `IN`. PostgreSQL refuses an empty one, and NULL matches nothing."""
+    return f"({', '.join(['%s'] * len(values)) or 'NULL'})"
+
+
+def add_time_zone(stored: datetime) -> datetime:
+    """SQLite stores a time without its zone."""
+    return stored if stored.tzinfo else stored.replace(tzinfo=connections[DEFAULT_DB_ALIAS].timezone)
+
+
+class Columns(Generic[_Model]):
+    """All columns of a model that has only texts, numbers, booleans and times. `sql` selects them."""
+
+    def __init__(self, model: type[_Model]) -> None:
+        self._model, self.table = model, model._meta.db_table
+        self.names = [field.attname for field in model._meta.concrete_fields]
+        self.sql = ", ".join(f"{self.table}.{field.column}" for field in model._meta.concrete_fields)
+
+    def build_instance(self, row: Sequence[Any]) -> _Model:
+        values = [add_time_zone(value) if isinstance(value, datetime) else value for value in row]
+        return self._model.from_db(DEFAULT_DB_ALIAS, self.names, values)
