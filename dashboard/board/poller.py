@@ -14,9 +14,7 @@ from channels.db import database_sync_to_async
 from django.conf import settings
 from django.contrib.auth import HASH_SESSION_KEY, SESSION_KEY
 from django.contrib.auth.models import AnonymousUser, User
-from django.contrib.sessions.models import Session
 from django.db import connection
-from django.utils import timezone
 from django.utils.crypto import constant_time_compare
 
 from dashboard.board.presenters.delta import encode_update
@@ -26,6 +24,8 @@ from scheduler.models.access import Ownership
 from scheduler.services.restrictions import DemoVisitor, is_cluster_hidden
 from scheduler.services.write_failures import correct_run_state
 from scheduler.store import keep_summaries
+from scheduler.store.accounts import load_active_users
+from scheduler.store.sessions import load_unexpired_sessions
 
 _THREADS = ThreadPoolExecutor(4, "board")  # so that one cluster's slow update holds up no other board
 _Result = TypeVar("_Result")
@@ -156,9 +156,9 @@ def _read_rights(cluster_id: int, users: dict[Viewer, User | None], keys: dict[i
 
 def _load_users(session_keys: set[str]) -> dict[str, User]:
     """Return the user of each session that is still logged in, with the checks of `django.contrib.auth.get_user`."""
-    sessions = Session.objects.filter(session_key__in=session_keys, expire_date__gt=timezone.now())
+    sessions = load_unexpired_sessions(session_keys)
     logins = {session.session_key: data for session in sessions if SESSION_KEY in (data := session.get_decoded())}
-    users = User.objects.filter(is_active=True).in_bulk({data[SESSION_KEY] for data in logins.values()})
+    users = load_active_users({int(data[SESSION_KEY]) for data in logins.values()})
     return {
         key: user
         for key, data in logins.items()

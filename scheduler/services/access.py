@@ -1,35 +1,47 @@
 """Permission checks: which users may change clusters, see sensitive values or use the admin site."""
 
-from django.contrib.auth.models import AbstractUser, AnonymousUser
+from django.conf import settings
+from django.contrib.auth.models import AbstractUser, AnonymousUser, User
 
 from scheduler.engine.objects.placeholders import VIEW_SENSITIVE
 from scheduler.manifests.sensitive import Data, mask_values
-from scheduler.models.access import Ownership
+from scheduler.store.accounts import load_granted_permissions, load_owned_copies
 
 WRITE = "scheduler.change_cluster"
 IMPORT = "scheduler.add_cluster"
 REPLACE = "scheduler.delete_cluster"
 RESTRICT = "scheduler.change_restriction"
 USE_ADMIN = "scheduler.use_admin_site"
+_DEFAULT_BACKENDS = ["django.contrib.auth.backends.ModelBackend"]
+
+
+def has_permission(user: AbstractUser | AnonymousUser, permission: str) -> bool:
+    """Answer as `user.has_perm` does, but with one plain query if only Django's own rules apply."""
+    has_default_rules = user.__class__ is User and list(settings.AUTHENTICATION_BACKENDS) == _DEFAULT_BACKENDS
+    if not has_default_rules or user.is_superuser or not user.is_active:
+        return user.has_perm(permission)
+    if "podium_permissions" not in vars(user):
+        vars(user)["podium_permissions"] = load_granted_permissions(user.pk or 0)
+    return permission in vars(user)["podium_permissions"]
 
 
 def may_write(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_authenticated and user.is_active and user.has_perm(WRITE))
+    return bool(user.is_authenticated and user.is_active and has_permission(user, WRITE))
 
 
 def may_delete(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_authenticated and user.is_active and user.has_perm(REPLACE))
+    return bool(user.is_authenticated and user.is_active and has_permission(user, REPLACE))
 
 
 def may_create(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_authenticated and user.is_active and user.has_perm(IMPORT))
+    return bool(user.is_authenticated and user.is_active and has_permission(user, IMPORT))
 
 
 def may_view_sensitive(user: AbstractUser | AnonymousUser, cluster_id: int | None = None) -> bool:
     """Return whether the user may see the sensitive values of this cluster or, without one, of any."""
     if not (user.is_authenticated and user.is_active):
         return False
-    if user.has_perm(VIEW_SENSITIVE):
+    if has_permission(user, VIEW_SENSITIVE):
         return True
     return cluster_id is not None and _load_copies(user).get(cluster_id, False)
 
@@ -41,19 +53,18 @@ def owns_copy(user: AbstractUser, cluster_id: int) -> bool:
 def _load_copies(user: AbstractUser | AnonymousUser) -> dict[int, bool]:
     """Map the user's copies to whether they show values. The instance keeps this, as it does its permissions."""
     if "podium_copies" not in vars(user):
-        owned = Ownership.objects.filter(user__id=user.pk or 0)
-        vars(user)["podium_copies"] = dict(owned.values_list("cluster_id", "shows_values"))
+        vars(user)["podium_copies"] = load_owned_copies(user.pk or 0)
     copies: dict[int, bool] = vars(user)["podium_copies"]
     return copies
 
 
 def may_restrict(user: AbstractUser | AnonymousUser) -> bool:
     """Return whether the user may edit access restrictions. Such a user could lift them, and so sees every cluster."""
-    return bool(user.is_authenticated and user.is_active and user.has_perm(RESTRICT))
+    return bool(user.is_authenticated and user.is_active and has_permission(user, RESTRICT))
 
 
 def may_use_admin(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_active and (user.is_staff or user.has_perm(USE_ADMIN)))
+    return bool(user.is_active and (user.is_staff or has_permission(user, USE_ADMIN)))
 
 
 def mask_for_user(user: AbstractUser | AnonymousUser, data: Data, cluster_id: int | None = None) -> Data:

@@ -14,6 +14,7 @@ from config.write_tracking import SavedWrites, track_writes
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
 from scheduler.models.access import ApiToken
+from scheduler.store.accounts import find_token
 
 PREFIX = "podium_"  # lets secret scanners recognize a token
 DEFAULT_DAYS = 90
@@ -50,19 +51,19 @@ def create_api_token(
 
 def authenticate_token(secret: str) -> User | None:
     """Return the user of an active token for the REST API, unless that user was deactivated."""
-    token = _use_token(secret, Q(cluster=None))
+    token = _use_token(secret, None)
     return token.user if token else None
 
 
 def authenticate_cluster_token(secret: str, cluster_name: str) -> ApiToken | None:
-    return _use_token(secret, Q(cluster__name=cluster_name))
+    return _use_token(secret, cluster_name)
 
 
-def _use_token(secret: str, scope: Q) -> ApiToken | None:
-    tokens = _get_active_tokens().filter(scope, digest=_hash_secret(secret), user__is_active=True)
-    token, now = tokens.select_related("user").first(), timezone.now()
-    if token is None:
+def _use_token(secret: str, cluster_name: str | None) -> ApiToken | None:
+    token = find_token(_hash_secret(secret), cluster_name)
+    if token is None or token.state != "active" or not token.user.is_active:
         return None
+    now = timezone.now()
     if token.last_used is None or now - token.last_used > LAST_USED_PRECISION:
         # A full or locked database can still be read, and the caller did not ask for this write.
         with suppress(OperationalError), track_writes(SavedWrites()):

@@ -1,0 +1,44 @@
+"""The plain reads of access control answer as Django's do."""
+
+from datetime import timedelta
+
+import pytest
+from django.contrib.auth.models import Group, Permission, User
+from django.contrib.sessions.models import Session
+from django.utils import timezone
+
+from scheduler.services.access import IMPORT, REPLACE, WRITE, has_permission
+from scheduler.store.accounts import load_active_users
+from scheduler.store.sessions import load_unexpired_sessions
+
+pytestmark = pytest.mark.django_db
+
+
+@pytest.mark.parametrize(
+    ("flags", "backend", "expected"),
+    [
+        ({}, "ModelBackend", [True, True, False]),
+        ({"is_superuser": True}, "ModelBackend", [True] * 3),
+        ({"is_active": False}, "ModelBackend", [False] * 3),
+        ({}, "BaseBackend", [False] * 3),
+    ],
+)
+def test_permissions_are_those_of_the_configured_backend(settings, flags, backend, expected):
+    settings.AUTHENTICATION_BACKENDS = [f"django.contrib.auth.backends.{backend}"]
+    user, other = User.objects.create(username="ada", **flags), User.objects.create(username="bob")
+    for holder, own, shared in ((user, "change", "add"), (other, "delete", "delete")):
+        group = Group.objects.create(name=holder.username)
+        group.permissions.add(Permission.objects.get(codename=f"{shared}_cluster"))
+        holder.groups.add(group)
+        holder.user_permissions.add(Permission.objects.get(codename=f"{own}_cluster"))
+    asked = WRITE, IMPORT, REPLACE
+    assert [has_permission(user, name) for name in asked] == list(map(user.has_perm, asked)) == expected
+
+
+def test_only_active_users_and_unexpired_sessions_are_read():
+    ada, bob = User.objects.create(username="ada"), User.objects.create(username="bob", is_active=False)
+    (read,) = load_active_users([ada.pk, bob.pk]).values()
+    assert User.objects.values().get(pk=ada.pk).items() <= vars(read).items()
+    for key, minutes in (("old", -5), ("new", 5)):
+        Session.objects.create(session_key=key, expire_date=timezone.now() + timedelta(minutes=minutes))
+    assert [session.pk for session in load_unexpired_sessions(["old", "new"])] == ["new"]
