@@ -14,8 +14,18 @@ import msgspec
 from dashboard.kube.completion import DERIVED_KINDS
 from dashboard.kube.events import TIMES
 from dashboard.kube.moment import Moment
-from dashboard.kube.reading import Place, get_place, list_objects, list_places, load_candidates, present_entries
+from dashboard.kube.reading import (
+    Place,
+    get_place,
+    list_objects,
+    list_places,
+    load_candidates,
+    may_match,
+    present_entries,
+)
+from dashboard.kube.recent_pods import RecentPods, advance_pods
 from dashboard.kube.selection import Selection, dig
+from dashboard.kube.stored import Entry
 from dashboard.kube.versions import (
     OBJECT_EVENTS,
     SLICE_EVENTS,
@@ -34,6 +44,7 @@ from scheduler.models import Event
 from scheduler.services.edit_marks import load_snapshot_seq
 from scheduler.services.projection.changes import pod_key
 from scheduler.store import EventRange
+from scheduler.store.objects import list_subjects
 
 _PAGE_OBJECTS = 200
 _ALONE = ("Reset", "ProfileChanged")  # each has a slice of its own, since it can change many objects
@@ -69,6 +80,7 @@ class Follower:
         self._known: dict[Place, bytes] = {}  # with `_has_derived`, what the client has, compressed
         self._is_prepared = not self._has_derived
         self._fresh: set[Place] = set()  # sent in this slice
+        self._recent = RecentPods()
 
     @property
     def depends_on_others(self) -> bool:
@@ -110,8 +122,8 @@ class Follower:
             return 1, self.list_initial()
         start = self.version.start_seq
         last = self.version.seq if self.version.is_derived else min(head, start + SLICE_EVENTS)
-        rows = Event.objects.filter(cluster_id=self._cluster_id, seq__gt=start, seq__lte=last, kind__in=_ALONE)
-        alone_seq = min(rows.order_by().values_list("seq", flat=True), default=0)
+        alone = list_subjects(self._cluster_id, EventRange(start, last), _ALONE)
+        alone_seq = min((seq for seq, _ in alone), default=0)
         if alone_seq == start + 1:
             return alone_seq, self._read_alone(alone_seq)
         last = alone_seq - 1 if alone_seq else last
@@ -121,16 +133,17 @@ class Follower:
         seqs: dict[Place, int] = {}
         for seq, place in self._list_touched(part, skips_patches=self._has_derived and self._selection.joins_patches):
             if place in seqs or len(seqs) == _PAGE_OBJECTS:
-                yield self._compare(EventRange(min(seqs.values()) - 1, seq - 1), seqs)
+                yield self._read_stretch(EventRange(min(seqs.values()) - 1, seq - 1), seqs)
                 seqs = {}
             seqs[place] = seq
         if seqs:  # it ends with the slice, whose state is most likely at hand
-            yield self._compare(EventRange(min(seqs.values()) - 1, part.last), seqs)
+            yield self._read_stretch(EventRange(min(seqs.values()) - 1, part.last), seqs)
         if self._has_derived:
             yield self._compare_known(part)
 
     def _read_alone(self, seq: int) -> Iterator[Batch]:
         """Yield what an Undo or a change of settings did: first all deletions, and then the rest."""
+        self._recent = RecentPods()
         part, resets = EventRange(seq - 1, seq), store.read_resets(self._cluster_id, seq)
         undone = list(list_undone_ranges(resets, seq)) if seq in resets else []
         places = {place for events in undone for _, place in self._list_touched(events)}
@@ -140,7 +153,7 @@ class Follower:
         del places  # a slow client must not hold them
         for stage, pages in passes.items():
             for page in pages:
-                yield self._compare(part, dict.fromkeys(_unpack(page), seq), [stage])
+                yield self._read_undone(part, _unpack(page), stage)
         if self._has_derived:
             yield self._compare_known(part)
         elif starting:
@@ -150,10 +163,9 @@ class Follower:
     def _list_touched(self, part: EventRange, *, skips_patches: bool = False) -> list[tuple[int, Place]]:
         """Return the events that changed an object with the selected kind, namespace and name."""
         selection = self._selection
-        rows = Event.objects.filter(cluster_id=self._cluster_id, seq__gt=part.after, seq__lte=part.last).order_by()
         kinds = [kind for kind in OBJECT_EVENTS if not (skips_patches and kind == "ObjectPatched")]
-        rows = rows.filter(kind__in=kinds, object_key__startswith=f"{selection.kind}/")
-        keys = ((seq, build_key(*parse_subject_key(text))) for seq, text in rows.values_list("seq", "object_key"))
+        rows = list_subjects(self._cluster_id, part, kinds, f"{selection.kind}/")
+        keys = ((seq, build_key(*parse_subject_key(text))) for seq, text in rows)
         return sorted((seq, key[1:]) for seq, key in keys if selection.has_key(key))
 
     def _find_starting(self, part: EventRange, undone: list[EventRange]) -> set[Place]:
@@ -174,10 +186,15 @@ class Follower:
             versions = find_versions(moment, {(self._selection.kind, *place): 1 for place in places})
         return _pack([key[1:] for key in sorted(versions, key=lambda key: rank(versions[key]))])
 
-    def _read_objects(self, seq: int, places: Collection[Place]) -> tuple[_Objects, int]:
+    def _load_entries(self, seq: int, places: Collection[Place]) -> list[Entry]:
+        return load_candidates(self._selection, Moment(self._cluster_id, seq), places)
+
+    def _present_entries(self, seq: int, entries: list[Entry]) -> tuple[_Objects, int]:
         with Moment(self._cluster_id, seq) as moment:
-            objects = present_entries(self._selection, load_candidates(self._selection, moment, places), moment)
-            return _sort_objects(objects), moment.now_us
+            return _sort_objects(present_entries(self._selection, entries, moment)), moment.now_us
+
+    def _read_objects(self, seq: int, places: Collection[Place]) -> tuple[_Objects, int]:
+        return self._present_entries(seq, self._load_entries(seq, places))
 
     def _read_initial(self, seq: int, places: list[Place]) -> Batch:
         if self._has_derived:
@@ -186,13 +203,15 @@ class Follower:
             objects, now_us = self._read_objects(seq, places)
         return Batch([Change(read_version(manifest), "ADDED", manifest) for manifest in objects.values()], now_us)
 
-    def _read_before(self, seq: int, places: Collection[Place], after: _Objects) -> _Objects:
+    def _read_before(
+        self, seq: int, places: Collection[Place], after: _Objects, recent: Iterable[Entry] = ()
+    ) -> _Objects:
         """Return the objects that were selected. One that still is may be left as it was stored, to spare a state."""
         if self._has_derived:
             return self._recall(places)
         with Moment(self._cluster_id, seq) as moment:
             stored, others = {}, []
-            for manifest, changed_seq in load_candidates(self._selection, moment, places):
+            for manifest, changed_seq in (*recent, *load_candidates(self._selection, moment, places)):
                 place = get_place(manifest)
                 if self._selection.is_decided_early and _is_same(manifest, after.get(place)):
                     stored[place] = manifest
@@ -200,10 +219,28 @@ class Follower:
                     others.append((manifest, changed_seq))
             return stored | _sort_objects(present_entries(self._selection, others, moment))
 
-    def _compare(self, part: EventRange, seqs: dict[Place, int], stages: Collection[int] = tuple(Stage)) -> Batch:
+    def _read_stretch(self, part: EventRange, seqs: dict[Place, int]) -> Batch:
         """Return what became of some objects in a stretch. `seqs` has the one event that concerns each."""
-        after, now_us = self._read_objects(part.last, seqs)
-        before, changes = self._read_before(part.after, seqs, after), []
+        recent = self._recent.take(seqs)
+        others = seqs.keys() - recent.keys()
+        advanced = advance_pods(self._cluster_id, recent, seqs)
+        entries = [entry for entry in advanced if may_match(self._selection, entry[0])]
+        entries += self._load_entries(part.last, others)
+        if self._selection.kind == "Pod":
+            self._recent.add(entries)
+        after, now_us = self._present_entries(part.last, entries)
+        before = self._read_before(part.after, others, after, recent.values())
+        return Batch(self._compare(part, seqs, before, after, tuple(Stage)), now_us)
+
+    def _read_undone(self, part: EventRange, places: list[Place], stage: Stage) -> Batch:
+        after, now_us = self._read_objects(part.last, places)
+        before = self._read_before(part.after, places, after)
+        return Batch(self._compare(part, dict.fromkeys(places, part.last), before, after, [stage]), now_us)
+
+    def _compare(
+        self, part: EventRange, seqs: dict[Place, int], before: _Objects, after: _Objects, stages: Collection[int]
+    ) -> list[Change]:
+        changes = []
         for place, manifest in before.items():
             if not _is_same(manifest, after.get(place)):
                 version = Version(seqs[place], Stage.DELETED, read_version(manifest).position)
@@ -215,7 +252,7 @@ class Follower:
         changes = sorted((change for change in changes if change.version.stage in stages), key=itemgetter(0))
         if self._has_derived:
             self._remember(changes)
-        return Batch(changes, now_us)
+        return changes
 
     def _compare_known(self, part: EventRange) -> Batch:
         """An object's version does not tell what was derived when it was sent, so after one the others are repeated."""

@@ -33,6 +33,11 @@ class Moment(ExitStack):
             return self._given_state or self.enter_context(store.reading(self.cluster_id, self.seq))
 
     @cached_property
+    def ranges(self) -> list[store.EventRange]:
+        """The event numbers of the current run."""
+        return store.lineage(self.cluster_id, self.seq)
+
+    @cached_property
     def lineage(self) -> Q:
         """The condition that an event is of the current run."""
         return build_lineage_filter(self.cluster_id, self.seq)
@@ -56,7 +61,7 @@ class Moment(ExitStack):
 
     @cached_property
     def now_us(self) -> int:
-        return int(Event.objects.values_list("at_us", flat=True).get(cluster_id=self.cluster_id, seq=self.seq))
+        return store.read_times(self.cluster_id, [self.seq])[self.seq]
 
     @cached_property
     def resets(self) -> dict[int, int]:

@@ -92,7 +92,7 @@ def list_objects(
             implied = [(manifest, 1) for manifest in _list_implied(cluster_id, selection.address.resource)]
             entries = _merge_entries(entries, implied, after)
         last = key_of(selection.kind, entries[limit - 1][0])[1:] if limit and len(entries) > limit else None
-        entries = [entry for entry in entries[: limit or None] if _may_match(selection, entry[0], names)]
+        entries = [entry for entry in entries[: limit or None] if may_match(selection, entry[0], names)]
         return Listing(present_entries(selection, entries, moment), moment.seq, moment.now_us, last)
 
 
@@ -120,7 +120,7 @@ def load_candidates(selection: Selection, moment: Moment, places: Collection[Pla
     implied = _list_implied(moment.cluster_id, selection.address.resource) if selection.is_completed else ()
     unstored = [(manifest, 1) for manifest in implied if get_place(manifest) in places]
     entries = _merge_entries(list(load_entries(moment, selection.kind, places).values()), unstored, None)
-    return [entry for entry in entries if _may_match(selection, entry[0])]
+    return [entry for entry in entries if may_match(selection, entry[0])]
 
 
 def present_entries(selection: Selection, entries: list[Entry], moment: Moment) -> list[Manifest]:
@@ -174,7 +174,7 @@ def _merge_entries(stored: list[Entry], unstored: list[Entry], after: Place | No
     return [by_place[place] for place in sorted(by_place) if after is None or place > after]
 
 
-def _may_match(selection: Selection, manifest: Manifest, names: Collection[str] = ()) -> bool:
+def may_match(selection: Selection, manifest: Manifest, names: Collection[str] = ()) -> bool:
     """Spare completing the objects that are ruled out already, since a cluster has many pods."""
     key = key_of(selection.kind, manifest)
     if not selection.has_key(key) or (names and key[2] not in names):

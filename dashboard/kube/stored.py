@@ -12,13 +12,13 @@ from dashboard.kube.versions import OBJECT_EVENTS, list_undone_ranges
 from scheduler import store
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.simulation.codec import codec
 from scheduler.models import Event, KubeObject, Node
 from scheduler.services.history import is_in_lineage
 from scheduler.services.projection.changes import Changes
 from scheduler.services.projection.prepare import build_manifest
-from scheduler.services.projection.tables import by_namespace, select_rows, table_of
+from scheduler.services.projection.tables import by_namespace, table_of
 from scheduler.services.sql import BATCH, chunks
+from scheduler.store.objects import list_event_kinds, load_object_events, load_unchanged_rows
 
 _LATEST = 2**63
 Place = tuple[str, str]
@@ -82,10 +82,10 @@ def load_entries(moment: Moment, kind: str, places: Collection[Place]) -> dict[O
     """Return those of the objects that existed. A row serves if it has not changed since."""
     entries = {}
     for namespace, names in by_namespace(places):
-        rows = select_rows(moment.cluster_id, kind, namespace).filter(name__in=names, changed_seq__lte=moment.seq)
-        for name, manifest, changed_seq in rows.values_list("name", "manifest", "changed_seq"):
+        rows = load_unchanged_rows(moment.cluster_id, table_of(kind), kind, namespace, names, moment.seq)
+        for name, manifest, changed_seq in rows:
             entries[kind, namespace, name] = manifest, changed_seq
-    if store.last_reset(moment.cluster_id, moment.seq, _LATEST):
+    if entries and store.last_reset(moment.cluster_id, moment.seq, _LATEST):
         entries = {}
     for keys in chunks([key for place in places if (key := (kind, *place)) not in entries]):
         changes = _fold_events(moment, keys)
@@ -95,10 +95,9 @@ def load_entries(moment: Moment, kind: str, places: Collection[Place]) -> dict[O
 
 def _fold_events(moment: Moment, keys: list[ObjectKey]) -> Changes:
     """Only the events since an object's latest whole manifest are decoded."""
-    rows = Event.objects.filter(cluster_id=moment.cluster_id, object_key__in=["/".join(key) for key in keys])
-    lineage, needed = store.lineage(moment.cluster_id, moment.seq), dict[str, list[int]]()
-    for key, seq, kind in rows.order_by("object_key", "seq").values_list("object_key", "seq", "kind"):
-        if kind not in OBJECT_EVENTS or not is_in_lineage(lineage, seq):
+    needed: dict[str, list[int]] = {}
+    for key, seq, kind in list_event_kinds(moment.cluster_id, ["/".join(key) for key in keys]):
+        if kind not in OBJECT_EVENTS or not is_in_lineage(moment.ranges, seq):
             continue
         if kind in ("ObjectAdded", "ObjectUpdated"):
             needed[key] = [seq]
@@ -106,6 +105,5 @@ def _fold_events(moment: Moment, keys: list[ObjectKey]) -> Changes:
             needed.pop(key, None)
         elif key in needed:
             needed[key].append(seq)
-    log = Event.objects.filter(cluster_id=moment.cluster_id).values_list("seq", "at_us", "version", "kind", "payload")
     seqs = sorted(seq for own_seqs in needed.values() for seq in own_seqs)
-    return Changes.of(codec.event_from_row(*row) for chunk in chunks(seqs) for row in log.filter(seq__in=chunk))
+    return Changes.of(event for chunk in chunks(seqs) for event in load_object_events(moment.cluster_id, chunk))

@@ -7,11 +7,11 @@ The Events and Leases that clients write are not in the log: see `unlogged`.
 import zlib
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from enum import IntEnum
 from typing import NamedTuple, Self
 
-from django.db.models import Count, Max, Q, QuerySet
+from django.db.models import Q
 
 from dashboard.kube.moment import Moment
 from scheduler.engine.objects import ObjectKey
@@ -20,13 +20,12 @@ from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Event
 from scheduler.services.sql import chunks
 from scheduler.store import EventRange
+from scheduler.store.objects import OBJECT_EVENTS as OBJECT_EVENTS
+from scheduler.store.objects import summarize_changes
 
-OBJECT_EVENTS = ("ObjectAdded", "ObjectUpdated", "ObjectPatched", "ObjectDeleted", "CycleFinished", "PodNominated")
-"""The events that change their object as a client sees it."""
 _POSITIONS, _OBJECTS = 10**9, 10**6
 SLICE_EVENTS = _POSITIONS // _OBJECTS - 1
 """The most events that a watch reads before it compares what is derived."""
-_IS_CHANGE = Q(kind__in=OBJECT_EVENTS)
 _IS_FAILURE = Q(outcome__in=("unschedulable", "error"))
 
 
@@ -104,25 +103,18 @@ def find_versions(moment: Moment, changed_seqs: Mapping[ObjectKey, int]) -> dict
     versions = {}
     for chunk in chunks(list(changed_seqs)):
         keys = {"/".join(key): key for key in chunk}
-        rows = Event.objects.filter(cluster_id=moment.cluster_id, object_key__in=keys).order_by()
-        own_seqs = _find_own_events(rows, moment)
-        undo_seqs = _find_undos(rows, moment, own_seqs)
+        own_seqs = _find_own_events(keys, moment)
+        undo_seqs = _find_undos(keys, moment, own_seqs)
         for text, key in keys.items():
             seq = max(own_seqs.get(text, changed_seqs[key]), undo_seqs.get(text, 0))
             versions[key] = Version(seq, Stage.CHANGED, own_seqs.get(text, zlib.crc32(text.encode()) % _POSITIONS))
     return versions
 
 
-def _find_own_events(rows: QuerySet[Event], moment: Moment) -> dict[str, int]:
+def _find_own_events(keys: Collection[str], moment: Moment) -> dict[str, int]:
     """Return each object's latest change. An attempt that fails with the message of the one before is none."""
-    # The conditions are within the aggregates, or SQLite would search by them instead of by object.
-    summaries = rows.values_list("object_key").annotate(
-        changed=Max("seq", filter=moment.lineage & _IS_CHANGE & ~_IS_FAILURE, default=0),
-        failed=Max("seq", filter=moment.lineage & _IS_FAILURE, default=0),
-        failures=Count("seq", filter=moment.lineage & _IS_FAILURE),
-    )
     own_seqs, retried = {}, {}
-    for key, changed_seq, failed_seq, failures in summaries:
+    for key, changed_seq, failed_seq, failures in summarize_changes(moment.cluster_id, keys, moment.ranges):
         if changed_seq:
             own_seqs[key] = max(changed_seq, failed_seq)
         if failed_seq > changed_seq and failures > 1:
@@ -138,12 +130,13 @@ def _find_own_events(rows: QuerySet[Event], moment: Moment) -> dict[str, int]:
     return own_seqs
 
 
-def _find_undos(rows: QuerySet[Event], moment: Moment, own_seqs: dict[str, int]) -> dict[str, int]:
+def _find_undos(keys: Collection[str], moment: Moment, own_seqs: dict[str, int]) -> dict[str, int]:
     """Return for each object the latest Undo that took back or restored a change of it, if one has."""
     undone = [(reset, part) for reset in moment.resets for part in list_undone_ranges(moment.resets, reset)]
     if not undone:
         return {}
     first, seqs = min(part.after for _, part in undone), defaultdict[str, list[int]](list)
+    rows = Event.objects.filter(cluster_id=moment.cluster_id, object_key__in=keys)
     changes = rows.filter(seq__gt=first, seq__lt=moment.reset_seq).order_by("object_key", "seq")
     for key, seq, kind in changes.values_list("object_key", "seq", "kind"):
         if kind in OBJECT_EVENTS and own_seqs.get(key, 0) < moment.reset_seq:

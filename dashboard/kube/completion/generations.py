@@ -4,8 +4,6 @@ from bisect import bisect_right
 from collections import defaultdict
 from dataclasses import dataclass, field, replace
 
-from django.db.models import Max, Q, QuerySet
-
 from dashboard.kube.completion.budgets import SYNC_FAILED
 from dashboard.kube.completion.conditions import find_condition
 from dashboard.kube.moment import Moment
@@ -16,15 +14,12 @@ from scheduler.engine.objects import get_kind, key_of, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import remove_managers
 from scheduler.engine.objects.kinds import is_custom_kind
-from scheduler.models import Event
 from scheduler.services.sql import chunks
 from scheduler.store.cache import LRUCache
+from scheduler.store.objects import list_generation_events, summarize_generations
 
 _COUNTS = ("replicas", "desiredNumberScheduled")
 _UNCOUNTED_FIELDS = ("apiVersion", "kind", "metadata", "status")
-_IS_UPDATE = Q(kind="ObjectUpdated")
-_PATCHES_SPEC = Q(kind="ObjectPatched", payload__contains='"spec":')
-_PATCHES_ANNOTATIONS = Q(kind="ObjectPatched", payload__contains='"annotations":')
 _LONG_HISTORY = 16  # events
 
 
@@ -99,15 +94,17 @@ def _load_histories(kind: str, keys: list[str], moment: Moment) -> defaultdict[s
     for key in keys:
         if (known := _long_histories.get((identity, key))) and _is_same_run(known, moment):
             histories[key] = _extend_history(kind, key, known, moment)
-    if new_keys := [key for key in keys if key not in histories]:
-        changes = moment.log.filter(_IS_UPDATE | _PATCHES_SPEC, object_key__in=new_keys).order_by()
-        if changed := set(changes.values_list("object_key", flat=True)):
-            _record_events(kind, histories, moment.log.filter(object_key__in=changed))
+    changed = []
+    new_keys = [key for key in keys if key not in histories]
+    for key, created_seq, seen_seq, changed_seq in summarize_generations(moment.cluster_id, new_keys, moment.ranges):
+        if changed_seq:
+            changed.append(key)
+        elif seen_seq > created_seq:  # a namesake's reconciles do not count
+            histories[key].reconciles.append(seen_seq)
+    _record_events(kind, histories, list_generation_events(moment.cluster_id, changed, moment.ranges))
     for key, history in histories.items():
         if history.length >= _LONG_HISTORY:
             _long_histories.put((identity, key), replace(history, seq=max(history.seq, stored_seq)))
-    if kind != "Pod" and (unchanged_keys := [key for key in keys if key not in histories]):
-        histories.update(_load_last_reconciles(unchanged_keys, moment))
     return histories
 
 
@@ -122,21 +119,13 @@ def _extend_history(kind: str, key: str, known: _History, moment: Moment) -> _Hi
     if known.seq >= moment.seq:
         return known
     histories = {key: replace(known, changes=[*known.changes], reconciles=[*known.reconciles])}
-    later = Event.objects.filter(cluster_id=moment.cluster_id, object_key=key, seq__range=(known.seq + 1, moment.seq))
+    later = list_generation_events(moment.cluster_id, [key], [store.EventRange(known.seq, moment.seq)])
     _record_events(kind, histories, later)
     return histories[key]
 
 
-def _load_last_reconciles(keys: list[str], moment: Moment) -> dict[str, _History]:
-    """Return all that is needed of objects whose spec has never changed. A namesake's reconciles do not count."""
-    latest = {name: Max("seq", filter=Q(kind=name), default=0) for name in ("ObjectAdded", "Reconciled")}
-    rows = moment.log.filter(object_key__in=keys).order_by().values_list("object_key").annotate(**latest)
-    return {key: _History(reconciles=[seen_seq]) for key, created_seq, seen_seq in rows if seen_seq > created_seq}
-
-
-def _record_events(kind: str, histories: dict[str, _History], rows: QuerySet[Event]) -> None:
-    rows = rows.filter(Q(kind__in=("ObjectAdded", "Reconciled")) | _IS_UPDATE | _PATCHES_SPEC | _PATCHES_ANNOTATIONS)
-    for key, event_kind, seq, payload in rows.order_by("seq").values_list("object_key", "kind", "seq", "payload"):
+def _record_events(kind: str, histories: dict[str, _History], rows: list[tuple[str, str, int, Manifest]]) -> None:
+    for key, event_kind, seq, payload in rows:
         if event_kind == "ObjectAdded":
             histories[key] = _History(payload["manifest"], dig(payload, "manifest.metadata.generation", 1), seq)
         elif event_kind == "ObjectUpdated":

@@ -7,7 +7,7 @@ from asgiref.sync import async_to_sync
 
 from config.open_files import reserve_sockets
 from config.shutdown import announce_shutdown
-from dashboard.kube import following, watching
+from dashboard.kube import following, recent_pods, watching
 from scheduler import services
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster
@@ -68,6 +68,20 @@ def test_a_watch_follows_an_undo_and_an_edit_in_the_past(kube):
         [("MODIFIED", "a")],
         [("DELETED", "a"), ("ADDED", "a"), ("ADDED", "c")],
     ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("selector", ["", "fieldSelector=spec.nodeName="])
+def test_a_watch_sends_the_same_whether_it_applies_events_or_reads_the_pods_again(kube, monkeypatch, selector):
+    query = f"{mark(kube)}&{selector}"
+    kube.create(DEPLOYMENTS, build_deployment())
+    kube.run()
+    kube.send("DELETE", PODS)
+    kube.run()
+    (applied,) = watch(kube, PODS, query)
+    monkeypatch.setattr(recent_pods, "_MAX_BYTES", 0)
+    assert {"ADDED", "DELETED"} <= {event["type"] for event in applied}
+    assert watch(kube, PODS, query) == [applied]
 
 
 @pytest.mark.slow
