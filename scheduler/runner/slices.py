@@ -32,10 +32,12 @@ def run_slice(
     stop: StopConditions | None = None,
     decide: Decide | None = None,
     max_steps: int | None = None,
+    lead_us: int = 0,
 ) -> list[Event]:
     """Drive the simulation until nothing is due or `seconds` of real time have passed, and return the events.
 
     The slice also ends after `max_steps` steps as Step takes them: cycles, and waits for a visible change.
+    What is due within `lead_us` counts as due.
     Raises Refused only if the first step is refused; otherwise the steps before it count.
     """
     stop = stop or StopConditions()
@@ -46,7 +48,7 @@ def run_slice(
     def should_yield() -> bool:
         if stop.met is not None or steps_taken == max_steps or time.monotonic() >= deadline:
             return True
-        return not pace.flat_out and (next_due_us(simulation, stop.at_us) or 0) > pace.target_us()
+        return not pace.flat_out and (next_due_us(simulation, stop.at_us) or 0) > pace.target_us() + lead_us
 
     def wait(simulation: Simulation) -> int | None:
         if not pace.flat_out or stop.at_us is not None:

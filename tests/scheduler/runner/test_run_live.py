@@ -13,6 +13,7 @@ from scheduler.execution import live_clock
 from scheduler.models import Cluster
 from scheduler.runner import deadlines, pace, run
 from scheduler.runner.loop import Runner
+from scheduler.services import notifications
 from scheduler.services.imports import DEMOS
 from scheduler.services.runs import run_live, set_run_pace
 from tests.engine.workload_world import a_template, a_workload
@@ -65,6 +66,19 @@ def test_a_pod_with_a_duration_runs_for_that_long(clock):
     services.objects_apply(cluster.pk, [pod])
     assert play_live(cluster, clock) == pytest.approx(5, abs=0.2)
     assert (read_pods(cluster), cluster.wanted) == ({}, "paused")
+
+
+def test_a_few_pods_are_bound_in_one_commit_that_is_announced_after_the_pause(clock, monkeypatch):
+    cluster, announced = a_cluster(pods=3, bound=0), set()
+    run_live(cluster.pk)
+
+    def record_news(message):
+        announced.add((message["seq"], Cluster.objects.get(pk=cluster.pk).wanted))
+
+    monkeypatch.setattr(notifications, "_announce", record_news)
+    play_live(cluster, clock)
+    assert [bool(node) for node in read_pods(cluster).values()] == [True] * 3
+    assert announced == {(cluster.seq, "paused")}
 
 
 def test_a_pod_stops_within_a_second_and_the_board_knows_the_rate(clock):
