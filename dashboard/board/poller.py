@@ -9,14 +9,12 @@ from time import monotonic
 from typing import Any, NamedTuple, TypeVar
 from weakref import WeakKeyDictionary
 
-from asgiref.sync import sync_to_async
-from channels.db import database_sync_to_async
 from django.conf import settings
 from django.contrib.auth import HASH_SESSION_KEY, SESSION_KEY
 from django.contrib.auth.models import AnonymousUser, User
-from django.db import connection
 from django.utils.crypto import constant_time_compare
 
+from config.database_threads import read_database
 from dashboard.board.presenters.delta import encode_update
 from dashboard.frames.schemas import Rights, describe_head, read_revision
 from scheduler.models import Cluster
@@ -33,11 +31,8 @@ _Result = TypeVar("_Result")
 
 async def read_on_thread(read: Callable[..., _Result], *arguments: Any) -> _Result:
     """Call a function that reads the database, as a request would."""
-    # SQLite has no pool, and a new connection parses the schema again, so these threads keep theirs.
-    adapt = sync_to_async if connection.vendor == "sqlite" else database_sync_to_async
     with keep_summaries():
-        result: _Result = await adapt(read, thread_sensitive=False, executor=_THREADS)(*arguments)
-    return result
+        return await read_database(_THREADS, read, *arguments)
 
 
 class Viewer(NamedTuple):

@@ -1,0 +1,18 @@
+"""Reads the database from asynchronous code, without a new connection each time."""
+
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, TypeVar
+
+from asgiref.sync import sync_to_async
+from channels.db import database_sync_to_async
+from django.db import connection
+
+_Result = TypeVar("_Result")
+
+
+async def read_database(threads: ThreadPoolExecutor, read: Callable[..., _Result], *arguments: Any) -> _Result:
+    """PostgreSQL's connection returns to its pool. The thread keeps SQLite's: a new one parses the schema again."""
+    adapt = sync_to_async if connection.vendor == "sqlite" else database_sync_to_async
+    result: _Result = await adapt(read, thread_sensitive=False, executor=threads)(*arguments)
+    return result
