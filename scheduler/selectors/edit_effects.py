@@ -10,7 +10,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.reports.harmed_workloads import WorkloadGroup
-from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.edit_marks import get_snapshot_seq, load_edit_marks
 from scheduler.services.forecasts import has_reached_end
 from scheduler.services.history import is_in_lineage
 from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
@@ -41,11 +41,9 @@ def find_last_edit(cluster: Cluster, ranges: list[store.EventRange]) -> Edit | N
 
 def find_last_change(cluster: Cluster, ranges: list[store.EventRange]) -> int | None:
     """Return the first event of the last edit that is not inert. The edits of one kubectl command count as one."""
-    rows = Edit.objects.filter(
-        cluster=cluster.pk, is_inert=False, first_seq__gt=get_snapshot_seq(cluster), first_seq__lte=ranges[-1].last
-    )
-    marks = rows.reverse().values_list("first_seq", "session").iterator(20)
-    kept = (mark for mark in marks if is_in_lineage(ranges, mark[0]))
+    snapshot_seq = get_snapshot_seq(cluster)
+    marks = [mark for mark in load_edit_marks(cluster.pk) if mark.first_seq > snapshot_seq and not mark.is_inert]
+    kept = ((mark.first_seq, mark.session) for mark in reversed(marks) if is_in_lineage(ranges, mark.first_seq))
     first_seq, session = next(kept, (None, ""))
     for earlier_seq, earlier_session in kept:
         if not session or earlier_session != session:

@@ -173,21 +173,23 @@ def find_main_change(rows: QuerySet[Event], choose_lead: Callable[[list[Event]],
 
 
 def _list_object_writes(rows: QuerySet[Event]) -> list[Event]:
-    objects = list(rows.filter(kind__in=_VERBS).only("seq", "kind", "object_key"))
+    heads = list(rows.values_list("pk", "seq", "kind", "object_key", named=True))
+    objects = [Event(**head._asdict()) for head in heads if head.kind in _VERBS]
+    if not any(head.kind == "ObjectPatched" for head in heads):
+        return objects
     may_terminate = Q(object_key__startswith="Pod/") | Q(object_key__startswith="PersistentVolumeClaim/")
     patches = rows.filter(may_terminate, kind="ObjectPatched")
     for row in patches if not objects or objects[0].object_key.startswith("Node/") else ():
         if read_termination(row.payload["patch"]):
             objects.append(Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key))
-    return _list_foreground_deletions(rows) or objects
+    if heads[0].kind != "ObjectPatched":
+        return objects
+    return _list_foreground_deletions(rows, heads[0].object_key) or objects
 
 
-def _list_foreground_deletions(rows: QuerySet[Event]) -> list[Event]:
+def _list_foreground_deletions(rows: QuerySet[Event], first_key: str) -> list[Event]:
     """Return the workloads that stay Terminating after a command, if the events begin with one, as if deleted."""
-    first = rows.only("kind", "object_key").first()
-    if first is None or first.kind != "ObjectPatched":
-        return []
-    kind = parse_subject_key(first.object_key)[0]
+    kind = parse_subject_key(first_key)[0]
     if not get_kind(kind).is_workload:
         return []
     patches = rows.filter(kind="ObjectPatched", object_key__startswith=f"{kind}/")
