@@ -15,22 +15,23 @@ from scheduler.engine.framework.parties import MAX_PARTIES, find_similar, name_o
 from scheduler.engine.objects import LimitRange, ObjectKey, Pod, ResourceList
 from scheduler.engine.objects.admission_policies import ResourceQuota
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.state.policies import CONSUMERS
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.quantity import canonical, parse, read_quantities
 from scheduler.engine.values.requests import add_requests
 
 # The patterns match the API server's messages.
-_EXCEEDED = re.compile(r"exceeded quota: ([^\s,]+), requested: (\S+), used: (\S+), limited: ([^\s;]+)")
-_INCOMPLETE = re.compile(r"failed quota: ([^\s:]+): must specify (.+)")
-_UNCOUNTED = re.compile(r"status unknown for quota: ([^\s,]+)")
-_BOUND = re.compile(r"(minimum|maximum) (\S+) usage per (\w+) is|(\S+) max limit to request ratio per (\w+) is")
-_DEFAULT_LIMIT = re.compile(r"must be less than or equal to (\S+) limit")
+_EXCEEDED = compile_lazily(r"exceeded quota: ([^\s,]+), requested: (\S+), used: (\S+), limited: ([^\s;]+)")
+_INCOMPLETE = compile_lazily(r"failed quota: ([^\s:]+): must specify (.+)")
+_UNCOUNTED = compile_lazily(r"status unknown for quota: ([^\s,]+)")
+_BOUND = compile_lazily(r"(minimum|maximum) (\S+) usage per (\w+) is|(\S+) max limit to request ratio per (\w+) is")
+_DEFAULT_LIMIT = compile_lazily(r"must be less than or equal to (\S+) limit")
 _MISSING = {
-    "PriorityClass": re.compile(r"no PriorityClass with name (\S+) was found"),
-    "RuntimeClass": re.compile(r"RuntimeClass \\?[\"']([^\"'\\]+)\\?[\"'] not found"),
-    "ServiceAccount": re.compile(r'serviceaccount \\?"([^"\\]+)\\?" not found'),
-    "Namespace": re.compile(r'namespaces \\?"([^"\\]+)\\?" not found'),
+    "PriorityClass": compile_lazily(r"no PriorityClass with name (\S+) was found"),
+    "RuntimeClass": compile_lazily(r"RuntimeClass \\?[\"']([^\"'\\]+)\\?[\"'] not found"),
+    "ServiceAccount": compile_lazily(r'serviceaccount \\?"([^"\\]+)\\?" not found'),
+    "Namespace": compile_lazily(r'namespaces \\?"([^"\\]+)\\?" not found'),
 }
 _SOURCES = (
     ("Webhook", r'admission webhook \\?"([^"\\]+)\\?" denied', "Admission webhook `{}` denies the request."),
@@ -43,8 +44,8 @@ _SOURCES = (
     ("ValidatingAdmissionPolicyBinding", r"with binding '([^']+)'", "Binding `{}` applies that policy here."),
     ("Namespace", r"in namespace (\S+) because it is being terminated", "Namespace `{}` is being deleted."),
 )
-_SERVICE = re.compile(r"https://([a-z0-9-]+)\.([a-z0-9-]+)\.svc\b")
-_POD_SECURITY = re.compile(r'violates PodSecurity \\?"([^"\\]+)')
+_SERVICE = compile_lazily(r"https://([a-z0-9-]+)\.([a-z0-9-]+)\.svc\b")
+_POD_SECURITY = compile_lazily(r'violates PodSecurity \\?"([^"\\]+)')
 
 
 class ExceededQuota(NamedTuple):

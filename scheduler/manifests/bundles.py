@@ -15,6 +15,7 @@ from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.inert_kinds import INERT_KINDS
 from scheduler.engine.objects.kinds import LISTED_KINDS, Kind
+from scheduler.engine.patterns import compile_lazily
 from scheduler.manifests import kinds
 from scheduler.manifests.describe import is_describe
 from scheduler.manifests.sources import HEAD_BYTES, MANIFEST_SUFFIXES, Data
@@ -45,21 +46,21 @@ _SCHEDULING_FIELDS = {
     "containers", "template", "jobTemplate", "accessModes", "minAvailable", "maxUnavailable", "hard", "limits",
     "allocatable", "capacity",
 }  # fmt: skip
-_NODE_LIST = re.compile(rb'\s*\{\s*"kind":\s*"NodeList"')
-_INTERNAL_LIST = re.compile(rb'\s*\{\s*"selfLink":\s*"/api[^{}\[]*"Items":\s*\[\s*\{')
+_NODE_LIST = compile_lazily(rb'\s*\{\s*"kind":\s*"NodeList"')
+_INTERNAL_LIST = compile_lazily(rb'\s*\{\s*"selfLink":\s*"/api[^{}\[]*"Items":\s*\[\s*\{')
 _KEY = rb"[^\w\s:]{0,3}+[ \t]*+:[^\w\n]{0,12}+"  # what lies between a field's name and its value
-_KIND = re.compile(rb"kind(?<![\w.-]kind)%b(\w++)" % _KEY)
-_API_VERSION = re.compile(rb"apiVersion%b(?!v2\s)" % _KEY)  # v2 is that of Chart.yaml
-_DOCUMENT_KIND = re.compile(rb'(?:^|\A\{\s*+(?:"apiVersion":[^,]*+,\s*+)?")kind%b(\w++)' % _KEY, re.MULTILINE)
+_KIND = compile_lazily(rb"kind(?<![\w.-]kind)%b(\w++)" % _KEY)
+_API_VERSION = compile_lazily(rb"apiVersion%b(?!v2\s)" % _KEY)  # v2 is that of Chart.yaml
+_DOCUMENT_KIND = compile_lazily(rb'(?:^|\A\{\s*+(?:"apiVersion":[^,]*+,\s*+)?")kind%b(\w++)' % _KEY, re.MULTILINE)
 # A reference to an object has a kind too, but no metadata after it.
-_ITEM_KIND = re.compile(rb'kind%b(\w++)[\s",]++(?:apiVersion%b[\w./-]++[\s",]++)?metadata%b' % (_KEY, _KEY, _KEY))
-_METADATA = re.compile(rb"(?:metadata|spec)%b" % _KEY)
-_ITEMS = re.compile(rb"\W*+items%b" % _KEY)
-_SCHEDULING_FIELD = re.compile(rb"\b(?:%b)%b" % ("|".join(_SCHEDULING_FIELDS).encode(), _KEY))
+_ITEM_KIND = compile_lazily(rb'kind%b(\w++)[\s",]++(?:apiVersion%b[\w./-]++[\s",]++)?metadata%b' % (_KEY, _KEY, _KEY))
+_METADATA = compile_lazily(rb"(?:metadata|spec)%b" % _KEY)
+_ITEMS = compile_lazily(rb"\W*+items%b" % _KEY)
+_SCHEDULING_FIELD = compile_lazily(rb"\b(?:%b)%b" % ("|".join(_SCHEDULING_FIELDS).encode(), _KEY))
 _CONFIGURATIONS = (b"KubeSchedulerConfig", b"HighNodeUtilization", b"NoScoring", b"cluster-autoscaler-status")
-_NO_ITEMS = re.compile(rb"\s*+(?:null|\[\s*+\]|\{\s*+\})\s*+")
-_OTHER_JSON = re.compile(rb'"\s*+:|\A\s*+\[[^{]*\]\s*+\Z')
-_FAILED_OUTPUT = re.compile(rb"\0|\A(?:Error from server|error: |Unable to connect to the server)")
+_NO_ITEMS = compile_lazily(rb"\s*+(?:null|\[\s*+\]|\{\s*+\})\s*+")
+_OTHER_JSON = compile_lazily(rb'"\s*+:|\A\s*+\[[^{]*\]\s*+\Z')
+_FAILED_OUTPUT = compile_lazily(rb"\0|\A(?:Error from server|error: |Unable to connect to the server)")
 
 
 def _split_path(name: str) -> tuple[str, ...]:

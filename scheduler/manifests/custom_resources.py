@@ -4,7 +4,6 @@ Any other field may hold credentials, and Podium could not tell which. A keyed d
 """
 
 import hmac
-import re
 import secrets
 from typing import Any, TypeAlias
 
@@ -18,6 +17,7 @@ from scheduler.engine.objects.kinds import SENSITIVE_SPEC_ANNOTATION, SPEC_DIGES
 from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.operators.demand import get_render_command, list_read_fields
 from scheduler.engine.operators.expressions import Field, match_keys
+from scheduler.engine.patterns import compile_lazily
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.redaction import get_digest_secret
 
@@ -25,8 +25,8 @@ from scheduler.manifests.redaction import get_digest_secret
 Selection: TypeAlias = "bool | dict[str, Selection] | None"
 
 MAX_OBJECT_BYTES = 64 << 10  # of a listed object, once reduced
-_KIND = re.compile(r"[A-Za-z][A-Za-z0-9.-]{0,62}")
-_BUILT_IN = re.compile(
+_KIND = compile_lazily(r"[A-Za-z][A-Za-z0-9.-]{0,62}")
+_BUILT_IN = compile_lazily(
     r"(admission|admissionregistration|apidiscovery|apiextensions|apiregistration|audit|auditregistration|authorization|"
     r"certificates|coordination|discovery|events|imagepolicy|kubeadm|meta|networking|node|rbac\.authorization|resource|"
     r"scheduling|settings|storage|storagemigration|(.+\.)?(apiserver|authentication|config|metrics))\.k8s\.io"

@@ -10,6 +10,7 @@ from email.utils import parsedate_to_datetime
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.unknown import DESCRIBE_SOURCE, SOURCE_KEY
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.values import quantity
 from scheduler.manifests.items import Item
 from scheduler.manifests.kinds import API_VERSIONS
@@ -22,18 +23,18 @@ OMISSIONS = (
 )
 UNSCHEDULED = "The cluster has not scheduled these pods. kubectl describe cannot show that they fit on any node."
 SOURCE_ANNOTATION = {SOURCE_KEY: DESCRIBE_SOURCE}
-_START = re.compile(rb"(?:\xef\xbb\xbf)?(?:\s++|#[^\n]*+|-{3,}+)*+Name:(?:[ \t]|\xc2\xa0)++\S")
-_FIELD = re.compile(r"( *+)([^\s:][^:]*+):(?: +(.*))?")
-_TAINT = re.compile(r"(?P<key>[^=:\s]+)(?:=(?P<value>[^:\s]*))?:(?P<effect>\w+)")
-_TOLERATION = re.compile(
+_START = compile_lazily(rb"(?:\xef\xbb\xbf)?(?:\s++|#[^\n]*+|-{3,}+)*+Name:(?:[ \t]|\xc2\xa0)++\S")
+_FIELD = compile_lazily(r"( *+)([^\s:][^:]*+):(?: +(.*))?")
+_TAINT = compile_lazily(r"(?P<key>[^=:\s]+)(?:=(?P<value>[^:\s]*))?:(?P<effect>\w+)")
+_TOLERATION = compile_lazily(
     r"(?:(?!op=Exists)(?P<key>[^=:\s]++))?(?:=(?P<value>[^:\s]*+))?(?::(?P<effect>\w++))?"
     r"(?: ?op=(?P<operator>\w++))?(?: for (?P<tolerationSeconds>-?\d{1,18})s)?"
 )
-_SPREAD = re.compile(r"([^\s:]+):(\w+) when max skew (\d{1,9}) is exceeded(?: for selector (.*))?")
-_REQUIREMENT = re.compile(r"(!?)([\w./-]+)(?:=([\w.-]*)| (in|notin) \(([^()]*)\))?")
-_POD_ROW = re.compile(r"(\S+) +(\S+) +(\S+) \(\S+\) +\S+ \(\S+\) +(\S+) \(.*")
-_EVENT = re.compile(r"Warning +FailedScheduling +\S+(?: \([^()]*\))? +(?:([\w./-]+) {2,}|(\S*scheduler) )?(.*)")
-_PORT = re.compile(r"(\d{1,5})/(\w+)")
+_SPREAD = compile_lazily(r"([^\s:]+):(\w+) when max skew (\d{1,9}) is exceeded(?: for selector (.*))?")
+_REQUIREMENT = compile_lazily(r"(!?)([\w./-]+)(?:=([\w.-]*)| (in|notin) \(([^()]*)\))?")
+_POD_ROW = compile_lazily(r"(\S+) +(\S+) +(\S+) \(\S+\) +\S+ \(\S+\) +(\S+) \(.*")
+_EVENT = compile_lazily(r"Warning +FailedScheduling +\S+(?: \([^()]*\))? +(?:([\w./-]+) {2,}|(\S*scheduler) )?(.*)")
+_PORT = compile_lazily(r"(\d{1,5})/(\w+)")
 
 
 @dataclass

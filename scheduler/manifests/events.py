@@ -8,6 +8,7 @@ from scheduler.analysis.reasons import EVENT_REASONS
 from scheduler.engine.clock import parse_time
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.events import InvolvedObject
+from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.values.syntax import check_dns_label
 from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.messages import remove_quoted_values
@@ -15,20 +16,20 @@ from scheduler.manifests.messages import remove_quoted_values
 API_VERSIONS = ("", "v1", "events.k8s.io/v1")
 REASONS = tuple(EVENT_REASONS)
 MAX_MESSAGE = 2048
-_REASON = re.compile(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
+_REASON = compile_lazily(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
 _QUOTES_COMMAND = ("Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook")
 _ABOUT_GROUPS = ("ScaledUpGroup", "FailedToScaleUpGroup", "ScaleUpTimedOut", "ScaleUpFailed")  # all on one ConfigMap
 _NODE_CHANGES = (
     "NodeNotReady", "NodeSchedulable", "NodeHasDiskPressure", "NodeHasInsufficientMemory", "NodeHasInsufficientPID",
 )  # fmt: skip
 _SCALE_DOWNS = {
-    "ScalingReplicaSet": re.compile(r"Scaled down replica set \S+"),
-    "SuccessfulRescale": re.compile(r"All metrics below target|above Spec\.MaxReplicas"),
-    "SuccessfulDelete": re.compile(r"Deleted pod: |[Dd]elete Pod "),
+    "ScalingReplicaSet": compile_lazily(r"Scaled down replica set \S+"),
+    "SuccessfulRescale": compile_lazily(r"All metrics below target|above Spec\.MaxReplicas"),
+    "SuccessfulDelete": compile_lazily(r"Deleted pod: |[Dd]elete Pod "),
 }
-_GROUP = re.compile(r"\bgroup (\S+?):?(?:\s|$)")
-_PROBE = re.compile(r"(?:Startup|Liveness|Readiness) probe \w+")
-_PROBE_ERROR = re.compile(
+_GROUP = compile_lazily(r"\bgroup (\S+?):?(?:\s|$)")
+_PROBE = compile_lazily(r"(?:Startup|Liveness|Readiness) probe \w+")
+_PROBE_ERROR = compile_lazily(
     r"HTTP probe failed with statuscode: \d+|dial tcp [\w.:\[\]]+: (?:connect: connection refused|i/o timeout)|"
     r"context deadline exceeded|timed out|connection reset by peer|HTTP response to HTTPS client|no route to host"
 )

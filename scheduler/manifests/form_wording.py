@@ -4,11 +4,12 @@ import re
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import capitalize, is_bytes
+from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.values import quantity
 
-_INVALID_VALUE = re.compile(r'(?:Invalid|Unsupported) value: (?:("(?:[^"\\]|\\.)*"|-?[\d.]+): )?(.*)', re.DOTALL)
-_SIZE = re.compile(r"(\d+(?:\.\d+)?) ?([kmgtp])(i?)b?", re.IGNORECASE)
-_LAST_STEP = re.compile(r"(?:\[([^\]]*[^\]\d][^\]]*)\]|(\w+))(?:\[\d+\])*$")
+_INVALID_VALUE = compile_lazily(r'(?:Invalid|Unsupported) value: (?:("(?:[^"\\]|\\.)*"|-?[\d.]+): )?(.*)', re.DOTALL)
+_SIZE = compile_lazily(r"(\d+(?:\.\d+)?) ?([kmgtp])(i?)b?", re.IGNORECASE)
+_LAST_STEP = compile_lazily(r"(?:\[([^\]]*[^\]\d][^\]]*)\]|(\w+))(?:\[\d+\])*$")
 _NOT_QUANTITIES = (quantity.BAD_SHAPE, quantity.BAD_SUFFIX, quantity.BAD_NUMBER)
 _SUPPORTED = "supported values: "
 _ENDS = "with a letter or digit at both ends"

@@ -1,16 +1,16 @@
 """Removes what often holds credentials from the messages that a cluster reports."""
 
-import re
 from typing import Any
 
 from scheduler.analysis.signatures import extract_signature
 from scheduler.engine.credentials import remove_credentials
+from scheduler.engine.patterns import compile_lazily
 
 _MAX_SEARCHED = 4096
-_SPEC_FIELD = re.compile(r'\b(?:Env|Command|Args):\s?\[|"(?:env|command|args)\\*":|\b(?:env|command|args):\[')
+_SPEC_FIELD = compile_lazily(r'\b(?:Env|Command|Args):\s?\[|"(?:env|command|args)\\*":|\b(?:env|command|args):\[')
 _QUOTED_ARGUMENTS = (
-    (re.compile(r'(exec: \\*"[\w./-]*)[^\w./"\\-].*?(\\*": (?:executable|stat|permission|is a))'), r"\1 ...\2"),
-    (re.compile(r'(": stat [\w./-]*)[^\w./:-].*(: no such file)'), r"\1 ...\2"),
+    (compile_lazily(r'(exec: \\*"[\w./-]*)[^\w./"\\-].*?(\\*": (?:executable|stat|permission|is a))'), r"\1 ...\2"),
+    (compile_lazily(r'(": stat [\w./-]*)[^\w./:-].*(: no such file)'), r"\1 ...\2"),
 )
 
 

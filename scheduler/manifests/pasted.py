@@ -4,17 +4,18 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
+from scheduler.engine.patterns import compile_lazily
 from scheduler.manifests.describe import is_describe
 from scheduler.manifests.text import PROMPT, WARNING
 
 _FENCE = rb"(?:`{3,}|~{3,})[^\n]*"
 _ERROR = rb"(?:Error from server|[Ee]rror: |Unable to connect to the server)[^\n]*"
-_NOISE = re.compile(rb"\n(?:(?P<separator>%b|%b)|(?P<error>%b)|%b)" % (_FENCE, PROMPT, _ERROR, WARNING))
-_OBJECT = re.compile(
+_NOISE = compile_lazily(rb"\n(?:(?P<separator>%b|%b)|(?P<error>%b)|%b)" % (_FENCE, PROMPT, _ERROR, WARNING))
+_OBJECT = compile_lazily(
     rb'(?:^|[{,])(?:[ \t-]|\xc2\xa0)*+"?(?:apiVersion|kind|metadata|items|spec)"?[ \t]*:', re.MULTILINE
 )
-_COLOUR = re.compile(rb"\x1b\[[0-9;]*+[mK]")
-_INDENTED_FIELD = re.compile(rb"\s*\n[ \t]+(?:- )?[\w./-]+:")
+_COLOUR = compile_lazily(rb"\x1b\[[0-9;]*+[mK]")
+_INDENTED_FIELD = compile_lazily(rb"\s*\n[ \t]+(?:- )?[\w./-]+:")
 
 
 @dataclass

@@ -11,26 +11,27 @@ from scheduler.analysis.message_reading import PodMessage
 from scheduler.engine.credentials import remove_credentials
 from scheduler.engine.formatting import strip_controls
 from scheduler.engine.framework.reasons import NO_DEALLOCATION, ReasonCode, match_reason
+from scheduler.engine.patterns import compile_lazily
 
 _MAX_MESSAGES, _MAX_REASONS = 1000, 50
 _MAX_MESSAGE, _MAX_LINE, _MAX_REASON = 4096, 600, 300  # characters
 _MAX_LINES = 40
 _GAP, _BREAK = r"[\s>|│]{1,200}+", r"(?:\r?\n)?"
-_HEADER = re.compile(
+_HEADER = compile_lazily(
     rf"(?<![\w.])0\\?/(\d{{1,9}}){_GAP}"
     + _GAP.join(_BREAK.join(word) for word in ("nodes", "are", "available"))
     + rf"\b(?:{_BREAK}:)?"
 )
-_START = re.compile(
+_START = compile_lazily(
     rf"{_HEADER.pattern}|no nodes available to schedule pods|pod has unbound immediate PersistentVolumeClaims|"
     r"persistentvolumeclaim \\{0,3}\"[^\s\"]{1,253}\" (?:not found|is being deleted)"
 )
-_AFTER_PREEMPTION = re.compile(r"(?:p\s*r\s*e\s*e\s*m\s*p\s*t\s*i\s*o\s*n)\s*:[\s>|│]*\Z")
-_ESCAPE = re.compile(r"\\{1,4}+(?:u([0-9a-fA-F]{4})|([\"'/])|[nr])")
+_AFTER_PREEMPTION = compile_lazily(r"(?:p\s*r\s*e\s*e\s*m\s*p\s*t\s*i\s*o\s*n)\s*:[\s>|│]*\Z")
+_ESCAPE = compile_lazily(r"\\{1,4}+(?:u([0-9a-fA-F]{4})|([\"'/])|[nr])")
 _TYPOGRAPHY = str.maketrans({"’": "'", "‘": "'", "“": '"', "”": '"', "\xa0": " ", "\t": " ", "\r": None, "`": None})
-_COUNT = re.compile(r"[ \n]*(\d{1,9})[ \n]+")
-_UNKNOWN_END = re.compile(r",[ \n]\d{1,9} |\.+(?:[ \n\"']|\Z)|\n|  |\"(?:[,}]| \w+=|\Z)|\Z")
-_PREEMPTION = re.compile(rf"[. \n]*(?:(?:{'|'.join(NO_DEALLOCATION)}),? )?preemption: ")
+_COUNT = compile_lazily(r"[ \n]*(\d{1,9})[ \n]+")
+_UNKNOWN_END = compile_lazily(r",[ \n]\d{1,9} |\.+(?:[ \n\"']|\Z)|\n|  |\"(?:[,}]| \w+=|\Z)|\Z")
+_PREEMPTION = compile_lazily(rf"[. \n]*(?:(?:{'|'.join(NO_DEALLOCATION)}),? )?preemption: ")
 _WORDS = frozenset(
     word
     for text in (
@@ -44,7 +45,7 @@ _WORDS = frozenset(
 _NAME = r"[a-z0-9][-a-z0-9.]{0,252}+"
 _KEY = rf"(?:(?P<namespace>{_NAME})/)?(?P<name>{_NAME})"
 _ON_LINE = [
-    re.compile(pattern)
+    compile_lazily(pattern)
     for pattern in (
         rf'"pod": ?\{{"name": ?"(?P<name>{_NAME})", ?"namespace": ?"(?P<namespace>{_NAME})"',
         rf'\b(?:pod|object)"?(?:=|: ?)"?{_KEY}',
@@ -53,18 +54,18 @@ _ON_LINE = [
         rf'"kind": ?"Pod", ?"namespace": ?"(?P<namespace>{_NAME})", ?"name": ?"(?P<name>{_NAME})"',
     )
 ]
-_SUBJECT = re.compile(
+_SUBJECT = compile_lazily(
     rf"^Name:[ \t]++(?P<name>{_NAME})\s++(?:Namespace:[ \t]++(?P<namespace>{_NAME}))?|"
     r"\b(?:kubectl|oc|k) (?P<command>[^\n|]{0,300}\b(?:describe|get|events|logs)\b[^\n|]{0,300})",
     re.MULTILINE,
 )
-_DESCRIBED = re.compile(rf"\bdescribe +po(?:ds?)?[ /]+(?P<name>{_NAME}) *\Z")
-_NAMESPACE_OPTION = re.compile(rf"(?:^| )(?:-n|--namespace)[ =]({_NAME})")
-_AGE = re.compile(r"(?<!\S)((?:\d{1,4}[dhms]){1,2})(?!\S)")
+_DESCRIBED = compile_lazily(rf"\bdescribe +po(?:ds?)?[ /]+(?P<name>{_NAME}) *\Z")
+_NAMESPACE_OPTION = compile_lazily(rf"(?:^| )(?:-n|--namespace)[ =]({_NAME})")
+_AGE = compile_lazily(r"(?<!\S)((?:\d{1,4}[dhms]){1,2})(?!\S)")
 _SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1}
-_ASSIGNED = re.compile(rf"Successfully assigned {_KEY} to (?P<node>{_NAME})")
-_TABLE_END = re.compile(r"\n[ \t\r>]*+(?:\n|Events:|Name:|Type |\$ )")
-_GENERATED_NAME = re.compile(r"-[bcdfghjklmnpqrstvwxz2456789]{5}\Z")
+_ASSIGNED = compile_lazily(rf"Successfully assigned {_KEY} to (?P<node>{_NAME})")
+_TABLE_END = compile_lazily(r"\n[ \t\r>]*+(?:\n|Events:|Name:|Type |\$ )")
+_GENERATED_NAME = compile_lazily(r"-[bcdfghjklmnpqrstvwxz2456789]{5}\Z")
 
 
 def may_have_messages(data: bytes) -> bool:

@@ -1,20 +1,20 @@
 """Tells from the text of an admission rule whether its expressions could read a sensitive value."""
 
-import re
 from typing import Any
 
 import msgspec
 
 from scheduler.engine.objects.digests import list_values
 from scheduler.engine.objects.sensitive_values import ENV_FIELD, SENSITIVE_KEYS
+from scheduler.engine.patterns import compile_lazily
 
-_FIELD = re.compile(rf"\b(?:{'|'.join(SENSITIVE_KEYS)}|{ENV_FIELD.pattern}|annotations)\b")
-_HOLDER = re.compile(r"\b(?:\w+Probe|lifecycle)\b")  # comparing two of these compares their commands
-_PRESENCE_TEST = re.compile(r"\bhas\([\w.]+\)")
-_LITERAL_INDEX = re.compile(r"""\[\??(?:[0-9]+|'[\w./-]*'|"[\w./-]*")\]""")
-_LIST_OPERAND = re.compile(r"\sin\s*\[")
+_FIELD = compile_lazily(rf"\b(?:{'|'.join(SENSITIVE_KEYS)}|{ENV_FIELD.pattern}|annotations)\b")
+_HOLDER = compile_lazily(r"\b(?:\w+Probe|lifecycle)\b")  # comparing two of these compares their commands
+_PRESENCE_TEST = compile_lazily(r"\bhas\([\w.]+\)")
+_LITERAL_INDEX = compile_lazily(r"""\[\??(?:[0-9]+|'[\w./-]*'|"[\w./-]*")\]""")
+_LIST_OPERAND = compile_lazily(r"\sin\s*\[")
 # A computed index, a map, a comment or a macro with two variables can reach a field without naming it.
-_INDIRECT = re.compile(r"[\w)\]]\s*\[|\{|//|_optional|\(\s*\w+\s*,\s*\w+\s*,")
+_INDIRECT = compile_lazily(r"[\w)\]]\s*\[|\{|//|_optional|\(\s*\w+\s*,\s*\w+\s*,")
 
 
 def may_read_values(rule: Any) -> bool:

@@ -1,22 +1,22 @@
 """What keeps a node autoscaler from working: its own pods do not run, or the cloud cannot supply a machine."""
 
-import re
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.pods import is_active
+from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.webhooks import is_serving
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
 _IMAGES = {
-    KARPENTER: re.compile(r"(^|/)karpenter(/controller|-controller)?([:@]|$)"),
+    KARPENTER: compile_lazily(r"(^|/)karpenter(/controller|-controller)?([:@]|$)"),
     # RKE2's hardened-cluster-autoscaler is cluster-proportional-autoscaler, which scales DNS and adds no nodes.
-    CLUSTER_AUTOSCALER: re.compile(r"(^|[/-])(?<!hardened-)cluster-autoscaler(-(amd64|arm64|rhel\d+))?([:@]|$)"),
+    CLUSTER_AUTOSCALER: compile_lazily(r"(^|[/-])(?<!hardened-)cluster-autoscaler(-(amd64|arm64|rhel\d+))?([:@]|$)"),
 }
-_PROPORTIONAL = re.compile(r"cluster-proportional-autoscaler|--target(?![\w-])")
+_PROPORTIONAL = compile_lazily(r"cluster-proportional-autoscaler|--target(?![\w-])")
 
 
 def list_own_pods(state: SimulationState, autoscaler: ObjectKey) -> list[Pod]:

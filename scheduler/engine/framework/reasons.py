@@ -13,6 +13,8 @@ from functools import lru_cache
 from string import Template
 from types import MappingProxyType
 
+from scheduler.engine.patterns import compile_lazily
+
 
 class ReasonCode(Enum):
     """The known reasons for a scheduling failure.
@@ -250,16 +252,16 @@ class FitError:
 _PARAMETERS = {"taint": r"\{(?P<key>[^\s:]*): (?P<value>\S*)\}", "plugins": r"[^\]]+", "cause": ".+"}
 NO_DEALLOCATION = ("no new claims to deallocate", "still not schedulable")
 """What DynamicResources reports in 1.34 to 1.36 when it deallocates nothing."""
-_HEADER = re.compile(r"0/([0-9]{1,9}) nodes are available: ?")
-_NAME = re.compile(r"[\w./-]*\w")
-_COUNTED = re.compile(r"(?:^|, )([0-9]{1,9}) ")
+_HEADER = compile_lazily(r"0/([0-9]{1,9}) nodes are available: ?")
+_NAME = compile_lazily(r"[\w./-]*\w")
+_COUNTED = compile_lazily(r"(?:^|, )([0-9]{1,9}) ")
 
 
 def _compile_template(template: str) -> re.Pattern[str]:
     def to_group(match: re.Match[str]) -> str:
         return "(?P<{}>{})".format(match[1], _PARAMETERS.get(match[1], r'[^\s"]+'))
 
-    return re.compile(re.sub(r"\\\$(\w+)", to_group, re.escape(template)))
+    return compile_lazily(re.sub(r"\\\$(\w+)", to_group, re.escape(template)))
 
 
 _PATTERNS = [(code, _compile_template(message)) for code in ReasonCode for message in code.messages]

@@ -16,6 +16,7 @@ from scheduler.engine.objects.definitions import DEFINITION
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, read_digests
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, TABLE, api_kind, get_kind
+from scheduler.engine.patterns import compile_lazily
 
 MASK = "<masked>"
 HIDDEN_DIGEST = "hidden"
@@ -35,7 +36,7 @@ ENV_FIELD = re.compile(rf"(?:e|[a-z][A-Za-z0-9]*E){_ENV_ENDING}")
 """The names that custom resources give to environment variables, such as `extraEnv` and `envVars`."""
 _DEVICE_MAPS = ("attributes", "capacity", "counters")  # a driver may name an entry `env`, and scheduling reads it
 _DATA_KIND = rf'"(?:{"|".join(_DATA_KINDS)})(?:\.[a-z0-9.-]+)?'  # a custom kind is stored with its group
-_KEY_IN_JSON = re.compile(rf'(?:{"|".join(SENSITIVE_KEYS)}|e{_ENV_ENDING}|E{_ENV_ENDING}|{_DATA_KIND})\\*"')
+_KEY_IN_JSON = compile_lazily(rf'(?:{"|".join(SENSITIVE_KEYS)}|e{_ENV_ENDING}|E{_ENV_ENDING}|{_DATA_KIND})\\*"')
 _EMPTY: tuple[Any, ...] = (None, "", [], {})
 
 

@@ -1,6 +1,5 @@
 """Finds the placement rules and settings of a custom resource that its entry in the operator table cannot judge."""
 
-import re
 from collections.abc import Iterator
 from copy import deepcopy
 from dataclasses import replace
@@ -11,13 +10,16 @@ from scheduler.engine.objects.selectors import LabelSelector, PodAffinityTerm
 from scheduler.engine.operators.expressions import Field, render
 from scheduler.engine.operators.groups import REQUIRED, PodGroup
 from scheduler.engine.operators.table import Operator
+from scheduler.engine.patterns import compile_lazily
 
 _Path = tuple[str, ...]
-_SETTING = re.compile(
+_SETTING = compile_lazily(
     r"(?!.*session|nodelabelsanti).*(affinity|nodeselector|tolerations|topologyspreadconstraints|topologykey|placement|schedulername"
     r"|(priority|runtime)class(name)?)|hostnetwork|nodename|resourceclaims|schedulinggates|rack|zoneawareness"
 )
-_IGNORED = re.compile(r"preferredDuring.*|config|parameters|.*([lL]abels|[aA]nnotations)|backup|restore|jobs|buildPod")
+_IGNORED = compile_lazily(
+    r"preferredDuring.*|config|parameters|.*([lL]abels|[aA]nnotations)|backup|restore|jobs|buildPod"
+)
 """Preferences, free-form maps, and the settings of occasional Jobs."""
 _REVISION_LABELS = ("pod-template-hash", "controller-revision-hash")
 _MAX_DEPTH = 16

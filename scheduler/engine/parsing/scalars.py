@@ -8,13 +8,15 @@ import math
 import re
 from typing import Any
 
+from scheduler.engine.patterns import compile_lazily
+
 _WORDS: dict[str, Any] = {
     "": None, "~": None, "null": None, "Null": None, "NULL": None,
     "true": True, "True": True, "TRUE": True, "false": False, "False": False, "FALSE": False,
 }  # fmt: skip
-_INTEGER = re.compile(r"[-+]?(?:0|[1-9][0-9]*)", re.ASCII)
-_BASED = re.compile(r"0x[0-9a-fA-F]+|0o[0-7]+|0[0-7]+", re.ASCII)
-_FLOAT = re.compile(r"[-+]?(?:[0-9]+\.[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]+)?", re.ASCII)
+_INTEGER = compile_lazily(r"[-+]?(?:0|[1-9][0-9]*)", re.ASCII)
+_BASED = compile_lazily(r"0x[0-9a-fA-F]+|0o[0-7]+|0[0-7]+", re.ASCII)
+_FLOAT = compile_lazily(r"[-+]?(?:[0-9]+\.[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]+)?", re.ASCII)
 _FIRST = frozenset("0123456789+-.~nNtTfF")
 _LONGEST = 40
 _LEGACY_BOOLEANS = {
@@ -22,8 +24,8 @@ _LEGACY_BOOLEANS = {
     for word in ("y", "yes", "on", "n", "no", "off")
     for spelling in (word, word.title(), word.upper())
 }
-_LEGACY_INTEGER = re.compile(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[oO][0-7]+|0[bB][01]+|(?P<octal>0[0-7]*)|[1-9][0-9]*)")
-_LEGACY_FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
+_LEGACY_INTEGER = compile_lazily(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[oO][0-7]+|0[bB][01]+|(?P<octal>0[0-7]*)|[1-9][0-9]*)")
+_LEGACY_FLOAT = compile_lazily(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
 LABEL_MAPS = frozenset({"labels", "annotations", "nodeSelector", "matchLabels", "selector"})
 _STRING_MAPS = LABEL_MAPS | {"data", "parameters", "volumeAttributes", "options"}
 _QUANTITY_MAPS = frozenset(

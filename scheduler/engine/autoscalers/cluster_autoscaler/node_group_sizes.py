@@ -1,6 +1,5 @@
 """Reads the sizes of cluster-autoscaler's node groups from the settings, its arguments and its Events."""
 
-import re
 from collections.abc import Iterator
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -9,23 +8,24 @@ from scheduler.engine.clock import parse_time
 from scheduler.engine.formatting import join_words
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.events import Event
+from scheduler.engine.patterns import compile_lazily
 from scheduler.engine.state.state import SimulationState
 
 SizeSource: TypeAlias = Literal["setting", "status", "arguments", "event"]
 
 _NUMBER, _NAME = r"(\d{1,9})", r"([^\s{}\"']{1,512})"
-_NODES_ARGUMENT = re.compile(rf"{_NUMBER}:{_NUMBER}:{_NAME}")
+_NODES_ARGUMENT = compile_lazily(rf"{_NUMBER}:{_NUMBER}:{_NAME}")
 _SCALE_UPS = {
-    "TriggeredScaleUp": re.compile(rf"\{{{_NAME} \d+->{_NUMBER} \(max: {_NUMBER}\)"),
-    "ScaledUpGroup": re.compile(rf"group {_NAME} size (?:set )?to {_NUMBER} instead of \d+ \(max: {_NUMBER}\)"),
+    "TriggeredScaleUp": compile_lazily(rf"\{{{_NAME} \d+->{_NUMBER} \(max: {_NUMBER}\)"),
+    "ScaledUpGroup": compile_lazily(rf"group {_NAME} size (?:set )?to {_NUMBER} instead of \d+ \(max: {_NUMBER}\)"),
 }
 _FAILURES = ("FailedToScaleUpGroup", "ScaleUpTimedOut", "ScaleUpFailed")
-_FAILED_GROUP = re.compile(rf"(?:for|to) group {_NAME}")
+_FAILED_GROUP = compile_lazily(rf"(?:for|to) group {_NAME}")
 _RESOURCES = r"([\w./-]{1,80}(?:, [A-Za-z][\w./-]{0,80}){0,5})"
-_TOTAL_LIMIT = re.compile(
+_TOTAL_LIMIT = compile_lazily(
     rf'max cluster {_RESOURCES} limit reached|exceeded quota: "cluster-wide", resources: {_RESOURCES}'
 )
-_QUOTA = re.compile(r'exceeded quota: "([\w./:-]{1,253})"')
+_QUOTA = compile_lazily(r'exceeded quota: "([\w./:-]{1,253})"')
 
 
 class SizeReport(NamedTuple):
