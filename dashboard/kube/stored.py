@@ -18,7 +18,7 @@ from scheduler.services.projection.changes import Changes
 from scheduler.services.projection.prepare import build_manifest
 from scheduler.services.projection.tables import by_namespace, table_of
 from scheduler.services.sql import BATCH, chunks
-from scheduler.store.objects import list_event_kinds, load_object_events, load_unchanged_rows
+from scheduler.store.objects import list_event_kinds, load_object_events, load_object_rows
 
 _LATEST = 2**63
 Place = tuple[str, str]
@@ -82,9 +82,9 @@ def load_entries(moment: Moment, kind: str, places: Collection[Place]) -> dict[O
     """Return those of the objects that existed. A row serves if it has not changed since."""
     entries = {}
     for namespace, names in by_namespace(places):
-        rows = load_unchanged_rows(moment.cluster_id, table_of(kind), kind, namespace, names, moment.seq)
-        for name, manifest, changed_seq in rows:
-            entries[kind, namespace, name] = manifest, changed_seq
+        for row in load_object_rows(moment.cluster_id, table_of(kind), kind, namespace, names):
+            if row.changed_seq <= moment.seq:
+                entries[kind, namespace, row.name] = row.manifest, row.changed_seq
     if entries and store.last_reset(moment.cluster_id, moment.seq, _LATEST):
         entries = {}
     for keys in chunks([key for place in places if (key := (kind, *place)) not in entries]):

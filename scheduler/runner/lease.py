@@ -9,6 +9,7 @@ from django.db.models import Q, QuerySet
 from django.utils import timezone
 
 from scheduler.models import Cluster
+from scheduler.store.clusters import list_running_clusters
 
 LEASE = timedelta(seconds=10)
 RENEW_SECONDS = 3.0
@@ -16,9 +17,11 @@ RENEW_SECONDS = 3.0
 
 def list_available_clusters(holder: str) -> list[int]:
     """Return the IDs of running clusters whose lease is free, expired or already held by `holder`."""
-    return list(
-        _filter_available(holder).filter(wanted=Cluster.Wanted.RUNNING).order_by("pk").values_list("pk", flat=True)
-    )
+    return [
+        cluster_id
+        for cluster_id, held_by, expires in list_running_clusters()
+        if held_by in ("", holder) or (expires and expires < timezone.now())
+    ]
 
 
 def take(cluster_id: int, holder: str) -> bool:

@@ -13,6 +13,7 @@ from scheduler.services.edit_wording import Change, describe_edit
 from scheduler.services.history import is_in_lineage
 from scheduler.services.reversals import Reversal, find_reversal
 from scheduler.services.withholding import screen_outcome
+from scheduler.store.clusters import load_edit_rows
 from scheduler.what_if.edit_outcome import EditOutcome
 
 _LISTED = 20
@@ -201,12 +202,15 @@ def _list_edits(cluster: Cluster, seq: int, marks: list[EditMark]) -> EditLog:
         return EditLog(snapshot, seq)
     numbers, total = number_edits(kept), _count_edits(kept)
     unlisted = _count_unlisted([mark.session for mark in kept])
-    rows = Edit.objects.filter(cluster_id=cluster_id)
-    listed = tuple(rows.filter(first_seq__in=[mark.first_seq for mark in kept[unlisted:]]))
+    listed = tuple(load_edit_rows(cluster_id, [mark.first_seq for mark in kept[unlisted:]]))
     edits = tuple(
         _build_edit(cluster, numbers[row.first_seq], describe_edit(cluster, row), row, lineage) for row in listed
     )
-    runs = rows.filter(first_seq__lt=kept[unlisted].first_seq, outcome__isnull=False) if unlisted else ()
+    runs = (
+        Edit.objects.filter(cluster_id=cluster_id, first_seq__lt=kept[unlisted].first_seq, outcome__isnull=False)
+        if unlisted
+        else ()
+    )
     earlier = tuple(
         _build_edit(cluster, numbers[row.first_seq], Change(""), row, lineage)
         for row in runs

@@ -173,18 +173,18 @@ def find_main_change(rows: QuerySet[Event], choose_lead: Callable[[list[Event]],
 
 
 def _list_object_writes(rows: QuerySet[Event]) -> list[Event]:
-    heads = list(rows.values_list("pk", "seq", "kind", "object_key", named=True))
-    objects = [Event(**head._asdict()) for head in heads if head.kind in _VERBS]
-    if not any(head.kind == "ObjectPatched" for head in heads):
+    heads = list(rows.values("pk", "seq", "kind", "object_key"))
+    objects = [Event(**head) for head in heads if head["kind"] in _VERBS]
+    if not any(head["kind"] == "ObjectPatched" for head in heads):
         return objects
     may_terminate = Q(object_key__startswith="Pod/") | Q(object_key__startswith="PersistentVolumeClaim/")
     patches = rows.filter(may_terminate, kind="ObjectPatched")
     for row in patches if not objects or objects[0].object_key.startswith("Node/") else ():
         if read_termination(row.payload["patch"]):
             objects.append(Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key))
-    if heads[0].kind != "ObjectPatched":
+    if heads[0]["kind"] != "ObjectPatched":
         return objects
-    return _list_foreground_deletions(rows, heads[0].object_key) or objects
+    return _list_foreground_deletions(rows, heads[0]["object_key"]) or objects
 
 
 def _list_foreground_deletions(rows: QuerySet[Event], first_key: str) -> list[Event]:

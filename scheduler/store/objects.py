@@ -1,10 +1,10 @@
-"""What the Kubernetes API reads about a few objects at each request and turn of a watch.
+"""What each commit, request to the Kubernetes API and turn of a watch reads about a few objects.
 
 `keys` are values of `Event.object_key`, no more than fit in one query.
 """
 
 from collections.abc import Collection, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 from django.db.models import Model
@@ -22,6 +22,13 @@ _IS_FAILURE = "outcome IN ('unschedulable', 'error')"
 _MAY_CHANGE_SPEC = """(kind = 'ObjectUpdated' OR (kind = 'ObjectPatched' AND payload LIKE '%%"spec":%%'))"""
 _MAY_PATCH_ANNOTATIONS = """(kind = 'ObjectPatched' AND payload LIKE '%%"annotations":%%')"""
 _Rows = list[tuple[Any, ...]]
+
+
+class _ObjectRow(NamedTuple):
+    name: str
+    manifest: dict[str, Any]
+    created_us: int
+    changed_seq: int
 
 
 def list_subjects(cluster_id: int, part: EventRange, kinds: Collection[str], key_prefix: str = "") -> _Rows:
@@ -66,19 +73,21 @@ def list_generation_events(cluster_id: int, keys: Collection[str], ranges: Seque
     return [(*columns, msgspec.json.decode(payload)) for *columns, payload in rows]
 
 
-def load_unchanged_rows(
-    cluster_id: int, table: type[Model], kind: str, namespace: str, names: Collection[str], seq: int
-) -> _Rows:
-    """Return the name, manifest and last change of the objects whose rows have not changed after event `seq`."""
-    conditions: dict[str, int | str] = {"cluster_id = %s": cluster_id, "changed_seq <= %s": seq}
+def load_object_rows(
+    cluster_id: int, table: type[Model], kind: str, namespace: str, names: Collection[str]
+) -> list[_ObjectRow]:
+    """Return those of the named objects that exist now, in the order of their names."""
+    conditions: dict[str, int | str] = {"cluster_id = %s": cluster_id}
     if table is not Node:
         conditions["namespace = %s"] = namespace
     if table is KubeObject:
         conditions["kind = %s"] = kind
     which = f"{' AND '.join(conditions)} AND name IN {format_placeholders(names)}"
-    statement = f"SELECT name, manifest, changed_seq FROM {table._meta.db_table} WHERE {which}"
+    statement = (
+        f"SELECT name, manifest, created_us, changed_seq FROM {table._meta.db_table} WHERE {which} ORDER BY name"
+    )
     rows = read_rows(statement, *conditions.values(), *names)
-    return [(name, msgspec.json.decode(manifest), changed_seq) for name, manifest, changed_seq in rows]
+    return [_ObjectRow(name, msgspec.json.decode(manifest), *numbers) for name, manifest, *numbers in rows]
 
 
 def _read_by_object(

@@ -4,7 +4,10 @@ from collections.abc import Sequence, Sized
 from datetime import datetime
 from typing import Any, Generic, TypeVar
 
+import msgspec
 from django.db import DEFAULT_DB_ALIAS, connections, models
+
+from scheduler.models.fields import OrderedJSONField
 
 _MAX_BIGINT = models.BigIntegerField.MAX_BIGINT
 _Model = TypeVar("_Model", bound=models.Model)
@@ -29,13 +32,18 @@ def add_time_zone(stored: datetime) -> datetime:
 
 
 class Columns(Generic[_Model]):
-    """All columns of a model that has only texts, numbers, booleans and times. `sql` selects them."""
+    """All columns of a model that has only texts, numbers, booleans, times and ordered JSON. `sql` selects them."""
 
     def __init__(self, model: type[_Model]) -> None:
         self._model, self.table = model, model._meta.db_table
         self.names = [field.attname for field in model._meta.concrete_fields]
         self.sql = ", ".join(f"{self.table}.{field.column}" for field in model._meta.concrete_fields)
+        fields = enumerate(model._meta.concrete_fields)
+        self._json_positions = [position for position, field in fields if isinstance(field, OrderedJSONField)]
 
     def build_instance(self, row: Sequence[Any]) -> _Model:
         values = [add_time_zone(value) if isinstance(value, datetime) else value for value in row]
+        for position in self._json_positions:
+            if row[position] is not None:
+                values[position] = msgspec.json.decode(row[position])
         return self._model.from_db(DEFAULT_DB_ALIAS, self.names, values)

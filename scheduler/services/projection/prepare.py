@@ -9,11 +9,12 @@ import msgspec
 from scheduler.engine.controllers.pod_reports import report_pod
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import KubeObject, Node, Pod
+from scheduler.models import Node, Pod
 from scheduler.services.projection import columns, rows
 from scheduler.services.projection.changes import Changes, PodKey, pod_key
 from scheduler.services.projection.tables import Rows, by_namespace, table_of
 from scheduler.services.sql import chunks
+from scheduler.store.objects import load_object_rows
 
 MAX_INT64 = 2**63 - 1  # the limit of a column, which two pods of 8Ei each would exceed
 
@@ -114,7 +115,7 @@ def _merged_rows(cluster_id: int, changes: Changes) -> Iterable[rows.Row]:
     """Yield new rows for patched objects, by applying the patches to their stored manifests."""
     for kind in {key[0] for key in changes.merges}:
         for namespace, names in by_namespace([key[1:] for key in changes.merges if key[0] == kind]):
-            for name, manifest, created_us in _load_stored(cluster_id, kind, namespace, names):
+            for name, manifest, created_us, _ in load_object_rows(cluster_id, table_of(kind), kind, namespace, names):
                 merges = changes.merges[kind, namespace, name]
                 merged = reduce(merge_patch, merges.patches, manifest)
                 if patch := changes.patches.get((namespace, name)) if kind == "Pod" else None:
@@ -122,22 +123,11 @@ def _merged_rows(cluster_id: int, changes: Changes) -> Iterable[rows.Row]:
                 yield rows.object_row(cluster_id, (kind, namespace, name), merged, merges.seq, created_us)
 
 
-def _load_stored(cluster_id: int, kind: str, namespace: str, names: list[str]) -> Iterable[tuple[str, Any, int]]:
-    """Return (name, manifest, created_us) for each of the named objects that is in the database."""
-    table = table_of(kind)
-    scope = {"kind": kind} if table is KubeObject else {}
-    if table is not Node:
-        scope["namespace"] = namespace
-    found = table._default_manager.filter(cluster_id=cluster_id, name__in=names, **scope)
-    return found.values_list("name", "manifest", "created_us")
-
-
 def _patched_manifests(cluster_id: int, changes: Changes) -> Iterable[tuple[PodKey, str]]:
     """Yield the key and updated JSON manifest of each stored pod that the batch only binds or nominates."""
     written = changes.objects.keys() | changes.merges.keys()
     keys = [key for key in changes.patches if ("Pod", *key) not in written]
     for namespace, names in by_namespace(keys):
-        found = Pod.objects.filter(cluster_id=cluster_id, namespace=namespace, name__in=names).order_by()
-        for name, manifest in found.values_list("name", "manifest"):
+        for name, manifest, *_ in load_object_rows(cluster_id, Pod, "Pod", namespace, names):
             key = (namespace, name)
             yield key, msgspec.json.encode(rows.apply_scheduling_patch(manifest, changes.patches[key])).decode()

@@ -1,4 +1,4 @@
-"""The plain reads of access control answer as Django's do."""
+"""Plain reads answer as Django's do."""
 
 from datetime import timedelta
 
@@ -7,9 +7,14 @@ from django.contrib.auth.models import Group, Permission, User
 from django.contrib.sessions.models import Session
 from django.utils import timezone
 
+from scheduler import services
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
 from scheduler.services.access import IMPORT, REPLACE, WRITE, has_permission
 from scheduler.store.accounts import load_active_users
+from scheduler.store.clusters import find_cluster, load_edit_rows
 from scheduler.store.sessions import load_unexpired_sessions
+from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db
 
@@ -33,6 +38,14 @@ def test_permissions_are_those_of_the_configured_backend(settings, flags, backen
         holder.user_permissions.add(Permission.objects.get(codename=f"{own}_cluster"))
     asked = WRITE, IMPORT, REPLACE
     assert [has_permission(user, name) for name in asked] == list(map(user.has_perm, asked)) == expected
+
+
+def test_every_column_of_a_cluster_and_an_edit_is_converted():
+    cluster_id = a_cluster().pk
+    services.objects_apply(cluster_id, [a_pod("late")])
+    edit = Edit.objects.values().last()
+    assert edit.items() <= vars(load_edit_rows(cluster_id, [edit["first_seq"]])[0]).items()
+    assert Cluster.objects.values().get(pk=cluster_id).items() <= vars(find_cluster(cluster_id)).items()
 
 
 def test_only_active_users_and_unexpired_sessions_are_read():

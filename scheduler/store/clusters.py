@@ -1,0 +1,32 @@
+"""The rows of clusters and edits that each slice of a run and each frame reads."""
+
+from datetime import datetime
+
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.store.log import KEYS
+from scheduler.store.queries import Columns, add_time_zone, format_placeholders, read_rows
+
+_CLUSTER, _EDIT = Columns(Cluster), Columns(Edit)
+
+
+def find_cluster(cluster_id: int) -> Cluster | None:
+    rows = read_rows(f"SELECT {_CLUSTER.sql} FROM {_CLUSTER.table} WHERE id = %s", cluster_id)
+    return _CLUSTER.build_instance(rows[0]) if rows else None
+
+
+def list_running_clusters() -> list[tuple[int, str, datetime | None]]:
+    """Return their IDs in order, each with the holder and the end of its lease."""
+    statement = f"SELECT id, lease_holder, lease_expires FROM {_CLUSTER.table} WHERE wanted = %s ORDER BY id"
+    rows = read_rows(statement, Cluster.Wanted.RUNNING.value)
+    return [(cluster_id, holder, expires and add_time_zone(expires)) for cluster_id, holder, expires in rows]
+
+
+def load_edit_rows(cluster_id: int, first_seqs: list[int]) -> list[Edit]:
+    """Return the edits that begin at these ascending events."""
+    rows = []
+    for first in range(0, len(first_seqs), KEYS):
+        part = first_seqs[first : first + KEYS]
+        which = f"cluster_id = %s AND first_seq IN {format_placeholders(part)} ORDER BY first_seq"
+        rows += read_rows(f"SELECT {_EDIT.sql} FROM {_EDIT.table} WHERE {which}", cluster_id, *part)
+    return list(map(_EDIT.build_instance, rows))
