@@ -74,7 +74,7 @@ def test_a_watch_follows_an_undo_and_an_edit_in_the_past(kube):
 @pytest.mark.parametrize("selector", ["", "fieldSelector=spec.nodeName="])
 def test_a_watch_sends_the_same_whether_it_applies_events_or_reads_the_pods_again(kube, monkeypatch, selector):
     query = f"{mark(kube)}&{selector}"
-    kube.create(DEPLOYMENTS, build_deployment())
+    kube.create(DEPLOYMENTS, build_deployment("web"))
     kube.run()
     kube.send("DELETE", PODS)
     kube.run()
