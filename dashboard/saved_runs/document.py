@@ -23,6 +23,7 @@ from scheduler.manifests.sensitive import mask_values
 from scheduler.selectors.history import Position
 from scheduler.services.coverage import load_record
 from scheduler.services.past import objects_at
+from scheduler.store import keep_summaries
 from scheduler.store.visibility import limit_values
 
 CONTENTS = (
@@ -65,7 +66,7 @@ def write_pieces(extent: Extent, options: FileOptions) -> Iterator[bytes]:
     """Yield the file, made from the masked state whoever asks. Each piece takes little time, and may be empty."""
     pieces = _write_visible(extent, options)
     while True:
-        with limit_values(lambda: False):  # anew for each piece, which another thread may ask for
+        with keep_summaries(), limit_values(lambda: False):  # anew for each piece, which another thread may ask for
             piece = next(pieces, None)
         if piece is None:
             return

@@ -2,19 +2,20 @@
 
 from collections import deque
 from collections.abc import Iterator
+from functools import lru_cache, partial
 from typing import Any
 
 from dashboard.board.presenters.state import FrameSnapshot
 from dashboard.cycles.schemas import CycleView
 from dashboard.frames.schemas import View
-from dashboard.queue.presenters.diagram import list_drawn_pods, load_diagram
+from dashboard.queue.presenters.diagram import add_moves, list_drawn_pods
 from dashboard.queue.presenters.page import build_queues
 from dashboard.queue.views import present_move
 from dashboard.rows.nodes import RowQuery
 from dashboard.rows.views import load_cycle_rows
 from dashboard.saved_runs.arithmetic import ShownCycle
 from dashboard.saved_runs.extent import Extent
-from dashboard.saved_runs.frames import SavedFramePresenter
+from dashboard.saved_runs.frames import SavedFrames
 from dashboard.saved_runs.lanes import SavedLanes
 from dashboard.saved_runs.parts import PartPool
 from dashboard.stage.cycles import find_pod_deletion
@@ -27,7 +28,8 @@ class Recorder:
     """`index` has the numbers of the parts in `pool`, by position, by event, by cycle and by pod."""
 
     def __init__(self, extent: Extent, pool: PartPool, *, has_cluster: bool) -> None:
-        self._has_cluster = has_cluster
+        self._frames = SavedFrames(extent, has_cluster=has_cluster)
+        self._find_deletion = lru_cache(1)(partial(find_pod_deletion, extent.cluster))  # once for a cycle's phases
         self._extent, self._cluster, self._pool = extent, extent.cluster, pool
         self._lanes = SavedLanes(extent)
         self._phases = deque(extent.iterate_phases())
@@ -49,11 +51,14 @@ class Recorder:
     def _record_position(self, position: Position, *, is_step: bool) -> None:
         seq, phase = position
         view = View("board", at=seq, upto=phase)
-        presenter = self._build_presenter(view)
+        presenter = self._frames.build_presenter(view)
         frame, snapshot = presenter.present(stamp="saved"), presenter.snapshot
         frame["cluster_id"] = 0  # it is about the server
         frame["past"] = position != self._extent.steps[-1]
-        answers = {"frame": frame, "by phase": self._build_presenter(view._replace(by_phase=True)).present_line()}
+        answers = {
+            "frame": frame,
+            "by phase": self._frames.build_presenter(view._replace(by_phase=True)).present_line(),
+        }
         cycle = frame["cycle"]
         if cycle:
             answers |= self._follow_cycle(cycle, position)
@@ -62,7 +67,7 @@ class Recorder:
             parts["cycle"] = cycle["number"]
         if cycle and not frame["stage"]["is_earlier"]:
             parts["pod"] = cycle["pod"]
-            if deleted_seq := find_pod_deletion(self._cluster, cycle["popped_seq"], cycle["pod"]):
+            if deleted_seq := self._find_deletion(cycle["popped_seq"], cycle["pod"]):
                 parts["deletedSeq"] = deleted_seq
         self.index["positions"].append({"seq": seq, "upto": phase, "isStep": is_step, "us": snapshot.now_us, **parts})
         if seq != self._last_seq:
@@ -70,16 +75,13 @@ class Recorder:
 
     def _record_event(self, view: View, snapshot: FrameSnapshot, *, is_step: bool) -> None:
         seq = snapshot.seq
-        presenter = self._build_presenter(view._replace(hides_answers=True))
+        presenter = self._frames.build_presenter(view._replace(hides_answers=True))
         presenter.snapshot = snapshot
         question = presenter.load_question() if is_step else None
         hidden = {"picture": presenter.draw_picture(), "question": question, "answer_key": presenter.build_answer_key()}
         answers: dict[str, Any] = {"hidden": {"is_hidden": True, **hidden}}
         self.index["events"][seq] = self._add_all(answers | self._lanes.draw(seq) | self._draw_queues(seq))
         self._last_seq = seq
-
-    def _build_presenter(self, view: View) -> SavedFramePresenter:
-        return SavedFramePresenter(self._extent, view, has_cluster=self._has_cluster)
 
     def _follow_cycle(self, cycle: CycleView, position: Position) -> dict[str, Any]:
         """Note the rows that the cycle shows, and return those of today's version if the board offers them."""
@@ -106,7 +108,8 @@ class Recorder:
             queues = build_queues(state, self._cluster)
             answers: dict[str, Any] = {"queues": queues}
             for after in sorted({self._last_seq, self._last_step_seq} - {0}):
-                answers[f"diagram after {after}"] = load_diagram(state, self._cluster.pk, after, is_mirror=is_mirror)
+                diagram = add_moves(queues["diagram"], state, self._cluster.pk, after, is_mirror=is_mirror)
+                answers[f"diagram after {after}"] = diagram
         for pod in list_drawn_pods(queues["diagram"]):
             self._record_moves(pod["key"])
         return answers

@@ -97,7 +97,8 @@ class StagePresenter:
             elif result and result.rows and shown == _Explanation():
                 stage["result"] = present_differences(result.rows, Tense.PAST)
         elif shown.cycle:
-            verdicts = load_verdicts(self._cluster, shown.cycle)
+            with reveal_values():  # they were cached with the cycle, and read no sensitive value either
+                verdicts = load_verdicts(self._cluster, shown.cycle)
         return {
             "stage": stage,
             "cycle": shown.cycle.view if shown.cycle else None,

@@ -81,7 +81,7 @@ def load_resting_reconcile(cluster: Cluster, first_seq: int, seq: int) -> StageR
         began = find_last_change(as_of(cluster, seq), key, workloads)
         if began is None or began.seq < first_seq:
             continue
-        step = next(History(cluster, Position(began.seq)).iterate_next_steps(), None)
+        step = History(cluster, Position(began.seq)).find_next_step()
         end_seq = min(step.end.seq, seq) if step else seq
         if presented := _present_reconcile(cluster, key, began.seq, end_seq, seq):
             return presented

@@ -71,9 +71,11 @@ def present_forecast(cluster: Cluster, page: StatusPage, log: EditLog, bar: Fore
     return line
 
 
-def present_saved_status(cluster: Cluster, first_seq: int, position: Position, steps: Steps) -> StatusLine:
+def present_saved_status(
+    cluster: Cluster, first_seq: int, position: Position, steps: Steps, log: EditLog | None = None
+) -> StatusLine:
     """Return the line of a saved run from `first_seq` to the cluster's event. It has no edits menu for outcomes."""
-    log = load_edits(cluster.pk, position.seq)
+    log = log or load_edits(cluster.pk, position.seq)
     is_last = position == Position(cluster.seq)
     end = steps.outlook.end
     line = StatusLine(StatusPage("lanes", ""), log, "end" if end else "step", is_done=is_last)

@@ -3,6 +3,7 @@
 Nothing about steps is stored, so the history of a run, a mirror or an older release divides in the same way.
 """
 
+from collections import deque
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 from typing import NamedTuple
@@ -119,8 +120,7 @@ class History:
                     break
                 previous = step.end
             if previous is not None:
-                events = list(takewhile(lambda event: event.seq <= self.here.seq, step.events))
-                return previous, step._replace(events=events)
+                return previous, _drop_later_events(step, self.here.seq)
             window *= 8
 
     def iterate_next_steps(self) -> Iterator[Step]:
@@ -131,7 +131,10 @@ class History:
             return
         for step in self._iterate_steps(self._find_boundary(self.here.seq - _FIRST_WINDOW)):
             if step.end.order > self.here.order:
-                yield step._replace(events=[event for event in step.events if event.seq > self.here.seq])
+                yield _keep_later_events(step, self.here.seq)
+
+    def find_next_step(self) -> Step | None:
+        return next(self.iterate_next_steps(), None)
 
     def _find_boundary(self, seq: int) -> int:
         """Return an event at or before `seq` after which no cycle or edit is under way."""
@@ -198,6 +201,42 @@ class History:
                 is_complete = True
         if events:
             yield Step(Position(events[-1].seq), events)
+
+
+class HistoryCursor(History):
+    """A history that moves forward through its run, and divides the log once for all the positions on the way."""
+
+    def __init__(self, cluster: Cluster, position: Position, *, by_phase: bool = False) -> None:
+        super().__init__(cluster, position, by_phase=by_phase)
+        self._steps = History(cluster, position, by_phase=by_phase, marks=self._marks).iterate_next_steps()
+        self._ahead = next(self._steps, None)
+        self._passed: deque[Step] = deque(maxlen=2)  # the last step, and the one that ends where it begins
+
+    def advance_to(self, position: Position) -> None:
+        """Move to the end of a step or phase of this run, which must not precede `here`."""
+        self.here, self.run = position, self.run._replace(seq=position.seq)
+        while self._ahead and self._ahead.end.order <= position.order:
+            self._passed.append(self._ahead)
+            self._ahead = next(self._steps, None)
+
+    def find_last_step(self) -> tuple[Position, Step] | None:
+        if len(self._passed) < 2:  # the step may have begun before the cursor did
+            return super().find_last_step()
+        before, last = self._passed
+        if self._ahead is None or last.end == self.here:
+            return before.end, _drop_later_events(last, self.here.seq)
+        return last.end, _drop_later_events(self._ahead, self.here.seq)
+
+    def find_next_step(self) -> Step | None:
+        return _keep_later_events(self._ahead, self.here.seq) if self._ahead else None
+
+
+def _drop_later_events(step: Step, seq: int) -> Step:
+    return step._replace(events=list(takewhile(lambda event: event.seq <= seq, step.events)))
+
+
+def _keep_later_events(step: Step, seq: int) -> Step:
+    return step._replace(events=[event for event in step.events if event.seq > seq])
 
 
 def _list_ranges(cluster_id: int, seq: int) -> list[store.EventRange]:

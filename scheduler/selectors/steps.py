@@ -136,11 +136,15 @@ def describe_steps(
     with_progress: bool = False,
     names_users: bool = True,
     may_simulate: bool = True,
+    history: History | None = None,
 ) -> Steps:
-    """Without `may_simulate`, the outlook stays unknown if only a simulation would tell it."""
-    history = History(cluster, position, by_phase=by_phase)
+    """Without `may_simulate`, the outlook stays unknown if only a simulation would tell it.
+
+    Pass the `history` at this position, with the same `by_phase`, if it is at hand.
+    """
+    history = history or History(cluster, position, by_phase=by_phase)
     behind = history.find_last_step()
-    ahead = next(history.iterate_next_steps(), None)
+    ahead = history.find_next_step()
     unpredicted = Outlook(_MIRROR if hasattr(cluster, "mirror") else "Step to see.")
     if not may_predict and behind is None and ahead is None:
         return Steps("", unpredicted)  # without loading the state
@@ -191,7 +195,7 @@ def _is_large(cluster: Cluster) -> bool:
 def find_next_pod(cluster: Cluster, seq: int) -> str | None:
     """Return the pod whose cycle the step after event `seq` begins, or None if that step is of another kind."""
     history = History(cluster, Position(seq))
-    ahead = next(history.iterate_next_steps(), None)
+    ahead = history.find_next_step()
     with store.reading(cluster.pk, seq) as state:
         if state.open_cycle is not None:
             return None

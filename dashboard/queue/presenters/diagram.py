@@ -5,6 +5,8 @@ from collections.abc import Mapping, Sequence
 from itertools import islice
 from typing import Any, Literal
 
+from django.db.models import QuerySet
+
 from dashboard.common.colours import OwnerStyles, get_owner_key
 from dashboard.common.formatting import age
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
@@ -30,40 +32,52 @@ _MAX_PRIORITIES, _MAX_BACKING_OFF, _MAX_BOUND = 4, 10, 3
 
 def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_mirror: bool = False) -> Diagram:
     """Return the diagram of a stored cluster, with the moves since event `after`, or else with the last move."""
-    seq, oldest = simulation.seq, store.pruned_seq(cluster_id)
-    is_continuous = max(1, oldest) <= after <= seq and not store.last_reset(cluster_id, after, seq)
-    events = Event.objects.filter(cluster_id=cluster_id).order_by("-seq")
-    log = events.filter(build_lineage_filter(cluster_id, seq))
-
-    def look_back(before: int) -> list[LoggedChange]:
-        rows = log.filter(seq__lt=before).exclude(kind__in=EFFECT_KINDS).values_list("kind", "object_key")
-        return [LoggedChange(*row) for row in rows[:2]]
-
-    def load_batches(first: int, limit: int) -> tuple[list[Batch], bool]:
-        moved = events.filter(build_lineage_filter(cluster_id, seq, after=first), target__gt="")
-        rows = moved.values_list("seq", "object_key", *Move._fields)
-        moves = (LoggedMove(number, key, Move(*move)) for number, key, *move in rows.iterator(200))
-        return build_batches(simulation, moves, look_back, limit, is_mirror=is_mirror)
-
-    latest, _ = load_batches(oldest, 1)  # a pruned log starts with moves that never were
-    batches, is_complete = load_batches(after, MAX_CAUSES) if is_continuous else (latest, False)
-    if latest and latest[0]["source"] == "in_flight":
-        last_two, _ = load_batches(oldest, 2)
-        latest = [batch for batch in last_two if batch["target"] == "in_flight"] + latest
+    seq, oldest = simulation.seq, store.pruned_seq(cluster_id)  # a pruned log starts with moves that never were
+    last, _ = _load_batches(simulation, cluster_id, oldest, 1, is_mirror)
+    log = _select_events(cluster_id, seq)
     finished = log.filter(kind="CycleFinished")
     bound = filter_outcome(log, "bound").values_list("object_key", flat=True)[:_MAX_BOUND]
     diagram = build_diagram(
         simulation,
-        batches,
+        last,
         finished.values_list("payload", flat=True).first(),
         [key.removeprefix("Pod/") for key in bound],
-        ("all" if is_complete else "some") if is_continuous else "last",
+        "last",
         is_mirror=is_mirror,
     )
-    diagram["latest"] = latest
+    if last and last[0]["source"] == "in_flight":
+        last_two, _ = _load_batches(simulation, cluster_id, oldest, 2, is_mirror)
+        diagram["latest"] = [batch for batch in last_two if batch["target"] == "in_flight"] + last
     diagram["cycle"]["run_number"] = count_in_run(cluster_id, seq, diagram["cycle"]["number"])
     _apply_colours(diagram, simulation, load_owner_styles(cluster_id, simulation))
-    return diagram
+    return add_moves(diagram, simulation, cluster_id, after, is_mirror=is_mirror)
+
+
+def add_moves(diagram: Diagram, simulation: Simulation, cluster_id: int, after: int, *, is_mirror: bool) -> Diagram:
+    """Return a copy with the moves since event `after`, or `diagram` itself if the log does not lead on from there."""
+    seq, oldest = simulation.seq, max(1, store.pruned_seq(cluster_id))
+    if not oldest <= after <= seq or store.last_reset(cluster_id, after, seq):
+        return diagram
+    batches, is_complete = _load_batches(simulation, cluster_id, after, MAX_CAUSES, is_mirror)
+    return {**diagram, "batches": batches, "coverage": "all" if is_complete else "some"}
+
+
+def _load_batches(
+    simulation: Simulation, cluster_id: int, after: int, limit: int, is_mirror: bool
+) -> tuple[list[Batch], bool]:
+    def look_back(before: int) -> list[LoggedChange]:
+        changes = _select_events(cluster_id, simulation.seq).filter(seq__lt=before).exclude(kind__in=EFFECT_KINDS)
+        return [LoggedChange(*row) for row in changes.values_list("kind", "object_key")[:2]]
+
+    moved = _select_events(cluster_id, simulation.seq, after).filter(target__gt="")
+    rows = moved.values_list("seq", "object_key", *Move._fields)
+    moves = (LoggedMove(number, key, Move(*move)) for number, key, *move in rows.iterator(200))
+    return build_batches(simulation, moves, look_back, limit, is_mirror=is_mirror)
+
+
+def _select_events(cluster_id: int, seq: int, after: int = 0) -> QuerySet[Event]:
+    lineage = build_lineage_filter(cluster_id, seq, after=after)
+    return Event.objects.filter(lineage, cluster_id=cluster_id).order_by("-seq")
 
 
 def _apply_colours(diagram: Diagram, simulation: Simulation, styles: OwnerStyles) -> None:

@@ -10,7 +10,7 @@ from scheduler import services, store
 from scheduler.engine.settings import Settings
 from scheduler.engine.state.owners import MANAGED
 from scheduler.manifests.demo import autoscaled_manifests
-from scheduler.selectors.history import History, Position
+from scheduler.selectors.history import History, HistoryCursor, Position
 from scheduler.selectors.steps import summarize_step
 from scheduler.services.imports import DEMOS
 from scheduler.services.workloads import workloads_scale
@@ -50,6 +50,23 @@ def walk_history(cluster, **options):
         assert next(History(cluster, behind[0], **options).iterate_next_steps()).end == positions[0]
         positions.insert(0, behind[0])
     return positions
+
+
+@pytest.mark.parametrize("by_phase", [False, True])
+def test_a_cursor_finds_the_steps_that_a_new_history_does(by_phase):
+    cluster = services.cluster_create("c", [a_node("a"), a_node("b"), *map(a_pod, "pqrs")])
+    services.take_step(cluster.pk, by_phase=True)
+    while services.take_step(cluster.pk):
+        pass
+    positions = walk_history(cluster, by_phase=True)
+    assert any(position.phase for position in positions)
+    cursor = HistoryCursor(cluster, positions[0], by_phase=by_phase)
+    for position in positions:
+        cursor.advance_to(position)
+        fresh = History(cluster, position, by_phase=by_phase)
+        assert cursor.run == fresh.run
+        assert cursor.find_last_step() == fresh.find_last_step()
+        assert cursor.find_next_step() == fresh.find_next_step()
 
 
 @pytest.mark.slow
