@@ -73,7 +73,7 @@ def present_pod(pod: PodInfo, resources: Sequence[str], style: int = 0) -> BarPo
     return _describe_pod(pod, tuple(resources), style).copy()
 
 
-@lru_cache(maxsize=1024)  # the rows of a few boards
+@lru_cache(maxsize=4096)  # the 60 bars of the page Nodes with 50 pods each, and the rows of a few boards
 def _describe_pod(pod: PodInfo, resources: tuple[str, ...], style: int) -> BarPod:
     amounts = [get_request(pod, resource) for resource in resources]
     return {

@@ -1,6 +1,7 @@
 """Builds the template context of the node list page."""
 
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 from dashboard.common.formatting import count, format_percent
@@ -80,7 +81,8 @@ def _build_list(
     at, pages = first // size + 1, -(-len(rows) // size)
     paging = {"first": first + 1, "last": first + len(page), "number": at, "pages": pages}
     columns = _list_shown_resources(all_nodes, asked)
-    make = _build_bar_row if asked.view == "bars" else _build_table_row
+    scale = compute_scale(all_nodes.used.allocatable.get(resource, ()) for resource in pair_resources(asked.shade))
+    make = partial(_build_bar_row, columns, scale) if asked.view == "bars" else _build_table_row
     return {
         "sections": _build_sections(all_nodes, groups, set(page.tolist()), make, asked, room),
         "paging": paging | {"before": at - 1, "after": at + 1},
@@ -121,11 +123,12 @@ def _list_shown_resources(all_nodes: Fleet, asked: NodeQuery) -> list[str]:
     return [name for name in dict.fromkeys(named) if name and name != PODS]
 
 
-def _build_bar_row(all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.Capacity | None) -> dict[str, Any]:
-    info, names, styles = all_nodes.used.infos[row], _list_shown_resources(all_nodes, asked), all_nodes.rows.looks
+def _build_bar_row(
+    names: list[str], scale: list[int], all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.Capacity | None
+) -> dict[str, Any]:
+    info, styles = all_nodes.used.infos[row], all_nodes.rows.looks
     made = {usage.name: usage for usage in list_usage(info, names)}
     facts, resources = all_nodes.rows.facts[row], pair_resources(asked.shade)
-    scale = compute_scale(all_nodes.used.allocatable.get(resource, ()) for resource in resources)
     return {
         "name": all_nodes.names[row],
         "state": facts.state,

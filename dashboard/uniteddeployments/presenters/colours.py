@@ -5,7 +5,7 @@ import msgspec
 from dashboard.uniteddeployments.presenters.labels import assign_colours
 from scheduler.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.objects import uniteddeployment as united
-from scheduler.engine.objects.base import get_controller, namespace_of
+from scheduler.engine.objects.base import KubernetesObject, get_controller, namespace_of
 from scheduler.engine.state.state import SimulationState
 
 
@@ -19,9 +19,13 @@ def find_subset_styles(state: SimulationState) -> dict[str, int]:
     if not by_subset:
         return {}
     styles = {}
-    for workload in (workload for kind in WORKLOAD_KINDS for workload in state.objects(kind)):
-        if (subset_name := united.get_subset_name(workload)) and (owner := get_controller(workload)):
+    for workload in (workload for kind in WORKLOAD_KINDS for workload in state.cluster.select(kind, _is_in_subset)):
+        if owner := get_controller(workload):
             namespace = namespace_of(workload)
-            if style := by_subset.get((namespace, owner.name, subset_name)):
+            if style := by_subset.get((namespace, owner.name, united.get_subset_name(workload))):
                 styles[f"{namespace}/{workload.name}"] = style
     return styles
+
+
+def _is_in_subset(workload: KubernetesObject) -> bool:
+    return bool(united.get_subset_name(workload))

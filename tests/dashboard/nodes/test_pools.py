@@ -3,6 +3,7 @@
 import pytest
 
 from scheduler import services
+from scheduler.engine.commands import UpdateObject
 from scheduler.engine.objects.pool_labels import GKE_POOL
 from scheduler.engine.settings import NodeGroupSize, Settings
 from scheduler.services.imports import autoscaled_create
@@ -35,6 +36,16 @@ def test_a_group_shows_its_size_against_its_limits(browser):
     assert browser.get("/c/c/pools/web/a/").context["heading"] == "Node group `web/a` is **at its maximum size**."
     assert browser.get("/c/c/pools/web/b/").context["heading"] == "Node group `web/b` has **1 of 2** possible nodes."
     assert [pool.key[2] for pool in browser.get("/c/c/pools/web/").context["related"]] == ["web/a", "web/b"]
+
+
+@pytest.mark.parametrize("label", [GKE_POOL, "karpenter.sh/nodepool"])
+def test_the_links_to_pools_follow_a_changed_node(browser, label):
+    cluster = services.cluster_create("c", [node("n1", labels={label: "old"})])
+    assert "/pools/old/" in browser.get("/c/c/nodes/").text
+    services.execute(cluster.pk, UpdateObject("Node", node("n1", labels={label: "new"})))
+    page = browser.get("/c/c/nodes/").text
+    assert "/pools/new/" in page
+    assert "/pools/old/" not in page
 
 
 def test_a_plain_pool_may_have_the_name_of_a_node_pool(browser):

@@ -100,8 +100,7 @@ def find_node_groups(state: SimulationState) -> list[NodeGroup]:
     A group that the autoscaler's status does not list is not autoscaled, and has its present size as both limits.
     """
     sources = list_size_reports(state)
-    reported = {report.name for reports in sources for report in reports}
-    groups = _group_nodes([*list_workers(state), *_list_described(state, reported)], reported)
+    groups = _recall_groups(state, frozenset(report.name for reports in sources for report in reports))
     for reports in sources:
         groups = _apply_reports(groups, reports)
     for name, at_us, message in list_failures(state):
@@ -111,6 +110,16 @@ def find_node_groups(state: SimulationState) -> list[NodeGroup]:
                 groups[index] = replace(groups[index], failure=message)
     kept = (group for group in groups if group.source or group.label in ("", *PROVIDER_LABELS))
     return sorted(kept, key=lambda group: group.key)
+
+
+def _recall_groups(state: SimulationState, reported: frozenset[str]) -> list[NodeGroup]:
+    """Return the groups without their sizes. They are kept until a real or described node changes."""
+
+    def regroup(*_: object) -> list[NodeGroup]:
+        return _group_nodes([*list_workers(state), *_list_described(state, reported)], reported)
+
+    empty: list[NodeGroup] = []
+    return list(state.cluster.derive((NodeGroup, reported), ("Node", CATALOG_KIND), empty, regroup))
 
 
 def detect_cluster_autoscaler(state: SimulationState) -> str:

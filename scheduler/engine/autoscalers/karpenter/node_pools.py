@@ -13,7 +13,6 @@ from scheduler.engine.objects import Node, kind_of
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, ObjectMeta, read_field
 from scheduler.engine.objects.karpenter import POOL_LABEL, NodeClaim, NodeClass, NodePool
 from scheduler.engine.state.listing import is_listed
-from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 
 INFERRED = "podium.dev/inferred"
@@ -38,10 +37,13 @@ def is_inferred(pool: NodePool) -> bool:
 def group_pool_nodes(state: SimulationState) -> dict[str, list[Node]]:
     """Return Karpenter's nodes by the name of their pool."""
     groups = defaultdict(list)
-    for node in list_nodes(state):
-        if name := node.labels.get(POOL_LABEL):
-            groups[name].append(node)
+    for node in state.cluster.select("Node", _has_pool):
+        groups[node.labels[POOL_LABEL]].append(node)
     return dict(groups)
+
+
+def _has_pool(node: Node) -> bool:
+    return bool(node.labels.get(POOL_LABEL))
 
 
 def list_claims(state: SimulationState) -> list[NodeClaim]:
