@@ -46,6 +46,7 @@ def analyze_snapshot(cluster_id: int, progress: Progress | None = None) -> None:
             if progress:
                 progress("Preparing forecasts", 0, 0)
             snapshot = _load_snapshot(cluster_id)
+            snapshot.cluster.share_first_columns()  # the analyses change only forks of it
             _recall(cluster_id, Unsimulated, lambda: find_unsimulated(snapshot, MAX_STEPS))
             _recall(cluster_id, PreparedSnapshot, lambda: prepare_snapshot(snapshot))  # with what that run has learned
     except Exception:  # the cluster is stored, so its import has not failed

@@ -146,7 +146,8 @@ def regroup_keys(
 
 
 def _classify_keys(classify: Callable[[Any], Hashable], objects: _Objects, keys: Iterable[str]) -> dict[str, Hashable]:
-    groups = ((key, classify(objects[key])) for key in filter(objects.__contains__, keys))
+    present = list(filter(objects.__contains__, keys))
+    groups = zip(present, map(classify, map(objects.__getitem__, present)), strict=True)
     return {key: group for key, group in groups if group is not None and group is not False}
 
 
