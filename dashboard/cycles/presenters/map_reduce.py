@@ -1,5 +1,7 @@
 """One cycle's Map and Reduce tasks, their scores in the order in which the nodes were found, and the tie-break."""
 
+from bisect import bisect_left
+
 import numpy as np
 
 from dashboard.cycles.presenters.cycle import build_score_matrix, build_tie
@@ -48,7 +50,7 @@ def build_map_reduce(
     best = row_order(scores)[:2].tolist()
     picked = _sample_rows(scores, shown, ranges, limit) if places is None else sorted({*places, *best})
     for span in ranges:
-        span["shown"] = sum(span["first"] <= row < span["last"] for row in picked)
+        span["shown"] = bisect_left(picked, span["last"]) - bisect_left(picked, span["first"])
     rows = pick_rows(scores.select_columns(shown), picked)
     example = scores.names[best[0]]
     explained = shown if made.shows("Map") and not every_column else []
