@@ -63,7 +63,10 @@ def is_implicit(plugin: str, label: str) -> bool:
     return label == IMPLICIT.event.label and registrations(plugin)[-1] is IMPLICIT
 
 
+_recall_event_names = cache(list_event_names)  # plugins register for a few dozen events
+
+
 def events_of(*plugins: str) -> list[str]:
     """Return the distinct names, such as `Node/Add`, of the events that these plugins are registered for."""
     events = (one.event for plugin in plugins for one in registrations(plugin))
-    return list(dict.fromkeys(name for event in events for name in list_event_names(event)))
+    return list(dict.fromkeys(name for event in events for name in _recall_event_names(event)))
