@@ -9,7 +9,6 @@ from scheduler.engine.autoscalers.karpenter.node_pools import group_pool_nodes, 
 from scheduler.engine.objects import Node, ObjectKey
 from scheduler.engine.objects.karpenter import POOL_LABEL, NodePool
 from scheduler.engine.objects.pool_labels import get_pool_name, list_pool_labels
-from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 
 PLAIN_POOL = "Pool"
@@ -51,10 +50,15 @@ def summarize_pools(state: SimulationState) -> list[PoolSummary]:
     ]
     covered = {(pool.key[2], node.name) for pool in pools for node in pool.nodes}
     plain = defaultdict[str, list[Node]](list)
-    for node in list_nodes(state):
-        if (name := get_pool_name(node)) and (name, node.name) not in covered:
+    for node in state.cluster.select("Node", _has_pool_name):
+        name = get_pool_name(node)
+        if (name, node.name) not in covered:
             plain[name].append(node)
     for name, nodes in sorted(plain.items()):
         labels = {list_pool_labels(node.labels)[0] for node in nodes}
         pools.append(PoolSummary((PLAIN_POOL, "", name), tuple(nodes), labels.pop() if len(labels) == 1 else ""))
     return pools
+
+
+def _has_pool_name(node: Node) -> bool:
+    return bool(get_pool_name(node))
