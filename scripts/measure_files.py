@@ -23,7 +23,7 @@ from scripts.busy_cluster import build_cluster, format_dump
 from scripts.make_big_dump import a_node, a_pod
 from scripts.support import ROOT
 
-PARTS = ("start", "explain", "diagnose", "busy", "growth", "shapes", "fixes", "play", "trace")
+PARTS = ("start", "small", "explain", "diagnose", "busy", "growth", "shapes", "fixes", "play", "trace")
 PENDING = 2_000
 _EXAMPLE = ROOT / "docs/examples/cluster.yaml"
 _STEPS = """
@@ -215,7 +215,7 @@ def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
         ours, theirs = (partial(run_command, checkout, "diagnose", "-f", busy) for checkout in (ROOT, baseline))
         compare_commands("diagnose, 5,000 busy nodes", ours, theirs, runs)
         return
-    sizes = (2_000, 20_000, 1_000) if part == "explain" else (5_000, 50_000, PENDING)
+    sizes = {"small": (5, 10, 1), "explain": (2_000, 20_000, 1_000)}.get(part, (5_000, 50_000, PENDING))
     file = write_dump(directory, *sizes)
     if part == "growth":
         tenth = write_dump(directory, 500, 4_800 + PENDING, PENDING)
