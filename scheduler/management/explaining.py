@@ -228,7 +228,8 @@ class Explainer:
                 self.pods += withdrawn or [by_subset[subset] for subset in sorted(by_subset)] or found[:1]
                 owners |= {name} if found else set()
         reports = complete_reports(settled, report_workloads(settled, {one.key for one in expandable}))
-        if omitted := {summary.key: summary for summary in expandable if summary.omitted}:
+        given = self.finder.evidence.workloads.values() if expandable else ()
+        if omitted := {summary.key: summary for summary in given if summary.omitted}:
             reports = [row for row in reports if (row["kind"], row["namespace"], row["name"]) not in omitted]
             reports += [report_workload(self.simulation, summary) for summary in omitted.values()]
         for report in reports if expandable else ():

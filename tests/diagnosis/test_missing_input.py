@@ -122,3 +122,9 @@ def test_a_surge_pod_that_is_not_ready_is_explained(answer):
 def test_the_board_names_the_omitted_kinds(tmp_path):
     state = read(written(tmp_path, [build_deployment(2)])[1:], None).load_simulation()
     assert describe_fullness(state).requests == "The input has no nodes or pods."
+
+
+def test_simulating_one_workload_leaves_the_others_to_their_statuses(answer):
+    short = build_deployment(0)
+    short["metadata"]["name"] = "other"
+    assert "web: 2 of 2 replicas ready by its status" in answer([build_deployment(2), short, NODE], "explain")
