@@ -31,7 +31,8 @@ from scripts.support.processes import stop_on_sigterm, wait_until
 from scripts.support.temporary import use_settings
 
 ROLES = ("worker", "runner", "web", "redis")
-CLUSTER, NODES, PODS, STANDING = "killed", 12, 3_000, 40
+CLUSTER, NODES, STANDING = "killed", 12, 40
+PODS = 10_000  # the most that a scenario repeats; at 20 in a second of real time, they outlast the default kills
 DEADLINE = 30.0  # s: how long anything may take to come back
 
 
@@ -135,7 +136,7 @@ def make_cluster() -> int:
         for i in range(NODES)
     ]
     cluster = cluster_create(CLUSTER, [*nodes, *(pod(f"first-{i}") for i in range(STANDING))])
-    steps = [{"at": "1s", "object": pod("rush"), "repeat": {"count": PODS, "every": "500ms"}}]
+    steps = [{"at": "1s", "object": pod("rush"), "repeat": {"count": PODS, "every": "1s"}}]
     scenario_load(cluster.pk, read_scenario("rush.yaml", json.dumps(steps)))
     return cluster.pk
 
