@@ -450,12 +450,12 @@ def trace_unreported(summary: WorkloadSummary) -> RootCause | None:
     if ready >= total:
         return None
     subject = format_key(summary.key)
-    omitted = "pods" if summary.omitted_kind in ("", "Pod") else f"{summary.omitted_kind} objects"
-    text = f"{subject} reports {ready} of {count(total, 'replica')} ready, but its {omitted} are not in the input."
+    omitted_kind = "pods" if summary.omitted_kind in ("", "Pod") else f"{summary.omitted_kind} objects"
+    text = f"{subject} reports {ready} of {count(total, 'replica')} ready, but its {omitted_kind} are not in the input."
     title = f"{subject} lacks ready replicas"
     return RootCause(
         text,
-        f"Add its {omitted} to the input.",
+        f"Add its {omitted_kind} to the input.",
         code="pods-missing",
         subject=summary.key,
         title=title,

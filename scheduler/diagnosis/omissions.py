@@ -15,7 +15,8 @@ from scheduler.engine.objects import Pod
 def trace_omission(evidence: Evidence, pod: Pod, conflict: Conflict, failure: Report | None) -> RootCause:
     """Return the cause for a conflict about an `omitted` object. No fix can be tried without that object."""
     assert conflict.omitted is not None
-    advice = f"Add the {conflict.omitted[0]} objects to the input."
+    kind = conflict.omitted[0]
+    advice = f"Add the {kind} objects to the input."
     owner = format_key(evidence.find_owner(pod))
     cause = trace_report(evidence, pod, failure, conflict.text, advice)
     if failure and conflict.rest and _is_reported(conflict.rest, failure):

@@ -107,7 +107,8 @@ def _describe_crowding(assessment: Assessment) -> str:
         return ""
     (name, (pods, domain)), *others = crowded.items()
     also = f"Replicas of {list_some((other for other, _ in others), 2)} also end up together." if others else ""
-    return join_sentences(f"{pods:,} pods of {name} then share {domain}, against their preferred anti-affinity.", also)
+    sharing = f"{count(pods, 'pod')} of {name} then share {domain}"
+    return join_sentences(f"{sharing}, against their preferred anti-affinity.", also)
 
 
 def _list_crowded(assessment: Assessment) -> Iterator[tuple[str, tuple[int, str]]]:
