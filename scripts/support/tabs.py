@@ -19,6 +19,7 @@ from websockets.sync.client import connect
 
 from scripts.support.processes import PATIENCE_SECONDS
 
+_MAX_ATTEMPTS = 6  # as in static/js/retry.js
 _Json = dict[str, Any]
 _LATE_RETRY_SECONDS = 1  # POLL_MS of live.js
 # As in 0.6.0: status-line.js, status-view.js, parts.js and run-lanes.js.
@@ -120,7 +121,11 @@ class Tab:
     def _get(self, address: str) -> requests.Response:
         self.sent.append(address)
         with self._yield_turn():
-            response = self._http.get(self._base + address, timeout=PATIENCE_SECONDS)
+            for _ in range(_MAX_ATTEMPTS):
+                response = self._http.get(self._base + address, timeout=PATIENCE_SECONDS)
+                if response.status_code != requests.codes.too_many_requests:
+                    break
+                time.sleep(float(response.headers.get("Retry-After", 1)))
         response.raise_for_status()
         self.received += len(response.content)
         return response
