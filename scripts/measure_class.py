@@ -111,6 +111,7 @@ class _Student:
             self._act(command)
             actions.append((began, self._read_seq()))
         wait_until(lambda: self.tab.is_settled(self._read_seq()), 0.5, describe=lambda: "a board shows its last event")
+        _errors.extend(["a busy server refused a part of a board"] * self.tab.refusals)
         for began, seq in actions:
             shown_at = next(moment for moment, drawn_seq in self.tab.drawn if drawn_seq >= seq)
             if shown_at > began:  # or else the action changed nothing

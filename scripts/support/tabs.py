@@ -55,6 +55,7 @@ class Tab:
         self.cluster: _Json = {}
         self.drawn: list[tuple[float, int]] = []  # when each event was shown: paused, with its status and forecast
         self.sent: list[str] = []  # the requests, and the queries of the subscriptions
+        self.refusals = 0
         self.received = 0  # bytes
 
     @contextmanager
@@ -160,7 +161,12 @@ class Tab:
         def follow() -> None:
             while self._wait(is_stale):
                 self._loading += 1
-                load()
+                try:
+                    load()
+                except requests.HTTPError as error:
+                    if error.response is None or error.response.status_code != requests.codes.too_many_requests:
+                        raise
+                    self.refusals += 1  # the page goes on without that part
                 self._loading -= 1
 
         self._panels.append(is_stale)
