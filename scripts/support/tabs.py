@@ -151,22 +151,25 @@ class Tab:
         def run() -> None:
             with self._turn:
                 try:
-                    work()
+                    self._load_unless_busy(work)
                 except Exception as error:
                     self._error = self._error or error
 
         threading.Thread(target=run, daemon=True).start()
 
+    def _load_unless_busy(self, load: Callable[[], object]) -> None:
+        try:
+            load()
+        except requests.HTTPError as error:
+            if error.response is None or error.response.status_code != requests.codes.too_many_requests:
+                raise
+            self.refusals += 1  # the page goes on without that part
+
     def _add_panel(self, is_stale: Callable[[], object], load: Callable[[], None]) -> None:
         def follow() -> None:
             while self._wait(is_stale):
                 self._loading += 1
-                try:
-                    load()
-                except requests.HTTPError as error:
-                    if error.response is None or error.response.status_code != requests.codes.too_many_requests:
-                        raise
-                    self.refusals += 1  # the page goes on without that part
+                self._load_unless_busy(load)
                 self._loading -= 1
 
         self._panels.append(is_stale)
