@@ -35,7 +35,7 @@ from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.objects.pods import is_node_bound, uid_of
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
-from scheduler.engine.state.listing import is_listed
+from scheduler.engine.state.listing import omits_nodes
 from scheduler.engine.state.node_conditions import OUT_OF_SERVICE
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.values.requests import node_allocatable
@@ -335,7 +335,7 @@ def _trace_leftover_taint(node: Node) -> RootCause | None:
 def trace_missing_node(evidence: Evidence, pod: Pod) -> RootCause:
     """Return the cause for a pod whose node is not in the input."""
     key = ("Node", "", pod.node_name)
-    is_known = is_listed(evidence.state, "Node") or any(evidence.state.objects("Node"))
+    is_known = not omits_nodes(evidence.state)
     if not is_known:
         advice = "Add the nodes to the input, to see whether it exists and is healthy."
     elif evidence.find_pinning_owner(pod):
