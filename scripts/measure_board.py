@@ -1,6 +1,7 @@
-"""Compare the board's speed with another revision's: `python -m scripts.measure_board BASELINE [NODES…]`.
+"""Measure the board's speed: `python -m scripts.measure_board [BASELINE [NODES…]]`.
 
-Both serve the same busy clusters to one Chromium, and take turns. A figure is the median of wall-clock ms:
+It serves busy clusters to one Chromium, in turns with the baseline if there is one.
+A figure is the median of wall-clock ms:
 
 - Warm board: from the start of a repeated visit until the nodes are painted.
 - Step: from the key until the last change to the board's main area is painted. Each round scales a Deployment
@@ -157,33 +158,33 @@ class _Side:
         self.page.evaluate("rests()")
 
 
-def _play_visits(ours: _Side, baseline: _Side) -> None:
+def _play_visits(ours: _Side, *others: _Side) -> None:
     for _ in range(_WARM_UP + _ROUNDS):
-        ours.measure_load()
-        baseline.measure_load()
+        for side in (ours, *others):
+            side.measure_load()
     for place in range(_WARM_UP + _ROUNDS):
         ours.measure_selection(place % 5)  # the smallest cluster has few workloads
 
 
-def _play_steps(ours: _Side, baseline: _Side) -> None:
-    ours.open_board()
-    baseline.open_board()
+def _play_steps(*sides: _Side) -> None:
+    for side in sides:
+        side.open_board()
     for _ in range(_WARM_UP + _ROUNDS):
-        ours.measure_steps()
-        baseline.measure_steps()
+        for side in sides:
+            side.measure_steps()
     for _ in range(_RUNS):
-        ours.measure_runs()
-        baseline.measure_runs()
+        for side in sides:
+            side.measure_runs()
 
 
-def _report(ours: _Side, baseline: _Side) -> int:
+def _report(ours: _Side, baseline: _Side | None = None) -> int:
     """Print the figures, and return how many miss their limit."""
     missed = 0
     for name, samples in ours.samples.items():
         figure = median(samples[-_ROUNDS:])
         line = f"  {name:16}{figure:7.1f}"
         is_missed = name == "Selection shown" and figure > _MAX_SELECTION_MS
-        if name in baseline.samples:
+        if baseline and name in baseline.samples:
             earlier = median(baseline.samples[name][-_ROUNDS:])
             line += f"{earlier:9.1f}{figure / earlier:7.2f}"
             is_missed = figure > _MAX_RATIO * earlier
@@ -194,21 +195,23 @@ def _report(ours: _Side, baseline: _Side) -> int:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("baseline", help="directory or git revision of 0.6.0 or later")
+    parser.add_argument("baseline", nargs="?", help="directory or git revision of 0.6.0 or later")
     parser.add_argument("nodes", nargs="*", type=int, default=[8, 30, 1_000])
     parser.add_argument("--only-steps", action="store_true", help="measure steps and runs, but no visit or selection")
-    options = parser.parse_args()
+    options = parser.parse_intermixed_args()
     missed = 0
     with ExitStack() as stack:
-        baseline = prepare_checkout(options.baseline, stack, parser)
-        servers = [stack.enter_context(run_server(root)) for root in (ROOT, baseline)]
+        roots = [ROOT]
+        if options.baseline:
+            roots.append(prepare_checkout(options.baseline, stack, parser))
+        servers = [stack.enter_context(run_server(root)) for root in roots]
         browser = launch_chromium(stack.enter_context(sync_playwright()))
         for nodes in options.nodes:
             sides = [_Side(browser, server, nodes) for server in servers]
             if not options.only_steps:
                 _play_visits(*sides)
             _play_steps(*sides)
-            print(f"{f'{nodes:,} nodes':18}     ms baseline  ratio")
+            print(f"{f'{nodes:,} nodes':18}     ms", "baseline  ratio" if options.baseline else "")
             missed += _report(*sides)
             for side in sides:
                 side.page.close()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python
-"""Compare the commands that read files with those of another checkout, and measure how the engine scales."""
+"""Measure the commands that read files, alone or beside those of another checkout, and how the engine scales."""
 
 import argparse
 import json
@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from pathlib import Path
@@ -87,6 +87,31 @@ def compare_commands(title: str, ours: Callable[[], Usage], baseline: Callable[[
         print_ratio(f"{title}, {name}", *(median(pair[side][index] for pair in pairs) for side in (0, 1)))
 
 
+def _measure_command(
+    title: str,
+    arguments: Sequence[str | Path],
+    baseline: Path | None,
+    runs: int,
+    run: Callable[..., Usage] = run_command,
+) -> None:
+    ours = partial(run, ROOT, *arguments)
+    if baseline:
+        compare_commands(title, ours, partial(run, baseline, *arguments), runs)
+        return
+    samples = [ours() for _ in range(runs)]
+    for index, name in enumerate(Usage._fields):
+        print(f"{title}, {name}: {median(sample[index] for sample in samples):.4g}", flush=True)
+
+
+def _compile_bytecode(
+    arguments: Sequence[str | Path], baseline: Path | None, run: Callable[..., Usage] = run_command
+) -> None:
+    """Run a command once, because an installed Podium has its modules compiled."""
+    run(ROOT, *arguments)
+    if baseline:
+        run(baseline, *arguments)
+
+
 def run_isolated(function: Callable[..., T], *arguments: Any) -> T:
     """Run in a new process, which has its own caches and peak memory."""
     with ProcessPoolExecutor(1) as pool:
@@ -141,30 +166,29 @@ def measure_shapes() -> None:
             print(f"peak_mib after shape {number:,}: {get_peak_mib():.0f}", flush=True)
 
 
-def measure_start(baseline: Path, directory: Path, runs: int) -> None:
-    """Compare commands that spend nearly all their time on starting, through the entry point of `podium`."""
+def measure_start(baseline: Path | None, directory: Path, runs: int) -> None:
+    """Measure commands that spend nearly all their time on starting, through the entry point of `podium`."""
     file = ("-f", str(write_dump(directory, 5, 10, 1)))
     run = partial(run_command, program=("-m", "config.cli"))
     commands = {"--help": ["--help"]} | {name: [name, *file] for name in ("diagnose", "explain")}
     commands["what-if drain"] = ["what-if", "drain", "--node", "node-00000", *file]
     commands |= {f"{name} of the example": [name, "-f", str(_EXAMPLE)] for name in ("simulate", "explain")}
     for title, arguments in commands.items():
-        ours, theirs = (partial(run, checkout, *arguments) for checkout in (ROOT, baseline))
-        ours(), theirs()  # compiles the command's own modules
-        compare_commands(title, ours, theirs, runs)
+        _compile_bytecode(arguments, baseline, run)
+        _measure_command(title, arguments, baseline, runs, run)
 
 
-def measure_fixes(baseline: Path, dump: Path, runs: int) -> None:
-    """Compare `diagnose --fixes` on a dump with Pending pods, in its default output and as JSON."""
+def measure_fixes(baseline: Path | None, dump: Path, runs: int) -> None:
+    """Measure `diagnose --fixes` on a dump with Pending pods, in its default output and as JSON."""
     for output in ([], ["-o", "json"]):
         words = ["diagnose", "--fixes", *output]
-        ours, theirs = (partial(run_command, checkout, *words, "-f", dump) for checkout in (ROOT, baseline))
-        ours(), theirs()  # compiles the command's own modules
-        compare_commands(" ".join(words), ours, theirs, runs)
+        arguments = [*words, "-f", str(dump)]
+        _compile_bytecode(arguments, baseline)
+        _measure_command(" ".join(words), arguments, baseline, runs)
 
 
-def measure_play(baseline: Path, directory: Path, runs: int) -> None:
-    """Compare 500 Steps, a Run and `simulate`, on 200 nodes with 1,000 Pending pods and 2,000 replicas to create."""
+def measure_play(baseline: Path | None, directory: Path, runs: int) -> None:
+    """Measure 500 Steps, a Run and `simulate`, on 200 nodes with 1,000 Pending pods and 2,000 replicas to create."""
     dump, workload = write_dump(directory, 200, 2_000, 1_000), directory / "workload.json"
     labels = {"app": "new"}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": "app"}]}}
@@ -181,23 +205,21 @@ def measure_play(baseline: Path, directory: Path, runs: int) -> None:
         ("Run", play, ("run", "measured")),
         ("simulate", run_command, ("simulate", "-f", str(dump), "-f", str(workload))),
     ):
-        ours, theirs = (partial(run, checkout, *arguments) for checkout in (ROOT, baseline))
-        ours(), theirs()  # compiles the command's own modules
-        compare_commands(title, ours, theirs, runs)
+        _compile_bytecode(arguments, baseline, run)
+        _measure_command(title, arguments, baseline, runs, run)
 
 
-def measure_trace(baseline: Path, directory: Path) -> None:
-    """Compare `simulate` on a trace of 150,000 pods, of which 600 run at a time."""
+def measure_trace(baseline: Path | None, directory: Path) -> None:
+    """Measure `simulate` on a trace of 150,000 pods, of which 600 run at a time."""
     trace = directory / "trace.csv"
     with trace.open("w") as file:
         file.write("name,arrival,duration,cpu,memory\n")
         file.writelines(f"pod-{number},{number},600,100m,128Mi\n" for number in range(150_000))
     arguments = "simulate", "-f", write_dump(directory, 50, 1, 1), "--scenario", trace
-    ours, theirs = (partial(run_command, checkout, *arguments) for checkout in (ROOT, baseline))
-    compare_commands("simulate, 150,000 arrivals", ours, theirs, 1)
+    _measure_command("simulate, 150,000 arrivals", arguments, baseline, 1)
 
 
-def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
+def measure_part(part: str, baseline: Path | None, directory: Path, runs: int) -> None:
     if part == "start":
         measure_start(baseline, directory, runs * 7)
         return
@@ -212,8 +234,7 @@ def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
         return
     if part == "busy":
         busy = run_isolated(write_busy_dump, directory)  # a child's peak memory would start at that of this process
-        ours, theirs = (partial(run_command, checkout, "diagnose", "-f", busy) for checkout in (ROOT, baseline))
-        compare_commands("diagnose, 5,000 busy nodes", ours, theirs, runs)
+        _measure_command("diagnose, 5,000 busy nodes", ("diagnose", "-f", busy), baseline, runs)
         return
     sizes = {"small": (5, 10, 1), "explain": (2_000, 20_000, 1_000)}.get(part, (5_000, 50_000, PENDING))
     file = write_dump(directory, *sizes)
@@ -225,27 +246,25 @@ def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
             print_ratio(f"tenfold cluster, {name}", large[name], small[name])
     elif part == "diagnose":
         diagnose = partial(run_command, ROOT, "diagnose", "-f", file)
-        compare_commands("diagnose / import", diagnose, partial(import_dump, baseline, file), runs)
+        compare_commands("diagnose / import", diagnose, partial(import_dump, baseline or ROOT, file), runs)
     else:
-        ours, theirs = (partial(run_command, checkout, "explain", "-f", file) for checkout in (ROOT, baseline))
-        compare_commands(f"explain, {sizes[0]:,} nodes", ours, theirs, runs)
+        _measure_command(f"explain, {sizes[0]:,} nodes", ("explain", "-f", file), baseline, runs)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("baseline", type=Path, help="a checkout with its own .venv")
+    parser.add_argument("baseline", nargs="?", type=Path, help="a checkout to compare with, which has its own .venv")
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS)
     parser.add_argument("--runs", type=int, default=3, help="alternating runs of each command")
     parser.add_argument("--dump", type=Path, help="a dump with Pending pods, without which `fixes` is skipped")
     options = parser.parse_args()
-    baseline = options.baseline.resolve()
+    baseline = options.baseline.resolve() if options.baseline else None
     with tempfile.TemporaryDirectory(prefix="podium-measure-") as name:
         for variable in ("PYTHONDONTWRITEBYTECODE", "PYTHONUNBUFFERED", "DATABASE_URL", "REDIS_URL"):
             os.environ.pop(variable, None)
             os.environ.pop(f"PODIUM_{variable}", None)
         os.environ |= {"PODIUM_HOME": name, "PYTHONPYCACHEPREFIX": f"{name}/bytecode"}
-        for checkout in (ROOT, baseline):  # compiles the bytecode, as installing does
-            run_command(checkout, "explain", "-f", write_dump(Path(name), 5, 10, 1))
+        _compile_bytecode(("explain", "-f", write_dump(Path(name), 5, 10, 1)), baseline)
         for part in options.only:
             if part != "fixes":
                 measure_part(part, baseline, Path(name), options.runs)

@@ -3,7 +3,7 @@
 A figure is the median CPU seconds of all server processes, as in `measure_loop`. Exits with status 1 if one costs more
 than three times as much on the larger cluster. With `--baseline CHECKOUT`, it compares with that checkout instead,
 which needs kubectl on PATH. `--writes` then compares only the writes of objects with many fields, taking turns.
-`--discovery` compares only a first command in that way, and then times one with many CustomResourceDefinitions.
+`--discovery` times a first command with many CustomResourceDefinitions, and compares a plain one with any baseline.
 """
 
 import argparse
@@ -101,19 +101,23 @@ def _add_definition(http: requests.Session, root: str, number: int) -> None:
     http.post(f"{root}/apis/{group}/v1/{plural}", json={"metadata": {"name": "one"}}).raise_for_status()
 
 
-def _compare_discovery(baseline: Path) -> int:
+def _measure_discovery(baseline: Path | None) -> int:
+    is_slower = False
     with run_server(ROOT) as server:
-        with run_server(baseline) as old_server:
-            run_old, run_new = _prepare_first_command(old_server), _prepare_first_command(server)
-            ratio = median(_measure(server, run_new) / _measure(old_server, run_old) for _ in range(_ROUNDS))
-        print(f"First kubectl command {ratio:.2f}×")
+        run_new = _prepare_first_command(server)
+        if baseline:
+            with run_server(baseline) as old_server:
+                run_old = _prepare_first_command(old_server)
+                ratio = median(_measure(server, run_new) / _measure(old_server, run_old) for _ in range(_ROUNDS))
+            print(f"First kubectl command {ratio:.2f}×")
+            is_slower = ratio > _MAX_DISCOVERY_RATIO
         (http, root), costs = connect_client(server, "first"), []
         for number in range(1, MAX_DEFINITIONS + 1):
             _add_definition(http, root, number)
             if number in (_MANY_DEFINITIONS, MAX_DEFINITIONS):
                 costs.append(_measure(server, run_new))
                 print(f"With {number} definitions {costs[-1]:.3f}")
-    return int(ratio > _MAX_DISCOVERY_RATIO or max(costs) > _MAX_DISCOVERY_SECONDS)
+    return int(is_slower or max(costs) > _MAX_DISCOVERY_SECONDS)
 
 
 def _measure_long_history(server: Server) -> Iterator[tuple[str, float]]:
@@ -181,10 +185,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--baseline", type=Path, help="a checkout of 0.4.0 to compare with")
     parser.add_argument("--writes", action="store_true", help="compare only writes, with a baseline of any release")
-    parser.add_argument("--discovery", action="store_true", help="compare only discovery, with such a baseline")
+    parser.add_argument("--discovery", action="store_true", help="measure only discovery, with or without a baseline")
     options = parser.parse_args()
-    if options.baseline and options.discovery:
-        return _compare_discovery(options.baseline.resolve())
+    if options.discovery:
+        return _measure_discovery(options.baseline.resolve() if options.baseline else None)
     if options.baseline:
         compare = _compare_writes if options.writes else _compare_checkouts
         return compare(options.baseline.resolve())

@@ -1,6 +1,6 @@
-"""Compare what-if commands with those of another checkout, and measure how they grow and use several cores.
+"""Measure what-if commands, alone or beside those of another checkout, and how they grow and use several cores.
 
-    python -m scripts.measure_what_if OTHER_CHECKOUT [--only outage-30 growth ...] [--runs 3]
+    python -m scripts.measure_what_if [OTHER_CHECKOUT] [--only outage-30 growth ...] [--runs 3]
 
 The clusters come from busy_cluster.py, at 80%. Times are those of the whole command and its child processes, with
 start-up and loading. The two sides of a ratio take turns, on one core unless the row is about cores. Needs Linux.
@@ -99,8 +99,14 @@ def report_ratio(title: str, pairs: list[tuple[Sample, Sample]], field: str) -> 
     return median(ratios)
 
 
-def measure_part(part: str, other: Path, directory: Path, runs: int) -> bool:
-    """Print the part's ratios, and return whether it meets its target."""
+def _report_medians(title: str, samples: list[Sample]) -> None:
+    cpu_s = median(sample.cpu_s for sample in samples)
+    peak_mib = median(sample.peak_mib for sample in samples)
+    print(f"{title}: {cpu_s:.1f} CPU s, {peak_mib:.0f} MiB; seeds: {samples[0].seeds}", flush=True)
+
+
+def measure_part(part: str, other: Path | None, directory: Path, runs: int) -> bool:
+    """Print the part's figures, and return whether it meets its target."""
     if part == "growth":
         large, small = (partial(ask, ROOT, write_cluster(directory, nodes), SURGE) for nodes in (500, 50))
         pairs = take_turns(large, small, runs)
@@ -115,6 +121,9 @@ def measure_part(part: str, other: Path, directory: Path, runs: int) -> bool:
     nodes, question = QUESTIONS[part]
     if part == "apply":
         question = (*question, "--manifest", str(write_release(write_cluster(directory, nodes))))
+    if other is None:
+        _report_medians(part, [ask(ROOT, write_cluster(directory, nodes), question) for _ in range(runs)])
+        return True
     theirs, ours = (partial(ask, checkout, write_cluster(directory, nodes), question) for checkout in (other, ROOT))
     pairs = take_turns(ours, theirs, runs)
     slowdown = report_ratio(f"{part}, this / other", pairs, "cpu_s")
@@ -126,15 +135,15 @@ def measure_part(part: str, other: Path, directory: Path, runs: int) -> bool:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("other", type=Path, help="the checkout to compare with")
+    parser.add_argument("other", nargs="?", type=Path, help="the checkout to compare with")
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS)
     parser.add_argument("--runs", type=int, default=3)
     options = parser.parse_args()
-    other = options.other.resolve()
+    other = options.other.resolve() if options.other else None
     with tempfile.TemporaryDirectory(prefix="podium-measure-") as name:
         os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
         os.environ["PYTHONPYCACHEPREFIX"] = f"{name}/bytecode"
-        for checkout in (ROOT, other):  # compiles the bytecode, as installing does
+        for checkout in filter(None, (ROOT, other)):  # compiles the bytecode, as installing does
             ask(checkout, write_cluster(Path(name), 9), OUTAGE, all_cores=True)
         missed = [part for part in options.only if not measure_part(part, other, Path(name), options.runs)]
     if missed:
