@@ -36,18 +36,22 @@ class Command(PodiumCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("name", help="name of the mirror; it is created if it does not exist")
-        offline.add_context_arguments(parser, "PODIUM_KUBECONFIG, then as kubectl", "as before, at first the current")
+        offline.add_context_arguments(
+            parser, "PODIUM_KUBECONFIG, then as kubectl", "the mirror's saved one, or the current context"
+        )
         parser.add_argument(
             "--config", type=Path, metavar="FILE",
-            help="the real scheduler's KubeSchedulerConfiguration (default: as before, at first the default profile)",
+            help="the real scheduler's KubeSchedulerConfiguration "
+            "(default: the mirror's saved one, or the default profile)",
         )  # fmt: skip
         parser.add_argument(
             "--retention", type=parse_retention, metavar="DURATION",
-            help="how long to keep history, such as 12h or 30d (default: as before, at first 7d)",
+            help="how long to keep history, such as 12h or 30d (default: the saved value, or 7d for a new mirror)",
         )  # fmt: skip
         parser.add_argument(
             "--max-size", type=_parse_size_limit, metavar="SIZE",
-            help="how much history to keep, such as 500Mi or 10Gi, or none (default: as before, at first 2Gi)",
+            help="how much history to keep, such as 500Mi or 10Gi, or none "
+            "(default: the saved value, or 2Gi for a new mirror)",
         )  # fmt: skip
         parser.add_argument("--managed", action="store_true", help=SUPPRESS)  # started by the runner
 
