@@ -27,9 +27,9 @@ def _add_navigation(app: Sphinx, name: str, source: list[str]) -> None:
             source[0] += f"\n```{{toctree}}\n:hidden:\n:caption: {section.splitlines()[0]}\n\n{entries}```\n"
 
 
-def _link_test_files(app: Sphinx, name: str, source: list[str]) -> None:
-    """Offer the Markdown files in tests/ as downloads, because they are not pages of the site."""
-    source[0] = re.sub(r"\]\(((?:\.\./)*tests/\S+?\.md)\)", r"](path:\1)", source[0])
+def _link_other_pages(app: Sphinx, name: str, source: list[str]) -> None:
+    """Offer the Markdown files in tests/ and scripts/ as downloads, because they are not pages of the site."""
+    source[0] = re.sub(r"\]\(((?:\.\./)*(?:tests|scripts)/\S+?\.md)\)", r"](path:\1)", source[0])
 
 
 def _unlink_folders(app: Sphinx, name: str, source: list[str]) -> None:
@@ -39,5 +39,5 @@ def _unlink_folders(app: Sphinx, name: str, source: list[str]) -> None:
 
 def setup(app: Sphinx) -> None:
     app.connect("source-read", _add_navigation)
-    app.connect("source-read", _link_test_files)
+    app.connect("source-read", _link_other_pages)
     app.connect("source-read", _unlink_folders)

@@ -144,8 +144,8 @@ def read_section(page, heading):
         ("README.md", "The code"),
         ("docs/develop/architecture.md", "One Step"),
         ("docs/develop/architecture.md", "One kubectl write"),
-        ("CONTRIBUTING.md", "Add a page"),
-        ("CONTRIBUTING.md", "Add a column to the board"),
+        ("docs/develop/extending.md", "Add a page"),
+        ("docs/develop/extending.md", "Add a column to the board"),
     ],
 )
 def test_a_walk_through_the_code_names_files_that_exist(page, heading):
@@ -164,7 +164,7 @@ def test_each_upstream_name_is_in_the_code_that_the_table_gives():
 
 
 def test_the_table_of_scripts_names_every_script():
-    table = "\n".join(re.findall(r"^\|.*", read_section("CONTRIBUTING.md", "Scripts"), re.MULTILINE))
+    table = "\n".join(re.findall(r"^\|.*", (ROOT / "scripts/README.md").read_text(), re.MULTILINE))
     scripts = {path.name.removesuffix(".py") for path in (ROOT / "scripts").glob("[a-z]*")}
     scripts = {"measure_" if name.startswith("measure_") else name for name in scripts}
     assert scripts - set(re.findall(r"`([\w.]+)`", table)) == set()
