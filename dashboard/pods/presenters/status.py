@@ -13,6 +13,7 @@ from scheduler.analysis.preview import preview_filters
 from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.explain.queue_order import explain_first_place
+from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE, is_stopping
 from scheduler.engine.plugins.dynamic_resources.hints import check_claims_exist
@@ -171,8 +172,9 @@ def _describe_position(simulation: Simulation, queued: QueuedPod) -> str:
 
 
 def _describe_retry(simulation: Simulation, name: str, queued: QueuedPod, lane: str, last: Last) -> str:
-    """Describe a queued pod that has had an attempt: what it is waiting for, and why that attempt failed."""
+    """Describe a queued pod that has had an attempt: what it is waiting for, and what still keeps it from a node."""
     why = last.evidence.cause
+    failure = f"Attempt {last.record.attempt} failed."
     node = queued.pod.nominated_node_name
     if leaving := [f"`{pod.key}`" for pod in list_awaited_pods(simulation, queued.pod)]:
         who = join_words(leaving) if len(leaving) < 4 else count(len(leaving), "pod")
@@ -181,18 +183,23 @@ def _describe_retry(simulation: Simulation, name: str, queued: QueuedPod, lane: 
     if queued.place == UNSCHEDULABLE:
         if why is None:
             return last.evidence.told
-        cycle = preview_filters(simulation, queued.key)  # the attempt's figures may be out of date
-        if cycle and not (cycle.error or len(cycle.feasible)):
-            return f"{name} is Pending. {describe_pending(cycle)}"
-        return f"{name} is Pending. Attempt {last.record.attempt} failed. {why.text}"
+        return f"{name} is Pending. {_describe_obstacle(simulation, queued) or failure}"
     now = (
         "its backoff ends"
         if lane == "backoff"
         else f"it reaches the front of the queue: {_describe_position(simulation, queued)}"
     )
     nomination = f" It is nominated to `{node}` after preemption." if node else ""
-    last_result = f"Attempt {last.record.attempt} failed. {why.text}" if why else last.evidence.told
+    last_result = join_sentences(failure, _describe_obstacle(simulation, queued)) if why else last.evidence.told
     return f"{name} will be retried when {now}.{nomination} {last_result}"
+
+
+def _describe_obstacle(simulation: Simulation, queued: QueuedPod) -> str:
+    """Say why the pod fits on no node now. Its last attempt may have seen another spec, or other nodes."""
+    cycle = preview_filters(simulation, queued.key)
+    if cycle is None or cycle.error or len(cycle.feasible):
+        return ""
+    return describe_pending(cycle)
 
 
 def describe_past_attempt(name: str, record: CycleRecord, found: Evidence) -> str:

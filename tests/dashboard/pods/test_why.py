@@ -6,6 +6,7 @@ import re
 
 import pytest
 import yaml
+from django.utils.html import strip_tags
 
 from dashboard.compat.pod_schemas import Why
 from dashboard.pods.presenters.evidence import _cache, build_free_chart
@@ -121,6 +122,13 @@ def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_sinc
     assert "changed after attempt" not in page
     services.objects_apply(cluster.pk, [a_pod("big", cpu="2")], actor="mira")
     assert "The pod changed after attempt 2" in browser.get(POD).content.decode()
+
+
+@pytest.mark.parametrize(("cpu", "need"), [("50", ["50"]), ("1m", [])])
+def test_the_headline_of_an_edited_pod_does_not_give_its_old_request(browser, cluster, cpu, need):
+    services.objects_apply(cluster.pk, [a_pod("big", cpu=cpu)])
+    headline = strip_tags(re.search("<h1.*?</h1>", browser.get(POD).text, re.DOTALL)[0])
+    assert re.findall(r"It needs (\w+)", headline) == need
 
 
 def test_an_earlier_attempt_can_be_looked_at(browser, cluster):
@@ -439,7 +447,7 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     told = data(browser, pod="high")
     assert told["sentence"] == (
         "`default/high` will be retried when its backoff ends. It is nominated to `a` after preemption. "
-        "Attempt 1 failed. It needs 4 cpu. Both nodes have at most 2 free."
+        "Attempt 1 failed."
     )
     assert told["messages"]["1.37"].endswith("potential placement for pod on node a, preempting 2 victims")
     assert told["preemption"]["nominated"] == "a"
