@@ -59,7 +59,7 @@ def check_against_engine(page: Page, cluster: Any, at: int | None = None) -> str
 
 @pytest.mark.parametrize(
     ("version", "flush", "title"),
-    [("1.16", "after 60s", "Rejected: Insufficient cpu"), ("1.34", "after 5m", "Waits for free cpu")],
+    [("1.16", "after 60s", "Rejected: Insufficient cpu"), ("1.34", "after 5m", "Waits for enough cpu")],
 )
 def test_a_pod_is_followed_through_all_three_queues(visit, site, version, flush, title):
     cluster = create_cluster(version)

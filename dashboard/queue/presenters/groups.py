@@ -76,7 +76,7 @@ def _classify_rejection(
         names = join_words(rejectors)
         return ("Rejected by", names, rejectors[0]) if rejectors else ("", "Last attempt failed", "")
     reason, plugin = found.reason, found.plugin if found.plugin in rejectors else ""
-    need = f"free {reason.resource}" if reason.code is ReasonCode.INSUFFICIENT_RESOURCE else _NEEDS.get(reason.code)
+    need = f"enough {reason.resource}" if reason.code is ReasonCode.INSUFFICIENT_RESOURCE else _NEEDS.get(reason.code)
     if has_hints and plugin and need:
         return "Waits for", need, plugin
     return "Rejected:", "untolerated taint" if reason.code is ReasonCode.UNTOLERATED_TAINT else reason.summary, plugin

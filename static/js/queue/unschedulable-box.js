@@ -29,7 +29,8 @@ export class UnschedulableBox {
     keyed(this.groups, groups, identify, createGroup, (/** @type {HTMLElement} */ node, /** @type {Group} */ group) => {
       const [head, , chips, bars] = node.children;
       const room = rows[groups.indexOf(group)];
-      const isByOwner = group.count > room * COLUMNS && group.owners[0].count > 1;
+      const namesOwner = room > 1 || group.owners.length === 1;
+      const isByOwner = group.count > room * COLUMNS && group.owners[0].count > 1 && namesOwner;
       const pods = isByOwner ? [] : group.pods.slice(0, room * COLUMNS - Number(group.count > room * COLUMNS));
       setText(head.lastChild, count(group.count));
       keyed(chips.firstChild, pods, identifyPod, (/** @type {Pod} */ pod) => createChip(pod, this.base));
@@ -77,5 +78,5 @@ function fitOwners({ count: size, owners }, room) {
   const countRest = (/** @type {number} */ shown) =>
     owners.slice(0, shown).reduce((rest, owner) => rest - owner.count, size);
   if (!countRest(room)) return owners.slice(0, room);
-  return [...owners.slice(0, room - 1), { label: room > 1 ? 'others' : 'several owners', count: countRest(room - 1) }];
+  return [...owners.slice(0, room - 1), { label: 'others', count: countRest(room - 1) }];
 }

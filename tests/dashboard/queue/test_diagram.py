@@ -72,7 +72,7 @@ def test_early_pop_cannot_be_switched_on_in_1_16(admin_client):
 @pytest.mark.parametrize(
     ("has_hints", "titles"),
     [
-        (True, ["Waits for free cpu", "Waits for a usable matching node"]),
+        (True, ["Waits for enough cpu", "Waits for a usable matching node"]),
         (False, ["Rejected: Insufficient cpu", "Rejected: node affinity/selector mismatch"]),
     ],
 )
@@ -89,7 +89,7 @@ def test_reasons_without_room_share_the_last_group(load):
         amounts = {f"example.org/r{number}": "1"}
         pod["spec"]["containers"][0]["resources"] = {"requests": amounts, "limits": amounts}
     create_cluster(pods, 8)
-    assert list_titles(load())[4:] == [("Waits for free example.org/r4", 1), ("3 other reasons", 3)]
+    assert list_titles(load())[4:] == [("Waits for enough example.org/r4", 1), ("3 other reasons", 3)]
 
 
 @pytest.mark.parametrize(("version", "has_early_pop"), [("1.16", False), ("1.34", True)])
@@ -156,7 +156,7 @@ def test_coverage_tells_whether_the_batches_hold_every_move_since_an_event(load)
 def test_a_mirror_shows_no_timers_and_says_that_it_is_inferred(load, admin_client):
     Feed().put(failing(a_pod("huge", cpu="99")), failing(a_pod("error"), "binding rejected", "SchedulerError"))
     diagram = load("prod")
-    assert list_titles(diagram) == [("Waits for free cpu", 1)]
+    assert list_titles(diagram) == [("Waits for enough cpu", 1)]
     assert [(pod["key"], pod.get("release_us")) for pod in diagram["backoff"]["pods"]] == [("default/error", None)]
     assert count_arrows(diagram) == {"add": 2, "pop": 2, "bind": 0, "failure": 1, "error": 1, "event": 0}
     assert "The queues are <b>inferred</b>" in admin_client.get("/c/prod/queue/").text
