@@ -12,8 +12,8 @@ from scheduler.analysis.settling import Ending
 from scheduler.analysis.workload_changes import WorkloadChange, is_updated, list_waiting
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
 from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDeleted, ObjectUpdated
-from scheduler.engine.formatting import count, join_sentences
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.formatting import join_sentences
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
@@ -142,6 +142,13 @@ def _explain_harm(state: Simulation, rows: list[Row]) -> str:
         return gang
     if not ends[0].pending:
         return join_causes([(end.key, end) for end in ends], partial(_explain_missing, state))
-    pods = [pod for end in ends for pod in end.pending]
-    subject = "" if ends[0].key[0] == "Pod" else f"{count(len(pods), 'pod is', 'pods are')} Pending."
-    return join_sentences(subject, describe_waiting(state, pods))
+    pods = [pod for end in ends for pod in sorted(end.pending, key=_read_creation_time, reverse=True)]
+    cause = describe_waiting(state, pods)
+    if ends[0].key[0] == "Pod":
+        return cause
+    whose = "their" if ends[1:] else "its"
+    return join_sentences(f"{len(pods):,} of {whose} pods {'are' if pods[1:] else 'is'} Pending.", cause)
+
+
+def _read_creation_time(pod: Pod) -> str:
+    return pod.metadata.creation_timestamp or ""

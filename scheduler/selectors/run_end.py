@@ -104,7 +104,9 @@ class RunEnd(NamedTuple):
 def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) -> RunEnd:
     ending, summaries = failures.get_ending(state), discount_gangs(state, summarize_workloads(state))
     pods = [pod for pod in state.pods.values() if not pod.is_finished]
-    pending = sorted(list_pending_pods(state), key=lambda pod: pod.key)
+    short = tuple(list_short_workloads(summaries.values()))
+    lacked = {pod.key for key in short for pod in summaries[key].pending}  # the first pod is the one explained
+    pending = sorted(list_pending_pods(state), key=lambda pod: (pod.key not in lacked, pod.key))
     working = {node.name for node in state.objects("Node")} - list_lost_nodes(state)
     stranded = [] if omits_nodes(state) else [pod for pod in pods if pod.node_name and pod.node_name not in working]
     evicted = (pod for pod in pods if pod.key in state.node_timers.repeating)
@@ -121,7 +123,7 @@ def describe_run_end(cluster: Cluster, state: Simulation, failures: Failures) ->
         timer_name=ending.name_next_timer(state) or _name_flush(state),
         pending=tuple(get_key("Pod", pod) for pod in pending),
         stranded=tuple(sorted(get_key("Pod", pod) for pod in stranded)),
-        short=tuple(list_short_workloads(summaries.values())),
+        short=short,
         unready=tuple(sorted(key for key, summary in summaries.items() if summary.unready)),
         outdated=tuple(outdated),
         evicted=tuple(sorted({find_top_owner(state, get_key("Pod", pod)) for pod in evicted})),

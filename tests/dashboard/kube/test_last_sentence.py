@@ -137,6 +137,23 @@ def test_a_shared_cause_is_told_once_and_a_new_pod_comes_before_it(kube, admin_c
     assert note == "2 pods are Pending. Held by the scheduling gate hold."
 
 
+def test_a_cause_is_that_of_the_workloads_which_the_headline_names(kube, admin_client):
+    kube.create(PODS, build_pod("a-bare-pod", "99"))
+    for name in ("db", "web"):
+        manifest = build_deployment(name)
+        manifest["spec"]["template"]["spec"]["nodeSelector"] = {"pool": "old"}
+        kube.create(DEPLOYMENTS, manifest)
+    kube.run()
+    kube.create(PODS, build_pod("new"))
+    assert read_ending(kube, admin_client)[1].startswith("2 workloads are short of pods. default/db-")
+    services.clock_advance(kube.cluster.pk, store.state_at(kube.cluster.pk).now_us + SECOND_US)
+    change = {"spec": {"template": {"spec": {"nodeSelector": {"pool": "new"}}}}}
+    require_success(kube.patch(f"{DEPLOYMENTS}/web", change))
+    note = read_ending(kube, admin_client)[1]
+    assert note.startswith("3 of its pods are Pending.")
+    assert "pool=old" not in note
+
+
 def test_a_quota_that_stops_two_workloads_is_their_cause(kube, admin_client):
     kube.create(f"{NAMESPACE}/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": 0}}})
     kube.run()
