@@ -174,9 +174,9 @@ ADAPTIVE = {"scheduleStrategy": {"type": "Adaptive"}}
          ['at maxReplicas (4)', 'at maxReplicas (3)', 'all remaining replicas (no maxReplicas)']),
         ([{"maxReplicas": 4}, {"maxReplicas": 3}, {}], ADAPTIVE, (4, 1, 3), "b",
          ["keeps its 4 ready pods, its maximum", 'unschedulable: limited to its 1 ready pod',
-          "keeps its 3 ready pods; without them it would get 1"]),
+          "keeps its 3 ready pods; the spec alone would give it 1"]),
         ([{"minReplicas": 2}, {}], ADAPTIVE, (0, 6), "a",
-         ['unschedulable, but minReplicas is 2', "keeps its 6 ready pods; without them it would get 0"]),
+         ['unschedulable, but minReplicas is 2', "keeps its 6 ready pods; the spec alone would give it 0"]),
     ],
 )  # fmt: skip
 def test_each_subset_says_in_a_few_words_why_it_has_its_number(subsets, topology, ready, full, told):

@@ -67,7 +67,7 @@ def _describe_adaptive(
         return f"unschedulable: limited to its {ready}" if number == held.ready_replicas else ""
     kept = min(held.ready_replicas, parse_replicas_or(subset.max_replicas, ud.spec.replicas or 0, UNLIMITED))
     if number == kept and number > without_pods.get(subset.name, number):
-        return f"keeps its {count(number, 'ready pod')}; without them it would get {without_pods[subset.name]}"
+        return f"keeps its {count(number, 'ready pod')}; the spec alone would give it {without_pods[subset.name]}"
     if number == kept == without_pods.get(subset.name) and number > parse_replicas_or(
         subset.min_replicas, ud.spec.replicas or 0, 0
     ):
