@@ -181,7 +181,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin, LinkingAdmin):
         obj.warnings = list(form.paste.warnings)
         if not change or form.result != form.stored:
             if refusal := describe_api_refusal(obj.cluster_id, batch.manifests, batch.stored):
-                obj.warnings.append(refusal)
+                obj.warnings.append(f"Saved, but {refusal}")
             committed = save_objects(
                 obj.cluster_id, batch.manifests, batch.stored, actor_of(request), prepared=batch.is_checked
             )

@@ -46,7 +46,7 @@ def cluster():
 )
 def test_what_kubectl_refuses_is_saved_with_a_warning(admin_client, cluster, manifests, words):
     (warning,) = list_warnings(paste_objects(admin_client, cluster, *manifests))
-    assert warning.startswith("Kubernetes would refuse")
+    assert warning.startswith("Saved, but Kubernetes would refuse")
     assert words in warning
     assert Pod.objects.filter(name="new") or KubeObject.objects.filter(name="new")
 
@@ -94,7 +94,7 @@ def test_a_warning_shows_no_masked_value(client, cluster):
     log_in_with(client, "change_pod", "view_cluster")
     (text,) = opened(client, page(Pod, "change", pod.pk))["manifest"]
     (warning,) = list_warnings(save(client, pod, manifest=text.replace("/old", "/new")))
-    assert warning.startswith("Kubernetes would refuse this change to Pod default/new")
+    assert warning.startswith("Saved, but Kubernetes would refuse this change to Pod default/new")
     assert CANARY not in warning
 
 
