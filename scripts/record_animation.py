@@ -12,8 +12,17 @@ from playwright.sync_api import Page
 
 MAX_BYTES = 1_500_000
 _FRAME_MS = 80
+_LAPSE_FRAME_MS = 3 * _FRAME_MS  # much changes between its frames, which makes them large
 _LAST_FRAME_MS = 3_000
 _COLORS = 255  # one more marks the pixels that stay
+
+
+def _compress_time(shots: list[tuple[int, str]], lapse_ms: int) -> Iterator[tuple[int, str]]:
+    first, last = shots[0][0], shots[-1][0]
+    frames = lapse_ms // _LAPSE_FRAME_MS
+    for tick, shot in shots:
+        number = (tick - first) * frames // (last - first + 1)
+        yield number * _LAPSE_FRAME_MS // _FRAME_MS, shot
 
 
 class Animation:
@@ -23,8 +32,11 @@ class Animation:
         self._frames: list[tuple[Image.Image, int]] = []
 
     @contextmanager
-    def record(self, page: Page, hold_ms: int = _LAST_FRAME_MS) -> Iterator[None]:
-        """Add what the page paints during the block, at the speed at which it happened, and hold its last frame."""
+    def record(self, page: Page, hold_ms: int = _LAST_FRAME_MS, lapse_ms: int = 0) -> Iterator[None]:
+        """Add what the page paints during the block, at the speed at which it happened, and hold its last frame.
+
+        With `lapse_ms`, the scene is a time lapse of that length.
+        """
         shots: list[tuple[int, str]] = []
         session = page.context.new_cdp_session(page)
 
@@ -37,7 +49,7 @@ class Animation:
         yield
         session.remove_listener("Page.screencastFrame", take)
         session.detach()
-        latest = dict(shots)
+        latest = dict(_compress_time(shots, lapse_ms) if lapse_ms else shots)
         ticks = sorted(latest)
         for tick, following in zip(ticks, [*ticks[1:], ticks[-1] + hold_ms // _FRAME_MS], strict=True):
             image = Image.open(io.BytesIO(base64.b64decode(latest[tick]))).convert("RGB")

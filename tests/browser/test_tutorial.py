@@ -1,4 +1,4 @@
-"""Follows docs/tutorial.md. With TEST_PICTURES set to a directory, it saves the pictures of the docs there."""
+"""Follows the README and docs/tutorial.md. With TEST_PICTURES set to a directory, it saves the docs' pictures there."""
 
 import io
 import os
@@ -22,10 +22,19 @@ from tests.browser.pages import press_and_wait
 from tests.scheduler.mirror.feed import Feed
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-SCHEDULING, DIAGNOSING, OUTAGE = re.split(r"\n## [58]\. ", (DOCS / "tutorial.md").read_text())
+SCHEDULING, DIAGNOSING, SPREADING, OUTAGE = re.split(r"\n## [589]\. ", (DOCS / "tutorial.md").read_text())
 PICTURES = os.environ.get("TEST_PICTURES")
 ZONE = "[data-select='zone:us-east-1c']"
 OUTLINE = "element => element.animate({outline: ['4px solid orange', '4px solid orange']}, 9000)"
+LABEL = """(element, text) => {
+  const {left, top, width, height} = element.getBoundingClientRect();
+  const box = document.body.appendChild(document.createElement("div"));
+  box.style.cssText = `position: fixed; z-index: 999; left: ${left}px; top: ${top}px; width: ${width}px;
+    height: ${height}px; border: 2px solid navy; display: grid; place-items: end`;
+  const label = box.appendChild(document.createElement("b"));
+  label.style.cssText = "background: navy; color: white; padding: 0 12px; font: bold 20px/28px Roboto";
+  label.textContent = text;
+}"""
 
 
 def save_picture(page, name):
@@ -55,6 +64,35 @@ def open_section(page, name):
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name=name))
 
 
+def find_control(page, name):
+    return page.get_by_role("banner").get_by_role("button", name=name, exact=True)
+
+
+def wait_for_end(page):
+    expect(page.locator("#status")).to_have_attribute("data-state", "end", timeout=180_000)
+
+
+def test_the_readme_leads_from_a_step_to_the_admin_and_to_another_node(visit, writer):
+    steps = " ".join(re.findall(r"^\d\. .*", (DOCS.parent / "README.md").read_text(), re.MULTILINE))
+    phrases, (first_node, second_node) = read_bold_phrases(steps), re.findall(r"`(.+?)`", steps)
+    page = open_demos(visit, "tour").page
+    sentence = page.locator("#status-sentence")
+    find_control(page, next(phrases)).click()
+    expect(sentence).to_contain_text(f"goes to {first_node}")
+    find_control(page, next(phrases)).click()
+    expect(sentence).not_to_contain_text("goes to")
+    for _ in range(3):
+        click_and_load(page.get_by_role("link", name=next(phrases), exact=True))
+    page.get_by_label(next(phrases)).check()
+    click_and_load(page.get_by_role("button", name=next(phrases), exact=True))
+    expect(page.locator(".messagelist")).to_contain_text("would go to other nodes", timeout=30_000)
+    click_and_load(page.get_by_role("link", name=next(phrases), exact=True).first)
+    settle(page)
+    find_control(page, next(phrases)).click()
+    expect(sentence).to_contain_text(f"goes to {second_node}")
+    assert next(phrases, None) is None
+
+
 def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_kubernetes_1_16(
     visit, writer, start_worker
 ):
@@ -74,7 +112,6 @@ def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_an_edit_and_to_ku
     expect(page.locator("#status-sentence")).to_contain_text(next(phrases))
     press_and_wait(page, *"s" * 6)
     expect(page.locator("queue-diagram")).to_contain_text(next(phrases))
-    save_picture(page, "queue")
 
     open_section(page, next(phrases))
     press_and_wait(page, *"s" * 6)
@@ -143,6 +180,15 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_release(visit, wri
     assert next(phrases, None) is None
 
 
+def test_the_tutorial_shows_a_reconcile(visit, writer):
+    cluster, heading, button = read_bold_phrases(SPREADING)
+    page = open_demos(visit, cluster).page
+    press_and_wait(page, "s")
+    expect(page.locator("node-rows")).to_contain_text(heading)
+    expect(find_control(page, button)).to_be_enabled()
+    save_picture(page, "reconcile")
+
+
 def wait_for_forecast(page):
     expect(page.locator("[data-moment=forecast]:visible, .stage-differences")).to_be_visible(timeout=120_000)
 
@@ -161,6 +207,7 @@ def test_the_tutorial_ends_with_the_outage_of_a_zone(visit, writer):
     workload = next(phrases)
     page.locator("[data-select]", has_text=workload).first.click()
     expect(page.locator("selection-dock")).to_contain_text(workload)
+    expect(find_control(page, next(phrases))).to_be_enabled()
     assert next(phrases, None) is None
 
 
@@ -188,6 +235,28 @@ def test_the_pages_of_the_guides_are_drawn(visit, writer):
         "pool": "autoscaled/pools/batch",
     }.items():
         save_picture(visitor.open(f"/c/{path}/"), name)
+    page = visitor.open("/c/demo/queue/")
+    press_and_wait(page, *"s" * 6)
+    expect(page.locator("h1")).to_contain_text("11 active")
+    save_picture(page, "queue")
+
+
+@pytest.mark.skipif(not PICTURES, reason="only draws the picture of the terms")
+def test_the_parts_of_the_board_are_labelled(visit, writer):
+    page = open_demos(visit, "tour").page
+    press_and_wait(page, "s")
+    page.locator("node-rows [data-select='node:node-a1']").first.click()
+    expect(page.locator("selection-dock")).to_contain_text("checkout")
+    settle(page)
+    for selector, name in {
+        "status-line": "Status line",
+        "queue-column": "Queues",
+        "node-rows": "Rows",
+        "selection-dock": "Dock",
+        "run-lanes": "Lanes (closed)",
+    }.items():
+        page.locator(selector).evaluate(LABEL, name)
+    save_picture(page, "terms")
 
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the picture of a guide")
@@ -208,11 +277,11 @@ def test_a_rollout_is_drawn_halfway(visit, writer):
 
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the animation of the README")
-def test_the_animation_shows_a_step_an_edit_of_the_past_and_an_outage(visit, writer, start_worker):
+def test_the_animation_shows_a_step_a_reconcile_and_the_run_of_an_outage(visit, writer, start_worker, runner):
     elsewhere(create_production)
     start_worker()
     elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
-    visitor = open_demos(visit, "tour")
+    visitor = open_demos(visit, "tour", "rollout")
     page, animation = visitor.page, Animation()
 
     def point_and_click(control):
@@ -235,6 +304,12 @@ def test_the_animation_shows_a_step_an_edit_of_the_past_and_an_outage(visit, wri
             press_and_wait(page, "s")
             page.wait_for_timeout(milliseconds)
 
+    def run_to_end(hold_ms, lapse_ms=0):
+        with animation.record(page, hold_ms, lapse_ms):
+            find_control(page, "Run").click()
+            wait_for_end(page)
+            page.wait_for_timeout(1_500)
+
     hold(2_000)
     page.get_by_role("switch", name="By phase").check()
     with animation.record(page):
@@ -243,24 +318,18 @@ def test_the_animation_shows_a_step_an_edit_of_the_past_and_an_outage(visit, wri
         expect(page.locator(".rows-phases")).to_contain_text("Celery worker")
         page.wait_for_timeout(800)
     page.get_by_role("switch", name="By phase").uncheck()
-    play(16, 300)
-    expect(page.locator("#status-sentence")).to_contain_text("preempts")
+    settle(visitor.open("/c/rollout/"))
+    point_and_click(find_control(page, "Step"))
+    expect(page.locator("node-rows")).to_contain_text("splits 8 replicas")
     hold(3_500)
-    point_and_click(page.get_by_role("button", name="Back", exact=True))
-    point_and_click(page.locator("#board-edit > summary"))
-    point_and_click(page.locator("#board-edit").get_by_text("Add a node"))
-    save = page.get_by_role("button", name="Save", exact=True)
-    expect(save).to_be_visible()
-    point_and_click(save)
-    expect(page.locator("#status-sentence")).to_contain_text("no longer be preempted", timeout=30_000)
-    wait_for_forecast(page)
-    hold(4_000)
+    run_to_end(2_500)
     settle(visitor.open("/c/outage/"))
     hold(1_500)
     point_and_click(page.locator(ZONE))
     point_and_click(page.get_by_role("button", name="Lose", exact=True))
     wait_for_forecast(page)
     page.mouse.move(0, 0)
-    hold(6_000)
+    hold(3_000)
+    run_to_end(5_000, lapse_ms=8_000)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES
