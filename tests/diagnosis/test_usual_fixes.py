@@ -122,3 +122,10 @@ def test_a_full_disk_keeps_its_check(answer):
     text = answer(track_capacity())
     assert "room for at most 1Gi" in text
     assert "storageCapacity to false" not in text
+
+
+@pytest.mark.parametrize(("wanted", "found", "labels_other"), [("ssd", "sdd", False), ("raid-1", "raid-5", True)])
+def test_a_mistyped_label_is_not_put_on_another_node(answer, wanted, found, labels_other):
+    near = merge(node("near"), metadata={"labels": {"disk": found}})
+    text = answer([near, node("other"), unschedulable(nodeSelector={"disk": wanted})], "explain --fixes --verbose")
+    assert ("Label other" in text, "Label near" in text) == (labels_other, not labels_other)

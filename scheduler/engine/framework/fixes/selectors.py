@@ -15,8 +15,9 @@ from scheduler.engine.framework.context import CycleContext
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Put, add_nodes, node_patch, pod_patch
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import CONTROL_PLANE_LABELS, clone_node, describe_model, rank_model
-from scheduler.engine.framework.fixes.typos import find_intended
-from scheduler.engine.framework.node_labels import RENAMED_LABELS, find_label_with_value
+from scheduler.engine.framework.fixes.typos import are_in_series, find_intended
+from scheduler.engine.framework.node_labels import RENAMED_LABELS, find_label_with_value, map_label_values
+from scheduler.engine.framework.parties import find_similar
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.providers import PROVIDERS
 from scheduler.engine.values.arrays import Int64Array
@@ -109,6 +110,16 @@ def _is_meant(node: Node, wanted: dict[str, str]) -> bool:
     return bool(find_label_with_value(node, wanted.values()))
 
 
+def _find_near_match(cycle: CycleContext, wanted: dict[str, str], node: Node) -> Node:
+    """Return a node whose value is a typing error away from a wanted one, as the pod's cause says, or else `node`."""
+    for key, value in wanted.items():
+        names = map_label_values(cycle.snapshot, key)
+        close = find_similar(value, names)
+        if close and close != node.labels.get(key) and not are_in_series(value, close, key):
+            return cycle.snapshot.columns.nodes[cycle.snapshot.row_of[names[close]]]
+    return node
+
+
 def suggest_labeling(cycle: CycleContext, wanted: dict[str, str], node: Node) -> Iterator[Fix]:
     """Yield a fix that adds the wanted labels to a node, and one that adds a new node with them.
 
@@ -124,6 +135,8 @@ def suggest_labeling(cycle: CycleContext, wanted: dict[str, str], node: Node) ->
     puts = [Put(("metadata", "labels", key), value) for key, value in wanted.items()]
     texts = join_words([f"`{key}={value}`" for key, value in wanted.items()])
     is_made_up = not is_taken and not any(is_managed_label(key) for key in wanted)
+    if is_made_up and not _is_meant(node, wanted):
+        node = _find_near_match(cycle, wanted, node)
     # Where the label has other values, nothing shows that this node, or any pool, deserves the wanted one.
     is_contradicted = is_made_up and not node.labels.keys().isdisjoint(wanted)
     meant = [other for other in cycle.snapshot.columns.nodes if is_made_up and _is_meant(other, wanted)]

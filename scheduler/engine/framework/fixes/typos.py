@@ -16,18 +16,27 @@ def find_intended(wanted: str, candidates: Iterable[str], key: str = "") -> str 
     return max(likely, key=lambda candidate: SequenceMatcher(None, wanted, candidate).ratio(), default=None)
 
 
+def _split_words(text: str) -> list[str]:
+    return re.findall(r"[a-z]+|\d+", text.lower())
+
+
+def are_in_series(wanted: str, found: str, key: str) -> bool:
+    """Return whether two values of the label `key` differ in a number or a lone letter, or come from a catalog."""
+    marks = [[word for word in _split_words(text) if word.isdigit() or len(word) == 1] for text in (wanted, found)]
+    return marks[0] != marks[1] or key.endswith(_CATALOG_KEYS)
+
+
 def is_misspelling(wanted: str, found: str, key: str = "") -> bool:
     """Return whether two different names were probably meant to be equal.
 
     Names that differ in a number or a one-letter suffix are members of a series. So are similar machine types, and
     words with different prefixes, such as `internal` and `external`.
     """
-    first, second = (re.findall(r"[a-z]+|\d+", text.lower()) for text in (wanted, found))
+    first, second = _split_words(wanted), _split_words(found)
     left, right = "".join(first), "".join(second)
     if _SYNONYMS.get(left, left) == _SYNONYMS.get(right, right):
         return wanted != found
-    marks = [[word for word in words if word.isdigit() or len(word) == 1] for words in (first, second)]
-    if marks[0] != marks[1] or key.endswith(_CATALOG_KEYS):
+    if are_in_series(wanted, found, key):
         return False
     if key.endswith(_ENUMERATED_KEYS) and abs(len(left) - len(right)) != 1 and sorted(left) != sorted(right):
         return False
