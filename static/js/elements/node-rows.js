@@ -385,7 +385,7 @@ export class NodeRows extends HTMLElement {
     if (
       view.attempt.passed === 0 && !cycle.is_own && !view.preemption?.nominated && this.store && !isSaved &&
       !this.state.hidesAnswers
-    ) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'See suggested fixes'));
+    ) notes.push(h('a', { href: `${this.base}pods/${cycle.pod}/` }, 'Open this pod'));
     const listsUnexamined = listNodes(view).some(({ verdict }) => verdict?.state === 'unexamined');
     if (listsUnexamined && view.scores && this.store && !isSaved) {
       const profile = Object.keys(this.state.cluster.weights).indexOf(cycle.profile);
