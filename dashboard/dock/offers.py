@@ -6,6 +6,7 @@ from dashboard.workloads.presenters.scaling import Scaling
 from scheduler.analysis.workloads import SERVING_KINDS, WorkloadSummary, get_workload, is_controllable
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import KubernetesObject, Pod, Workload, api_kind, get_kind
+from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.objects.pods import is_static
 from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.state.autoscalers import find_autoscaler
@@ -54,6 +55,8 @@ def decide_offers(state: SimulationState, workload: WorkloadSummary) -> Offers:
 
 def _explain_no_controller(state: SimulationState, workload: WorkloadSummary) -> str:
     key, kind = workload.key, api_kind(workload.key[0])
+    if any(map(has_unknown_owner, workload.pods)):
+        return "Its owner is unknown."
     if key[0] == "Pod":
         return "Its kubelet runs it from a file." if any(map(is_static, workload.pods)) else "It has no controller."
     if not get_kind(key[0]).is_workload:

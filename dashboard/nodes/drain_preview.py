@@ -4,6 +4,7 @@ from dataclasses import dataclass, field, replace
 
 from dashboard.common.formatting import count
 from scheduler.engine.commands import DeleteNodes, DrainNodes
+from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import DAEMON, PodEviction
 from scheduler.selectors.evictions import preview_evictions
@@ -105,6 +106,10 @@ def _build_preview(seq: int, result: EvictionPreview, beginning: str) -> Preview
             landing = result.landings.get(eviction.pod.key) or Landing(eviction.pod.key, "", "not simulated")
             recreated[landing.status].append(_describe_landing(eviction, landing))
     lost, blocked = list_pods("lost", "del", "cross"), list_pods("blocked", "skip", "lock")
+    unknown = {eviction.pod.key for eviction in result.evictions if has_unknown_owner(eviction.pod)}
+    op, icon = _STYLES["unknown"]
+    recreated["unknown"] += [line for line in list_pods("lost", op, icon) if line.pod in unknown]
+    lost = [line for line in lost if line.pod not in unknown]
     parts = [
         Part(("cannot be evicted",) * 2, recreated["stuck"]),
         Part(BLOCKED, blocked),

@@ -10,6 +10,7 @@ from dashboard.status.troubles import describe_problem, explain_problem, list_tr
 from scheduler.engine.formatting import count, join_sentences
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
+from scheduler.selectors.edit_warnings import list_vanished_faults
 from scheduler.selectors.run_end import RunEnd
 from scheduler.services.purposes import PurposeReport, read_purpose, report_purpose
 
@@ -66,6 +67,7 @@ def _describe_state(moment: Moment, end: RunEnd, *, tells_cycle: bool) -> Words:
     words = describe_problem(line.page, cluster, troubles, end, purpose.troubled)
     tells_losses = line.page.kind == "lanes" or not troubles  # other pages tell one problem, and fold the rest
     problem = join_sentences(words.sentence, end.losses.unreplaced if tells_losses else "", purpose.text)
+    problem = problem or join_sentences(*list_vanished_faults(cluster, line.log))
     standing = _describe_standing(moment, end)
     if tells_cycle and not (troubles or line.refusal) and (cycle := load_resting_decision(moment)):
         decision = describe_decision(moment, cycle)

@@ -29,6 +29,7 @@ from scheduler.engine.objects.pod_status import is_from_cluster
 from scheduler.engine.objects.pods import is_active, is_unassigned
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.families import Family, get_families
+from scheduler.engine.state.listing import is_hand_written
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import iter_claim_names
@@ -162,6 +163,14 @@ class Evidence:
         """Return whether the input shows how many replicas a top-level owner has. A few pasted pods do not."""
         summary = self.workloads.get(owner)
         return owner[0] == "Pod" or summary is None or bool(summary.members) or not self._is_excerpt
+
+    @cached_property
+    def omits_system_pods(self) -> bool:
+        """Whether a real cluster's dump has no pod of kube-system, and is not known to have all pods."""
+        state = self.state
+        if is_hand_written(state) or get_kind("Pod").resource in state.settings.get_coverage().lists:
+            return False
+        return not state.list_namespace("Pod", "kube-system")
 
     @cached_property
     def _is_excerpt(self) -> bool:

@@ -4,6 +4,7 @@ from collections.abc import Set
 
 from scheduler.engine.objects import Pod, Workload
 from scheduler.engine.objects.base import get_controller
+from scheduler.engine.objects.described import UNKNOWN_OWNER, has_unknown_owner
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import ContainerState, is_node_bound
 from scheduler.engine.state.clone_claims import passes_on_claims
@@ -67,6 +68,8 @@ def explain_unreplaced(state: SimulationState, pod: Pod) -> str:
         return f"{pod.name} is on a lost node, and a {owner.kind} does not replace a pod until it is confirmed gone."
     if passes_on_claims(state, pod):
         return f"{pod.name} is on a lost node, and a CloneSet that reuses claims does not replace it until it is gone."
+    if has_unknown_owner(pod):
+        return UNKNOWN_OWNER
     if is_orphan(pod):
         return "It is on a lost node, and no controller recreates it."
     key = controller_of(pod)

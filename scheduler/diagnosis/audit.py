@@ -93,6 +93,8 @@ def audit_cluster(
     checked, lacking = count_checked(evidence, namespace), list_lacking(evidence, state)
     cut_short = join_sentences("The simulation was cut short.", finder.run.describe_rest()) if is_cut_short else ""
     audit = Audit(problems, findings, checked, lacking, is_incomplete or is_cut_short, cut_short=cut_short, short=short)
+    troubled = (symptom.subject for symptom in symptoms if symptom.status is not Status.NOTE)
+    audit = replace(audit, has_uncounted=not all(map(evidence.shows_replicas, troubled)))
     return audit if audit.has_problems else replace(audit, all_clear=describe_all_clear(evidence, audit, namespace))
 
 

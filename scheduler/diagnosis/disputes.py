@@ -19,7 +19,7 @@ _RETIRED_REASON = re.compile(  # of built-in predicates, before taints replaced 
     r"Match(?:NodeSelector|InterPodAffinity)|Pod(?:ToleratesNodeTaints|FitsHostPorts)|NoVolumeZoneConflict|"
     r"Node(?:NotReady|Unschedulable|OutOfDisk|Under\w+Pressure)"
 )
-_ASK_FOR_CONFIGURATION = "If the scheduler has its own configuration, pass it with --config."
+_ASK_FOR_CONFIGURATION = "If the scheduler has its own configuration, pass it with --config or under Profiles."
 
 
 def list_reasons(error: FitError) -> list[Reason]:
@@ -75,7 +75,7 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
     if is_foreign:
         step = "Read the scheduler's log."
         if not evidence.state.configuration:
-            step = "To name it, pass the scheduler's configuration with --config."
+            step = "To name it, pass the scheduler's configuration with --config or under Profiles."
         cause = replace(
             cause, code="extender", subject=("Scheduler", "", pod.spec.scheduler_name or "default-scheduler")
         )
@@ -94,8 +94,15 @@ def trace_dispute(evidence: Evidence, pod: Pod, report: Report, difference: str)
             remedies=(remedy,),
             progress=Progress.STUCK,
         )
+    if may_lack_system_pods(evidence, error):
+        return replace(cause, advice=f"Add the pods of all namespaces to the input. {retry}")
     step = "If the report stays, read the scheduler's log." if evidence.state.configuration else _ASK_FOR_CONFIGURATION
     return replace(cause, advice=join_sentences(retry, step))
+
+
+def may_lack_system_pods(evidence: Evidence, error: FitError) -> bool:
+    """Return whether a message reports a lack of room, which system pods outside the input may be using."""
+    return evidence.omits_system_pods and any(reason.resource for reason in list_reasons(error))
 
 
 def name_extenders(evidence: Evidence, pod: Pod) -> dict[str, list[str]]:

@@ -287,6 +287,12 @@ class Finding:
         found = next((row for row in rows if row.first_pod and row.diagnosis.outcome in outcomes), None)
         return found if self.cause.progress is Progress.STUCK or self.cause.has(Trait.UNSURE) else None
 
+    @property
+    def may_find_fixes(self) -> bool:
+        """Whether a search makes sense, and the input has enough for it."""
+        row = self.searchable
+        return row is not None and not row.diagnosis.lacks_fields
+
     def replace_remedies(self, remedies: Iterable[Remedy]) -> Self:
         first = replace(self.symptoms[0], cause=replace(self.cause, remedies=tuple(remedies)))
         return replace(self, symptoms=(first, *self.symptoms[1:]))
@@ -517,6 +523,7 @@ class Audit:
     `cut_short` says what the dry run left undecided, which also makes the audit incomplete.
     `all_clear` says what is in order, if there is no problem.
     `short` has the health of every workload that lacks a ready replica, even if that is no problem so far.
+    `has_uncounted` is true if a workload has a symptom, but the input does not show its replicas.
     """
 
     NEVER_CHECKED: ClassVar[str] = "logs, Services and networking, Secrets and ConfigMaps, the cloud provider"
@@ -530,6 +537,7 @@ class Audit:
     cut_short: str = ""
     all_clear: str = ""
     short: dict[ObjectKey, Health] = field(default_factory=dict)
+    has_uncounted: bool = False
 
     @property
     def has_pending(self) -> bool:
@@ -579,9 +587,7 @@ class Audit:
         """Return the headline: the problems and their extent, or what has none. `with_rest` adds what is under way."""
         if self.problem_count:
             headline = self.describe_problems()
-        elif self.edit_warnings:
-            headline = "Problems cannot be ruled out after your edits."
-        elif self.cut_short:
+        elif self.edit_warnings or self.cut_short:
             headline = "Problems cannot be ruled out."
         elif self.is_incomplete:
             lack = "has no pods" if "pods" in self.lacking and not self.checked.get("pod") else "is incomplete"

@@ -14,6 +14,7 @@ from scheduler.engine.framework.fixes.change import Clone, Delete, Patch, Put
 from scheduler.engine.framework.fixes.manifests import name_copy
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects.described import is_unmanaged
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.node_conditions import OUT_OF_SERVICE, UNREADY_TAINTS
@@ -50,7 +51,7 @@ def suggest_node_remedies(state: SimulationState, node: Node) -> tuple[Remedy, .
         edits=(Patch(key, recovery), *resumed),
         is_recovery=True,
     )
-    bare = [pod.key for pod in pods if get_controller(pod) is None and not is_node_bound(pod)]
+    bare = [pod.key for pod in pods if is_unmanaged(pod) and not is_node_bound(pod)]
     losses = [f"No controller recreates {list_names(bare)}."] if bare else []
     place = f" in zone `{zone}`" if (zone := get_zone(node)) else ""
     substitute = Remedy(

@@ -31,6 +31,7 @@ from scheduler.engine.formatting import count, join_sentences, join_words, list_
 from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key, read_field
+from scheduler.engine.objects.described import has_unknown_owner, is_unmanaged
 from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.objects.pods import is_node_bound, uid_of
 from scheduler.engine.simulation.simulation import Simulation
@@ -290,10 +291,10 @@ def _trace_returning(evidence: Evidence, pod: Pod, since_us: int | None) -> Root
 
 def _trace_refused_drain(evidence: Evidence, node: Node, pods: list[Pod], cause: RootCause) -> RootCause:
     """Complete the cause of an idle cordon with the pods, if any, for which kubectl refuses to drain the node."""
-    bare = [pod.key for pod in pods if not get_controller(pod)]
+    bare = [pod.key for pod in pods if is_unmanaged(pod)]
     scratch = [pod.key for pod in pods if list_empty_dirs(pod)]
     if not (bare or scratch):
-        advice = "No budget blocks a drain." if pods else ""
+        advice = "No budget blocks a drain." if pods and not any(map(has_unknown_owner, pods)) else ""
         return replace(cause, advice=advice)
     facts = [f"no controller recreates {list_names(bare)}"] if bare else []
     facts += [f"there is emptyDir data in {list_names(scratch)}"] if scratch else []

@@ -37,6 +37,7 @@ from scheduler.diagnosis.disputes import (
     contradicts_simulation,
     has_foreign_reason,
     list_reasons,
+    may_lack_system_pods,
     name_extenders,
     trace_dispute,
 )
@@ -140,6 +141,7 @@ class Diagnosis:
     `is_contradicted`: the scheduler's message rules out the simulated result, so no advice may rest on that.
     `awaits_gang`: too few pods of its PodGroup fit, whether this one does or not.
     `omitted_kind`: the input lacks an object of this kind that a real pod needs, so no fix can be tried.
+    `lacks_fields`: the pod or a node is from `kubectl describe` text, so no fix can be tried either.
     """
 
     outcome: Outcome
@@ -163,6 +165,7 @@ class Diagnosis:
     nodes: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
     awaits_gang: bool = False
     omitted_kind: str = ""
+    lacks_fields: bool = False
 
     @property
     def is_pending(self) -> bool:
@@ -381,11 +384,24 @@ class Diagnoser:
     @cached_property
     def _is_cluster_described(self) -> bool:
         pods: list[Pod] = self.state.cluster.select("Pod", is_described)
-        return bool(self.state.cluster.select("Node", is_described)) or any(pod.node_name for pod in pods)
+        return self._has_described_nodes or any(pod.node_name for pod in pods)
 
     def diagnose(self, pod: Pod, cycle: Cycle | None = None) -> Diagnosis:
         """Diagnose a pod that `needs_diagnosis` or that the simulation has bound. `cycle` is its finished attempt."""
-        return self._label_sources(self._excuse_reserved(pod, self._diagnose_pod(pod, cycle)))
+        found = self._excuse_reserved(pod, self._diagnose_pod(pod, cycle))
+        return self._label_sources(self._mark_described(pod, found))
+
+    @cached_property
+    def _has_described_nodes(self) -> bool:
+        return bool(self.state.cluster.select("Node", is_described))
+
+    def _mark_described(self, pod: Pod, found: Diagnosis) -> Diagnosis:
+        if not (is_described(pod) or self._has_described_nodes):
+            return found
+        cause = found.cause
+        if cause and found.outcome is Outcome.UNSCHEDULABLE and not cause.next_step:
+            cause = replace(cause, advice="A search for fixes needs the output of `kubectl get -o json`.")
+        return replace(found, cause=cause, lacks_fields=True)
 
     def _diagnose_pod(self, pod: Pod, cycle: Cycle | None) -> Diagnosis:
         self._snapshot = self.state.cluster.peek_snapshot()  # held, so that all diagnoses share it
@@ -657,6 +673,8 @@ class Diagnoser:
             return "The report predates the end of a preemption."
         if diagnosis.needs_preemption:
             return "The real pod may lack spec.priority, preemption may be off, or objects changed after the report."
+        if may_lack_system_pods(self.evidence, reported):
+            return "The input has no pods of kube-system, which take up room too."
         return "Objects changed after the report, the input lacks some pods, or the scheduler's configuration differs."
 
 

@@ -87,6 +87,8 @@ def list_lacking(evidence: Evidence, state: Simulation) -> list[str]:
     podless = sorted({key[1] for key, summary in evidence.workloads.items() if summary.omitted_kind == "Pod"})
     if podless and "pods" not in lacking:
         lacking.append(f"the pods of {'namespaces' if podless[1:] else 'namespace'} {list_some(podless)}")
+    elif evidence.omits_system_pods and "pods" not in lacking:
+        lacking.append("kube-system pods")
     lacking += [kind.resource for kind in list_unchecked_kinds(state) if not kind.pod_annotation]
     owners = {key[0] for key in evidence.workloads if key[0] != "Node" and not find_object(state, key)}
     if owners:

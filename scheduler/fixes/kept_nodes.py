@@ -28,6 +28,7 @@ from scheduler.engine.framework.fixes.change import Path, pod_key
 from scheduler.engine.framework.fixes.combining import join_titles
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_controller
+from scheduler.engine.objects.described import UNKNOWN_OWNER, has_unknown_owner
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
@@ -117,6 +118,8 @@ def _release_pod(rules: RemovalRules, pod: Pod) -> Iterator[Remedy]:
 
 def _annotate(rules: RemovalRules, pod: Pod, title: str, annotation: str, value: str | None) -> Remedy:
     remedy = build_patch_remedy(rules.state, title, pod_key(pod), {(*_ANNOTATIONS, annotation): value}, "medium")
+    if has_unknown_owner(pod):
+        return replace(remedy, risk="high", risks=(f"`{pod.key}` is evicted. {UNKNOWN_OWNER}",))
     if is_orphan(pod):
         return replace(remedy, risk="destructive", risks=(f"`{pod.key}` is evicted, and no controller recreates it.",))
     again = "Change its template too, or its replacement keeps the next node."

@@ -7,7 +7,8 @@ from scheduler.analysis.causes import Remedy, RiskLevel
 from scheduler.analysis.generators import describe_generator
 from scheduler.engine.framework.fixes.change import Fix, Patch, Path, Put
 from scheduler.engine.objects import ObjectKey, Pod
-from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.described import UNKNOWN_OWNER, has_unknown_owner, is_unmanaged
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.state import SimulationState
 from scheduler.fixes.kubectl import (
@@ -54,7 +55,8 @@ def build_pod_deletion(pod: Pod, purpose: str, *risks: str, is_replaced: bool = 
 
     `is_replaced` says that a controller which does not own the pod waits to create one of that name.
     """
-    is_bare = get_controller(pod) is None and not is_replaced
+    is_bare = is_unmanaged(pod) and not is_replaced
+    risks = (*risks, UNKNOWN_OWNER) if has_unknown_owner(pod) else risks
     risks = (*risks, "It is running, and is interrupted.") if is_replaced else risks
     warnings = (*risks, *(["No controller recreates this pod: save it first, and create it again."] if is_bare else []))
     command = format_kubectl("delete", get_key("Pod", pod), "--wait=false")

@@ -7,14 +7,15 @@ import msgspec
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.described import UNKNOWN_IMAGE
 from scheduler.engine.values import quantity
 from scheduler.engine.values.requests import add_requests, is_scalar_resource, pod_request_list
 from scheduler.manifests.describe import SOURCE_ANNOTATION, NodeUsage
 from scheduler.manifests.warnings import FINISHED
 
 LIMITATIONS = (
-    "Their requests count, but their labels, host ports, affinity and priority are unknown. They are never preempted. "
-    "A node's other allocated resources, such as GPUs, are assigned to one of them."
+    "Their requests count, but their owners, labels, host ports, affinity and priority are unknown. "
+    "They are never preempted. A node's other allocated resources, such as GPUs, are assigned to one of them."
 )
 
 
@@ -43,7 +44,11 @@ def build_placeholders(node: str, usage: NodeUsage, find_pod: Callable[[str, str
 def _build_pod(node: str, namespace: str, name: str, requests: Manifest) -> Manifest:
     requests = {resource: amount for resource, amount in requests.items() if quantity.sign(amount)}
     limits = {resource: amount for resource, amount in requests.items() if is_scalar_resource(resource)}
-    container = {"name": "unknown", "image": "unknown", "resources": {"requests": requests, "limits": limits or None}}
+    container = {
+        "name": "unknown",
+        "image": UNKNOWN_IMAGE,
+        "resources": {"requests": requests, "limits": limits or None},
+    }
     return {
         "apiVersion": "v1",
         "kind": "Pod",

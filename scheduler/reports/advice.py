@@ -49,9 +49,9 @@ def list_advice(finding: Finding, remedies: Sequence[Remedy], *, is_searched: bo
     for workaround in workarounds[len(labels) :]:
         if workaround.scales_down:
             yield Advice("Or", _summarize_remedy(workaround), workaround)
-    if finding.searchable and not is_searched:
+    if finding.may_find_fixes and not is_searched:
         yield Advice("Fix", _HOW_TO_SEARCH)
-    elif finding.searchable and not (usable or step):
+    elif finding.may_find_fixes and not (usable or step):
         yield Advice("Fix", "None found.")
 
 

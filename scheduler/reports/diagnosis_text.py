@@ -146,7 +146,7 @@ class ProblemReport:
         for remedy in (remedy for remedy in remedies if remedy.is_workaround):
             label = name_workaround(finding) if remedy is remedies[0] else "Or"
             yield from self._describe_remedy("No help" if remedy.works is False else label, remedy)
-        if finding.searchable in self.fixes and not (remedies or cause.advice):
+        if finding.may_find_fixes and finding.searchable in self.fixes and not (remedies or cause.advice):
             yield Detail("Best fix", "None found.")
 
     def _describe_remedy(self, label: str, remedy: Remedy) -> Iterator[Detail]:

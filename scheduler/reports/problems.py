@@ -17,9 +17,12 @@ class Counter(NamedTuple):
 def list_counters(audit: Audit) -> list[Counter]:
     """Unlike the headline, they also count the workloads that are only short for now."""
     down, degraded, pending, nodes = Extent.measure(audit.findings, audit.short)
-    return [
+    workloads = [
         Counter("down", down, 0, f"workload{'s' * (down != 1)} down"),
         Counter("degraded", degraded, 0, "degraded"),
+    ]
+    return [
+        *(counter for counter in workloads if counter.number or not audit.has_uncounted),
         Counter("pending", pending, 0, f"pod{'s' * (pending != 1)} left Pending"),
         Counter("nodes", nodes, audit.checked.get("node", 0), "nodes unavailable"),
     ]

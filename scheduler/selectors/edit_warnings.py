@@ -11,6 +11,7 @@ from scheduler.engine.events import parse_subject_key
 from scheduler.engine.formatting import capitalize
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.listing import is_hand_written
 from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.edits import EditLog, ListedEdit, load_edits, select_warned
@@ -32,7 +33,7 @@ def load_edit_warnings(cluster: Cluster) -> list[str]:
     """Return the warnings of all the edits that the cluster's state has."""
     log = load_edits(cluster.pk, cluster.seq)
     warnings = list_edit_warnings(cluster, cluster.seq, (*log.earlier, *log.edits))
-    return [*warnings, *_list_vanished_faults(cluster, log)]
+    return [*warnings, *list_vanished_faults(cluster, log)]
 
 
 def load_workload_warnings(cluster: Cluster, log: EditLog, key: ObjectKey) -> list[str]:
@@ -74,14 +75,22 @@ def _is_unblocked(cluster: Cluster, seq: int, row: Edit, outcome: EditOutcome) -
         return not state.node_timers.drains.blocked
 
 
-def _list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
+def list_vanished_faults(cluster: Cluster, log: EditLog) -> list[str]:
     """Return the snapshot's problems that Run has removed, only because it does not simulate their cause."""
-    if not log.total or not Edit.objects.filter(cluster_id=cluster.pk, forecast__isnull=False).exists():
+    has_forecast = log.total and Edit.objects.filter(cluster_id=cluster.pk, forecast__isnull=False).exists()
+    if not (has_forecast or _is_stepped_dump(cluster, log)):
         return []
     stuck = load_unsimulated(cluster.pk)
     with store.reading(cluster.pk, cluster.seq) as state:
         text = stuck.describe_placed(state)
     return [f"{capitalize(text)}."] if text else []
+
+
+def _is_stepped_dump(cluster: Cluster, log: EditLog) -> bool:
+    if not log.is_stepped or hasattr(cluster, "mirror"):
+        return False
+    with store.reading(cluster.pk, cluster.seq) as state:
+        return not is_hand_written(state)
 
 
 def list_edit_warnings(cluster: Cluster, seq: int, edits: Sequence[ListedEdit], since: int = 0) -> list[str]:

@@ -3,6 +3,7 @@
 from typing import NamedTuple
 
 from scheduler.analysis.lives.departures import Departure, list_departures
+from scheduler.engine.explain.unknown import is_described
 from scheduler.engine.formatting import list_names
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
@@ -32,7 +33,7 @@ def describe_losses(cluster: Cluster, state: Simulation) -> Losses:
     victims = [life.key for life, stretch in departures if stretch.seq in scheduler_seqs]
     lost = [departure for departure in departures if departure.stretch.seq not in scheduler_seqs]
     return Losses(
-        _describe_unreplaced([departure for departure in lost if _is_lost(state, departure)]),
+        _describe_unreplaced(state, [departure for departure in lost if _is_lost(state, departure)]),
         f"Your scheduler deleted {list_names(victims)}." if victims else "",
     )
 
@@ -46,10 +47,12 @@ def _is_lost(state: Simulation, departure: Departure) -> bool:
     return stretch.ending != "deleted" or state.cluster.get("Node", "", stretch.node) is None
 
 
-def _describe_unreplaced(lost: list[Departure]) -> str:
+def _describe_unreplaced(state: Simulation, lost: list[Departure]) -> str:
     if not lost:
         return ""
     names = list_names(life.key for life, _ in lost)
     fate = " or ".join(sorted({stretch.ending for _, stretch in lost}))
     verb, pronoun = ("were", "them") if lost[1:] else ("was", "it")
+    if any(state.cluster.select(kind, is_described) for kind in ("Node", "Pod")):  # a node's table shows no owners
+        return f"{names} {verb} {fate}, and the input shows no owner for {pronoun}."
     return f"{names} {verb} {fate}, and no controller recreates {pronoun}."

@@ -36,6 +36,7 @@ from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.formatting import capitalize, count, join_sentences, list_some, strip_markup
 from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.described import UNKNOWN_OWNER, has_unknown_owner
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.uniteddeployment import get_subset_name
@@ -424,6 +425,9 @@ class Assessment:
     def _explain_failure(self, result: WorkloadResult, after: WorkloadSummary, moved: list[Pod]) -> Caveat | None:
         """Set the failing workload's `cause`. Return why it might not fail in the real cluster, if anything says so."""
         state, key = self.run.after, after.key
+        if any(map(has_unknown_owner, (*moved, *after.unreplaced))):
+            result.cause = UNKNOWN_OWNER
+            return Caveat.unknown("described-input", UNKNOWN_OWNER)
         rejected = next((self._rejected[pod.key] for pod in after.pods if pod.key in self._rejected), "")
         if known := self.causes.get(key) or rejected:
             result.cause = known

@@ -16,11 +16,11 @@ from scheduler.engine.commands import CancelScenario
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_key, read_field
+from scheduler.engine.objects.described import is_unmanaged
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state import disruption
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.nodes import list_blocked_pods, list_drained_pods
-from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import NODE_REMOVERS, SCALE_DOWN
@@ -233,7 +233,7 @@ def _judge_pods(state: SimulationState, name: str, question: Question) -> Iterat
     unreachable = is_unreachable(get_node(state, name))
     for pod in (one.pod for one in state.cluster.pods_on(name) if not is_node_bound(one.pod)):
         causes: dict[str, Parts] = {}
-        if is_orphan(pod) and not question.force:
+        if is_unmanaged(pod) and not question.force:
             text = "It is unmanaged: no controller would recreate it ("
             causes["unmanaged-pod"] = text, Mention("force"), " deletes it)."
         if (volumes := list_empty_dirs(pod)) and not question.delete_emptydir_data:

@@ -24,6 +24,7 @@ from scheduler.engine.formatting import list_names
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import HorizontalPodAutoscaler, Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.described import is_unmanaged
 from scheduler.engine.objects.pods import is_node_bound, uid_of
 from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
@@ -260,7 +261,7 @@ class EditAssessment(Assessment):
 
 def _explain_refusal(state: Simulation, node: Node, pods: Sequence[Pod]) -> str:
     """Say why a drain never began. The edit does not have its options, so name a cause only if no other can apply."""
-    obstacles = {"emptyDir data": any(map(list_empty_dirs, pods)), "no controller": any(map(is_orphan, pods))}
+    obstacles = {"emptyDir data": any(map(list_empty_dirs, pods)), "no controller": any(map(is_unmanaged, pods))}
     named = " or ".join(obstacle for obstacle, is_present in obstacles.items() if is_present)
     has_other_cause = is_unreachable(node) or state.node_timers.drains.blocked
     has_terminating_pod = any(info.pod.is_terminating for info in state.cluster.pods_on(node.name))

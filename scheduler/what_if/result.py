@@ -19,6 +19,7 @@ from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import age, count
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.described import UNKNOWN_OWNER
 from scheduler.what_if.amendment import Amendment
 from scheduler.what_if.tense import Tense
 
@@ -31,7 +32,7 @@ STATUSES: tuple[Status, ...] = get_args(Status)
 """Workload statuses, ordered from worst to best."""
 FAILING: tuple[Status, ...] = ("down", "degraded")
 STUCK = "stuck in a rollout"
-NOUNS = ("workload", "bare pod")
+NOUNS = ("workload", "bare pod", "pod")
 OTHER_NODES = "*"
 NOT_SELECTED = "It is not selected."
 _LEVELS = tuple(Level)
@@ -137,6 +138,8 @@ class WorkloadResult(Subject):
     @property
     def noun(self) -> str:
         """What the row is counted as: one of `NOUNS`."""
+        if self.cause == UNKNOWN_OWNER:
+            return "pod"
         return NOUNS[self.kind == "Pod"]
 
     def list_cause_parts(self) -> Parts:

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Mapping
 from scheduler.analysis.caveats import format_title
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count, format_name, join_words
-from scheduler.engine.objects import KubernetesObject, Node, ObjectKey
+from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod
+from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.workloads import AnyWorkload
@@ -72,6 +73,8 @@ def _compare_workloads(
     for key in sorted({*old, *new}):
         first, second = before.cluster.get(*key), after.cluster.get(*key)
         noun, name = "bare pod" if key[0] == "Pod" else "workload", format_name(key)
+        if isinstance(first, Pod) and has_unknown_owner(first):
+            noun = "pod"
         if (first is None) != (second is None):
             yield noun, name, "created" if first is None else "deleted"
         elif isinstance(first, AnyWorkload) and isinstance(second, AnyWorkload):

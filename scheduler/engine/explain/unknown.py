@@ -8,9 +8,10 @@ from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.objects import KubernetesObject
+from scheduler.engine.objects.described import DESCRIBE_SOURCE as DESCRIBE_SOURCE
+from scheduler.engine.objects.described import SOURCE_KEY as SOURCE_KEY
 from scheduler.engine.values.arrays import BoolArray
 
-SOURCE_KEY, DESCRIBE_SOURCE = "podium.dev/source", "kubectl-describe"
 DESCRIBE_OMITS = "kubectl describe omits fields that decide scheduling, such as affinity"
 
 

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
+from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.objects.pods import LEFT_TO_CONTROLLER, is_daemon, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import (
     KIND,
@@ -108,7 +109,7 @@ def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
 
 def plan_replacement(simulation: SimulationState, pod: Pod, *, requeues: bool = True) -> PodEviction:
     if get_controller(pod) is None:
-        return PodEviction(pod, "lost", BARE)
+        return PodEviction(pod, "lost", "its owner is unknown" if has_unknown_owner(pod) else BARE)
     if has_deleted_controller(simulation, pod):
         return PodEviction(pod, "lost", "its owner was deleted")
     is_left = not requeues or LEFT_TO_CONTROLLER in pod.annotations

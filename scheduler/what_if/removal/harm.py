@@ -6,6 +6,7 @@ from scheduler.engine.autoscalers.cluster_autoscaler.flags import EXPENDABLE_BEL
 from scheduler.engine.autoscalers.cluster_autoscaler.scale_down_rules import SAFE_TO_EVICT
 from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller
+from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.job_failures import check_job
@@ -42,7 +43,9 @@ def _list_harm(state: Simulation, node: Node, pod: Pod, owner: ObjectKey | None)
         yield f"is annotated {SAFE_TO_EVICT}={safe}, which cluster-autoscaler ignores in this case"
     if not needs_room(pod, owner):
         return
-    if (controller := get_controller(pod)) is None:
+    if has_unknown_owner(pod):
+        yield "has an unknown owner"
+    elif (controller := get_controller(pod)) is None:
         yield "has no controller, so it will be evicted and lost with the node"
     elif safe != "true" and needs_copy(state, pod) and (owner is None or judge_controller(state, pod)):
         yield f"belongs to {controller.kind} {controller.name}, which is not simulated or not in the input"

@@ -46,7 +46,7 @@ def test_a_warning_about_a_workload_that_the_snapshot_lacks_lasts_until_the_repa
     call_command("diagnose", "--cluster", "test", stdout=output, stderr=output)
     headers = {"Authorization": f"Bearer {create_api_token(admin_user, 'test')[1]}"}
     for answer in (output.getvalue(), admin_client.get("/api/v1/clusters/test/problems", headers=headers).text):
-        assert "cannot be ruled out after your edits" in answer
+        assert "Problems cannot be ruled out" in answer
         assert words in answer
     settle(cluster, services.objects_apply(cluster.pk, [repair]))
     assert read_pages() == ("ok", [])

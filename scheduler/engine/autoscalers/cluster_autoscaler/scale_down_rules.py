@@ -14,6 +14,7 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import age
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_controller, read_field
+from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.objects.pods import is_daemon, is_node_bound, is_static
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.state import SimulationState
@@ -101,7 +102,7 @@ def list_protections(pod: Pod, api: EvictionApi, flags: ScaleDownFlags, now_us: 
     if pod.priority < flags.cutoff or safe == "true":
         return
     if (owner := get_controller(pod)) is None:
-        yield "has no controller"
+        yield "has an unknown owner" if has_unknown_owner(pod) else "has no controller"
     elif flags.keeps_custom_controllers and owner.kind not in _BUILT_IN_CONTROLLERS:
         yield f"belongs to {owner.kind} {owner.name}, which is not a built-in controller"
     if is_system and not is_old:
