@@ -11,8 +11,8 @@ from scheduler.engine.objects.pool_labels import POOL_LABELS
 from scheduler.engine.volumes.zones import ZONE
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import (
+    COUNTED_NOUNS,
     FAILING,
-    NOUNS,
     STUCK,
     Result,
     WorkloadResult,
@@ -55,7 +55,7 @@ def name_workloads(rows: Sequence[WorkloadResult]) -> str:
     if len(rows) <= 2:
         return join_words(names if len(set(names)) == len(rows) else [row.title for row in rows])
     others = Counter(row.noun for row in rows[1:])
-    nouns = {noun: f"more {noun}" if noun == rows[0].noun else noun for noun in NOUNS if others[noun]}
+    nouns = {noun: f"more {noun}" if noun == rows[0].noun else noun for noun in COUNTED_NOUNS if others[noun]}
     return join_words([names[0], *(count(others[noun], words) for noun, words in nouns.items())])
 
 
@@ -151,7 +151,10 @@ def count_failing(rows: Iterable[WorkloadResult]) -> str:
 def list_failing_counts(rows: Iterable[WorkloadResult]) -> list[str]:
     numbers = Counter((row.noun, row.status_label) for row in merge_by_owner(rows))
     return [
-        f"{count(n, noun)} {status}" for noun in NOUNS for status in (*FAILING, STUCK) if (n := numbers[noun, status])
+        f"{count(n, noun)} {status}"
+        for noun in COUNTED_NOUNS
+        for status in (*FAILING, STUCK)
+        if (n := numbers[noun, status])
     ]
 
 

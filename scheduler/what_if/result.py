@@ -32,7 +32,8 @@ STATUSES: tuple[Status, ...] = get_args(Status)
 """Workload statuses, ordered from worst to best."""
 FAILING: tuple[Status, ...] = ("down", "degraded")
 STUCK = "stuck in a rollout"
-NOUNS = ("workload", "bare pod", "pod")
+NOUNS = ("workload", "bare pod")
+COUNTED_NOUNS = (*NOUNS, "pod")  # a "pod" has an unknown owner
 OTHER_NODES = "*"
 NOT_SELECTED = "It is not selected."
 _LEVELS = tuple(Level)
@@ -137,7 +138,7 @@ class WorkloadResult(Subject):
 
     @property
     def noun(self) -> str:
-        """What the row is counted as: one of `NOUNS`."""
+        """What the row is counted as: one of `COUNTED_NOUNS`."""
         if self.cause == UNKNOWN_OWNER:
             return "pod"
         return NOUNS[self.kind == "Pod"]
