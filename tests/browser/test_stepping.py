@@ -2,9 +2,11 @@
 
 import random
 import re
+from contextlib import suppress
 
 import pytest
 from django.test import Client
+from playwright.sync_api import TimeoutError as BrowserTimeout
 from playwright.sync_api import expect
 
 from dashboard.learn.lesson import load_library
@@ -17,6 +19,12 @@ from tests.browser.pages import choose_speed, press_and_wait
 from tests.sampling import IS_FULL, sample_cases
 from tests.scheduler.builders import STEPPED_DEMOS, a_cluster
 from tests.scheduler.runner.running import Started
+
+# A brick stays where the page first drew it, so the order within a bar depends on what the page has shown.
+READ_TEXT = """() => [...document.querySelectorAll("node-rows .rows-bar")].reduce(
+  (text, {innerText}) => text.replace(innerText, innerText.split(/[\\s,]+/).sort().join(" ")),
+  document.querySelector("main").innerText,
+).replace(/\\s+/g, " ")"""
 
 
 @pytest.fixture
@@ -45,14 +53,16 @@ def read_page(page):
     press_and_wait(page)
     expect(page.locator(".ud-page[aria-busy]")).to_have_count(0)
     text = None
-    while text != (text := page.inner_text("main")):
+    while text != (text := page.evaluate(READ_TEXT)):
         page.wait_for_timeout(250)
     return text
 
 
 def expect_page(page, text):
     press_and_wait(page)
-    expect(page.locator("main")).to_have_text(text, use_inner_text=True)
+    with suppress(BrowserTimeout):  # the assertion shows the difference
+        page.wait_for_function(f"text => ({READ_TEXT})() === text", arg=text)
+    assert page.evaluate(READ_TEXT) == text
 
 
 @pytest.mark.parametrize("name", sample_cases(list(dict.fromkeys(["rollout", *STEPPED_DEMOS, *load_library()])), 26))
@@ -66,16 +76,14 @@ def test_s_alone_writes_the_log_that_run_writes(visit, writer, runner, name):
         if page.locator("#status[data-done]").count():
             break
         press_and_wait(page, "s")
-    page.reload()  # after a Step, the line begins with the cycle that the board still shows
-    press_and_wait(page)
     expect(page.locator("#status[data-done]")).to_be_attached()
-    ending = page.inner_text("status-line")
+    ending = page.inner_text("#status-sentence")  # the note has a Step's own cycle, but a Run's most telling one
     visitor.open(f"/c/{twin.name}/")
     press_and_wait(page)
     if not page.locator("#status[data-done]").count():  # the only pod of the lesson on gates never moves
         choose_speed(page, "50 steps/s")
         page.get_by_role("button", name="Run", exact=True).click()
-    expect(page.locator("status-line")).to_have_text(ending, use_inner_text=True)
+    expect(page.locator("#status[data-done] #status-sentence")).to_have_text(ending, use_inner_text=True)
     assert elsewhere(read_log, twin) == elsewhere(read_log, stepped)
 
 
