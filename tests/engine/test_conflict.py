@@ -28,6 +28,7 @@ from tests.engine.constraint_builders import (
     spread,
     zone,
 )
+from tests.engine.scenario import with_metadata
 from tests.engine.storage_builders import a_claim, a_class, a_csi_node, a_volume, using, zone_term
 
 ZONE = "topology.kubernetes.io/zone"
@@ -228,6 +229,18 @@ def test_what_else_the_nearest_node_lacks_is_listed():
         "NodeUnschedulable",
     ]
     assert len(conflict.nearest[0].lacks) == 2
+
+
+@pytest.mark.parametrize(("served", "named"), [("", "`a` and `b`"), ("b", "`a`")])
+def test_a_missing_network_plugin_is_named_for_all_nodes_only_if_all_lack_it(served, named):
+    ready = {"type": "Ready", "status": "False", "message": "cni config uninitialized"}
+    nodes = [a_node(name, taints=taint("node.kubernetes.io/not-ready")) for name in "ab"]
+    for node in nodes:
+        node["status"]["conditions"] = [ready]
+    owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "calico", "uid": "u", "controller": True}
+    agents = [with_metadata(a_pod("calico-b", node=served), ownerReferences=[owner])] if served else []
+    texts = [party.text for party in conflict_of(a_pod(), *nodes, *agents).parties]
+    assert f"The input has no pod of a known CNI plugin on {named}." in texts
 
 
 def test_a_near_toleration_names_the_field_that_differs():

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.framework.failures import Party
+from scheduler.engine.framework.fixes.change import Put
 from scheduler.engine.framework.parties import describe_unready, find_daemon_pods, find_similar, name_nodes
 from scheduler.engine.objects import Node, Taint, Toleration
 from scheduler.engine.objects.base import get_key
@@ -131,10 +132,23 @@ def is_control_plane_taint(taint: Taint) -> bool:
 def describe_condition(node: Node, kind: str) -> str:
     """Describe a node condition, or return "" if it is absent or healthy."""
     for condition in (node.status and node.status.conditions) or ():
-        if condition.type == kind and condition.status != ("True" if kind == "Ready" else "False"):
+        if condition.type == kind and condition.status != _get_healthy_status(kind):
             detail = ": ".join(filter(None, (condition.reason, condition.message)))
             return f"{kind}={condition.status}" + (f" ({detail.removesuffix('.')})" if detail else "")
     return ""
+
+
+def heal_conditions(node: Node, taints: Sequence[Taint]) -> Iterator[Put]:
+    """Yield the edits that end the conditions behind these taints. Without them, the node controller restores each."""
+    kinds = {_CONDITIONS.get(taint.key) for taint in taints}
+    for index, condition in enumerate((node.status and node.status.conditions) or ()):
+        healthy = _get_healthy_status(condition.type)
+        if condition.type in kinds and condition.status != healthy:
+            yield Put(("status", "conditions", index), {"type": condition.type, "status": healthy})
+
+
+def _get_healthy_status(kind: str) -> str:
+    return "True" if kind == "Ready" else "False"
 
 
 def find_taint_parties(snapshot: Snapshot, taint: Taint, written: str, rows: Int64Array) -> Iterator[Party]:
@@ -161,7 +175,8 @@ def find_taint_parties(snapshot: Snapshot, taint: Taint, written: str, rows: Int
             yield Party(get_key("DaemonSet", daemon_set), "source", text)
             return
     if agents is NETWORK_AGENTS:
-        yield Party(("DaemonSet", "", ""), "missing", f"The input has no pod of a known CNI plugin on `{node.name}`.")
+        lacking = name_nodes(snapshot, rows[:1] if find_daemon_pods(snapshot, rows, agents) else rows)
+        yield Party(("DaemonSet", "", ""), "missing", f"The input has no pod of a known CNI plugin on {lacking}.")
 
 
 def describe_near_toleration(taint: Taint, tolerations: Sequence[Toleration]) -> str:

@@ -54,6 +54,7 @@ from scheduler.engine.framework.scale import default_scale
 from scheduler.engine.framework.taint_sources import (
     describe_near_toleration,
     find_taint_parties,
+    heal_conditions,
     identify_taint,
     is_control_plane_taint,
     is_temporary_taint,
@@ -303,7 +304,7 @@ def _suggest_recovery(node: Node, taints: list[Taint]) -> Fix:
     """Build a fix that stands for repairing a node that is failing or starting. It has no commands."""
     texts, source = join_words([f"`{format_taint(taint)}`" for taint in taints]), identify_taint(taints[0])
     note = f"The taint {source.meaning if source else 'is temporary'}. Do not tolerate it or remove it by hand."
-    edits = node_patch(node.name, _remove_taints(node, taints))
+    edits = node_patch(node.name, _remove_taints(node, taints), *heal_conditions(node, taints))
     return Fix("recover", f"Recover `{node.name}` to clear {texts}", edits, Effort.NODE, 1, note=note, aim=Aim.CAUSE)
 
 
