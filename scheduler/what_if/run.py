@@ -32,11 +32,13 @@ from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.initialization import build_add_commands
 from scheduler.engine.controllers.kubelet import awaits_volume, hold_new_pod, list_volume_conflicts, mark_ready
+from scheduler.engine.controllers.node_lifecycle import hold_for_node
 from scheduler.engine.events import CycleFinished, Event, EventRecorded, ObjectAdded, ObjectDeleted, ObjectPatched
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
+from scheduler.engine.objects import Node, ObjectKey, Pod, key_of, merge_patch
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import Kind
+from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.pods import get_readiness, is_node_bound
 from scheduler.engine.queue.entry import QueuedPod
@@ -366,6 +368,9 @@ class Run(SettlingRun):
         while self._pinned:
             pod = state.pod(self._pinned.pop())
             if pod is None or is_cut_off(state, pod) or awaits_image(pod):
+                continue
+            if isinstance(node := state.cluster.get("Node", "", pod.node_name), Node) and is_down(node):
+                hold_for_node(state, pod)
                 continue
             if not get_readiness(pod) and not awaits_volume(pod) and not hold_new_pod(state, pod):
                 mark_ready(state, pod)

@@ -10,13 +10,12 @@ from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.controllers.image_pulls import awaits_image
 from scheduler.engine.controllers.kubelet import NO_CONTAINER_STATES, hold_for_claim
-from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY
+from scheduler.engine.controllers.node_lifecycle import hold_for_node
 from scheduler.engine.events import EventRecorded
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
-from scheduler.engine.objects.pods import PodCondition, build_condition_patch
 from scheduler.engine.plugins.node_ports import conflicts
 from scheduler.engine.state.job_failures import count_job_failure
 from scheduler.engine.state.node_conditions import tolerates_no_execute
@@ -65,9 +64,8 @@ def reject_pod(state: SimulationState, pod: Pod, rejection: _Rejection) -> None:
 
 def hold_unstartable_pod(state: SimulationState, pod: Pod) -> None:
     """Keep a pod unready if its scheduler has left one of its claims unbound, or if its node is down."""
-    if not hold_for_claim(state, pod) and is_down(cast(Node, state.cluster.get("Node", "", pod.node_name))):
-        unready = PodCondition("Ready", "False", NODE_NOT_READY, last_transition_time=to_rfc3339(state.now_us))
-        patch(state, "Pod", pod, build_condition_patch(pod, unready))
+    if not hold_for_claim(state, pod):
+        hold_for_node(state, pod)
 
 
 def _find_shortage(pod: PodInfo, residents: NodeInfo, node: Node) -> _Rejection | None:

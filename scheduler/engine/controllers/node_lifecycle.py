@@ -78,6 +78,14 @@ def check_placed_pod(state: SimulationState, pod: Pod) -> None:
         _check_tolerations(state, node, [pod], is_arrival=True)
 
 
+def hold_for_node(state: SimulationState, pod: Pod) -> None:
+    """Keep a pod that has just got its node unready until that node is ready."""
+    node = state.cluster.get("Node", "", pod.node_name)
+    if isinstance(node, Node) and is_down(node) and get_pod_readiness(pod) is not False:
+        unready = PodCondition("Ready", "False", NODE_NOT_READY, last_transition_time=to_rfc3339(state.now_us))
+        objects.patch(state, "Pod", pod, build_condition_patch(pod, unready))
+
+
 def run_node_timers(state: SimulationState) -> None:
     while (timer := state.node_timers.find_next()) is not None and timer.due_us <= state.now_us:
         if timer.action == "check":

@@ -6,7 +6,7 @@ import msgspec
 
 from scheduler.engine.commands import FailPods, FinishCycle, PopPod, ReachPhase, Schedule
 from scheduler.engine.controllers.kubelet import hold_new_pod
-from scheduler.engine.controllers.node_lifecycle import check_placed_pod
+from scheduler.engine.controllers.node_lifecycle import check_placed_pod, hold_for_node
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.phases import PHASES, UNSCHEDULABLE_PHASES
 from scheduler.engine.errors import Invalid, Refused
@@ -115,9 +115,10 @@ def _finish(state: SimulationState, decision: Decision) -> None:
 
 
 def follow_binding(state: SimulationState, key: str) -> None:
-    """Let volumes, images, taints and disruption budgets react to a pod that has got its node."""
+    """Let volumes, images, the node's state and disruption budgets react to a pod that has got its node."""
     namespace = namespace_of(state.pods[key])
-    hold_new_pod(state, state.pods[key])
+    if not hold_new_pod(state, state.pods[key]):
+        hold_for_node(state, state.pods[key])
     check_placed_pod(state, state.pods[key])
     if state.work.readying.get_due_us(key) is None:
         sync_simulated_budgets(state, namespace)
