@@ -11,8 +11,9 @@ from scheduler.analysis.reasons import EVENT_REASONS
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.commands import RecordFailure
+from scheduler.engine.controllers.writing import read_status_count
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, PodStatus, Workload, kind_of
-from scheduler.engine.objects.base import get_key, namespace_of, read_field
+from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
 from scheduler.engine.objects.events import Event, InvolvedObject
 from scheduler.engine.objects.pods import ContainerState
 from scheduler.engine.objects.storage import PersistentVolumeClaim
@@ -216,5 +217,12 @@ def _repeats(event: Report, failure: Report) -> bool:
 def list_stalled_rollouts(summary: WorkloadSummary) -> list[Report]:
     """Return the conditions of those of the workload's members that have exceeded their progress deadline."""
     statuses = (member.status for member in summary.members.values() if isinstance(member, Workload))
-    messages = (read_conditions(status)["Progressing"].get("message") for status in filter(is_past_deadline, statuses))
+    stalled = (status for status in filter(is_past_deadline, statuses) if not _has_progressed_since(summary, status))
+    messages = (read_conditions(status)["Progressing"].get("message") for status in stalled)
     return [Report("Progressing condition", DEADLINE_EXCEEDED, read_field(message, str, "")) for message in messages]
+
+
+def _has_progressed_since(summary: WorkloadSummary, status: Manifest) -> bool:
+    """Return whether more new pods are ready than the status says. While controllers are off, nothing rewrites it."""
+    are_all_new = read_status_count(status, "updatedReplicas") == len(summary.pods)
+    return are_all_new and summary.ready > read_status_count(status, "readyReplicas")
