@@ -101,13 +101,12 @@ def _format_rollout(after: StatusSummary) -> str:
 
 
 def _describe_reallocation(before: Mapping[str, int], after: Mapping[str, int]) -> str:
-    """Describe a change of allocation: all replica counts for up to five subsets, otherwise only the changed ones."""
+    """Describe a change of allocation: all counts of a first one with up to five subsets, else the changed ones."""
     if not any(before.values()):
         before = {}
     changed = [name for name in {**before, **after} if before.get(name, 0) != after.get(name, 0)]
-    if len(after) <= 5:
-        numbers = ", ".join(map(str, after.values()))
-        return f"split {', '.join(map(str, before.values()))} → {numbers}" if before else f"split {numbers}"
+    if not before and len(after) <= 5:
+        return f"split {', '.join(map(str, after.values()))}"
     parts = [f"`{name}` {before.get(name, 0)} → {after.get(name, 0)}" for name in changed[:3]]
     more = [f"{len(changed) - 3} more"] if len(changed) > 3 else []
     return f"split changed: {join_words([*parts, *more])}"

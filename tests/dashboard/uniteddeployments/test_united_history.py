@@ -41,7 +41,12 @@ def test_a_subset_that_cannot_take_its_pods_is_seen_to_give_them_up_and_to_come_
     run(adaptive.pk, 40)
     answer = browser.get(ADDRESS)
     (moved,) = [one for one in told(answer) if "unschedulable" in one[1]]
-    assert moved == ("30", "`a` became unschedulable: timeout pending pods found; split 3, 1 → 1, 3", 2, 2)
+    assert moved == (
+        "30",
+        "`a` became unschedulable: timeout pending pods found; split changed: `a` 3 → 1 and `b` 1 → 3",
+        2,
+        2,
+    )
     assert [(one["one"].sign, one["one"].subset) for one in answer.context["ahead"]] == [("back", "a")]
     assert "`a` is unschedulable" in answer.context["sentence"]
     assert answer.context["plan_title"] == "Settled"  # ready pods are kept: nothing changes when it is back
