@@ -59,7 +59,8 @@ class NodeForm(ManifestForm):
     )
     labels = NodeLabelRows(help_text="Used by node selectors, affinity and topology spread.")
     taints = TaintRows(
-        help_text="NoSchedule blocks pods without a toleration; PreferNoSchedule lowers the node's score."
+        help_text="NoSchedule blocks pods without a toleration, NoExecute evicts them, and PreferNoSchedule lowers the "
+        "score. To remove a condition's taint, such as not-ready, change status.conditions in the YAML."
     )
     allocatable = QuantityRows(help_text="Resources available to pods: cpu, memory, pods, nvidia.com/gpu, …")
     capacity = QuantityRows(help_text="Total resources of the node. The scheduler uses only allocatable.")
