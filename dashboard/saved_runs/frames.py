@@ -9,6 +9,7 @@ from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.frames.presenters import FramePresenter
 from dashboard.frames.schemas import Rights, View
 from dashboard.saved_runs.extent import Extent
+from dashboard.stage.presenters import StagePresenter
 from dashboard.status.presenters import present_saved_status
 from dashboard.status.schemas import StatusLine
 from scheduler.selectors.edits import EditLog, load_edits
@@ -72,6 +73,10 @@ class _SavedFramePresenter(FramePresenter):
             self.cluster, position, by_phase=by_phase, with_progress=True, names_users=False, history=self._history
         )
         return present_saved_status(self.cluster, self._first_seq, position, steps, self._parts.log)
+
+    @cached_property
+    def _stage(self) -> StagePresenter:
+        return StagePresenter(self.cluster, self.view, self.snapshot, is_saved_run=True)
 
     def draw_picture(self) -> dict[str, Any] | None:
         pictures, is_hidden = self._parts.pictures, self.view.hides_answers

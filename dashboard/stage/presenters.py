@@ -47,8 +47,9 @@ class _Explanation(NamedTuple):
 
 
 class StagePresenter:
-    def __init__(self, cluster: Cluster, view: View, snapshot: FrameSnapshot) -> None:
+    def __init__(self, cluster: Cluster, view: View, snapshot: FrameSnapshot, *, is_saved_run: bool = False) -> None:
         self._cluster, self._view, self._snapshot, self._seq = cluster, view, snapshot, snapshot.seq
+        self._is_saved_run = is_saved_run
         self._start_seq = find_run_start(cluster, snapshot.seq).last_seq
         self._is_running = cluster.wanted == Cluster.Wanted.RUNNING and not view.at
 
@@ -161,8 +162,10 @@ class StagePresenter:
             return resting
         if snapshot.step_rows is None:
             return _Explanation(snapshot.presented_cycle)
-        if snapshot.has_uniteddeployments and (reconcile := load_step_reconcile(self._cluster, self._seq)):
-            return _Explanation(reconcile=reconcile)
+        if snapshot.has_uniteddeployments:
+            reconcile = load_step_reconcile(self._cluster, self._seq, is_saved_run=self._is_saved_run)
+            if reconcile:
+                return _Explanation(reconcile=reconcile)
         if self._keeps_latest_cycle():
             return _Explanation(snapshot.presented_cycle, is_earlier=True)
         return _Explanation()
@@ -190,7 +193,7 @@ class StagePresenter:
         if has_trouble or not self._snapshot.has_uniteddeployments:
             return telling
         edit_seq = find_last_change(cluster, store.lineage(cluster.pk, seq))
-        if edit_seq and (reconcile := load_resting_reconcile(cluster, edit_seq, seq)):
+        if edit_seq and (reconcile := load_resting_reconcile(cluster, edit_seq, seq, is_saved_run=self._is_saved_run)):
             return _Explanation(reconcile=reconcile, is_earlier=reconcile["seq"] != seq)
         return telling
 

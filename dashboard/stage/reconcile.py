@@ -62,18 +62,20 @@ class StageReconcile(TypedDict):
     nodes: list[list[str]]
 
 
-def load_step_reconcile(cluster: Cluster, seq: int) -> StageReconcile | None:
+def load_step_reconcile(cluster: Cluster, seq: int, *, is_saved_run: bool = False) -> StageReconcile | None:
     """Return the reconcile of a UnitedDeployment that acts in the step that ends at event `seq`, or None."""
     behind = History(cluster, Position(seq)).find_last_step()
     if behind is None:
         return None
     for key, began_seq in _list_visible_reconciles(behind[1].events):
-        if presented := _present_reconcile(cluster, key, began_seq, seq, seq):
+        if presented := _present_reconcile(cluster, key, began_seq, seq, seq, is_saved_run=is_saved_run):
             return presented
     return None
 
 
-def load_resting_reconcile(cluster: Cluster, first_seq: int, seq: int) -> StageReconcile | None:
+def load_resting_reconcile(
+    cluster: Cluster, first_seq: int, seq: int, *, is_saved_run: bool = False
+) -> StageReconcile | None:
     """Return the last reconcile up to `seq` that acted, of a UnitedDeployment that the edit at `first_seq` wrote."""
     for key in _list_edited(cluster, first_seq):
         with store.reading(cluster.pk, seq) as state:
@@ -83,7 +85,7 @@ def load_resting_reconcile(cluster: Cluster, first_seq: int, seq: int) -> StageR
             continue
         step = History(cluster, Position(began.seq)).find_next_step()
         end_seq = min(step.end.seq, seq) if step else seq
-        if presented := _present_reconcile(cluster, key, began.seq, end_seq, seq):
+        if presented := _present_reconcile(cluster, key, began.seq, end_seq, seq, is_saved_run=is_saved_run):
             return presented
     return None
 
@@ -116,7 +118,7 @@ def _list_edited(cluster: Cluster, first_seq: int) -> list[ObjectKey]:
 
 
 def _present_reconcile(
-    cluster: Cluster, key: ObjectKey, began_seq: int, end_seq: int, shown_seq: int
+    cluster: Cluster, key: ObjectKey, began_seq: int, end_seq: int, shown_seq: int, *, is_saved_run: bool
 ) -> StageReconcile | None:
     """Return None if it neither failed nor changed anything."""
     recomputed = recompute_reconcile(cluster, key, began_seq)
@@ -141,6 +143,7 @@ def _present_reconcile(
         "subsets": shown,
         "more": len(rows) - len(shown),
         "steps": build_strip(ud, result),
+        "is_saved_run": is_saved_run,
     }
     heading = f"Why {key[2]} fails to reconcile" if result.error else f"How {key[2]} splits {count(total, 'replica')}"
     return {

@@ -13,6 +13,7 @@ from dashboard.saved_runs import document, extent
 from dashboard.saved_runs.parts import PartPool
 from scheduler import services
 from scheduler.models import Cluster, Event
+from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.services.tokens import create_api_token
 from tests import sensitive
@@ -102,6 +103,15 @@ def test_the_cluster_is_left_out_unless_asked_for_and_is_that_of_the_start(playe
     assert [pod["spec"].get("nodeName") for pod in objects if pod["kind"] == "Pod"] == [None] * 3
     assert "Download the cluster" in read_lines(file)[0]
     assert Cluster.objects.get(pk=played.pk).seq == played.seq
+
+
+@pytest.mark.slow
+def test_a_reconcile_takes_its_icons_from_the_file(file):
+    save_run(play(DEMOS["rollout"](), 1), file)
+    parts, index = unpack(file.read_text())
+    reconcile = expand(parts, index["positions"][-1]["frame"])["reconcile"]
+    assert 'href="#i-plus"' in reconcile["html"]
+    assert "icons.svg" not in "".join(parts)
 
 
 @pytest.mark.slow
