@@ -304,7 +304,7 @@ def test_the_animation_shows_a_step_a_reconcile_and_the_run_of_an_outage(visit, 
             press_and_wait(page, "s")
             page.wait_for_timeout(milliseconds)
 
-    def run_to_end(hold_ms, lapse_ms=0):
+    def run_to_end(hold_ms, lapse_ms):
         with animation.record(page, hold_ms, lapse_ms):
             find_control(page, "Run").click()
             wait_for_end(page)
@@ -322,7 +322,7 @@ def test_the_animation_shows_a_step_a_reconcile_and_the_run_of_an_outage(visit, 
     point_and_click(find_control(page, "Step"))
     expect(page.locator("node-rows")).to_contain_text("splits 8 replicas")
     hold(3_500)
-    run_to_end(2_500)
+    run_to_end(2_500, lapse_ms=2_400)
     settle(visitor.open("/c/outage/"))
     hold(1_500)
     point_and_click(page.locator(ZONE))
@@ -330,6 +330,6 @@ def test_the_animation_shows_a_step_a_reconcile_and_the_run_of_an_outage(visit, 
     wait_for_forecast(page)
     page.mouse.move(0, 0)
     hold(3_000)
-    run_to_end(5_000, lapse_ms=8_000)
+    run_to_end(5_000, lapse_ms=5_500)
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES
