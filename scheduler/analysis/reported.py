@@ -216,7 +216,7 @@ def _repeats(event: Report, failure: Report) -> bool:
 
 def list_stalled_rollouts(summary: WorkloadSummary) -> list[Report]:
     """Return the conditions of those of the workload's members that have exceeded their progress deadline."""
-    statuses = (member.status for member in summary.members.values() if isinstance(member, Workload))
+    statuses = (member.status or {} for member in summary.members.values() if isinstance(member, Workload))
     stalled = (status for status in filter(is_past_deadline, statuses) if not _has_progressed_since(summary, status))
     messages = (read_conditions(status)["Progressing"].get("message") for status in stalled)
     return [Report("Progressing condition", DEADLINE_EXCEEDED, read_field(message, str, "")) for message in messages]
