@@ -40,7 +40,8 @@ POD_PATHS = (".json", "/story.json", "/nodes.json", "/?settle=1")
 NODE_PATHS = ("/", "/lately/")
 CYCLE_PATHS = (".json", "/rows.json")
 NOT_FROM_THE_LOG = re.compile(  # the browser asks for the badge and the forecast if a page lacks them
-    r'name="csrf[^>]*>|<nav.*?</nav>|<status-line.*?</status-line>|data-reads-forecast.*?</header>',
+    r'name="csrf[^>]*>|<nav.*?</nav>|<status-line.*?</status-line>|data-reads-forecast.*?</header>'
+    r'|"(?:is_done|awaits_simulation)": \w+(?=[^\n]*</script>)',
     re.DOTALL,
 )
 
