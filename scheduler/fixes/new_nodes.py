@@ -12,7 +12,6 @@ from scheduler.engine.framework import Int64Array
 from scheduler.engine.framework.fixes.change import Candidate, Fix, add_nodes
 from scheduler.engine.framework.fixes.node_models import clone_node, describe_model, rank_model
 from scheduler.engine.framework.taint_sources import is_control_plane_taint, is_temporary_taint
-from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.plugins.dynamic_resources.explanation import could_allocate
 from scheduler.engine.plugins.dynamic_resources.plan import get_plan
 from scheduler.engine.runtime.filtering import find_model_nodes
@@ -34,7 +33,7 @@ def suggest_new_nodes(near: NearMisses) -> list[Candidate]:
     Workers are preferred as models, then nodes in a place that suits the pod's volumes and spread, then healthy ones.
     """
     cycle = near.cycle
-    if not near.is_asked or _are_all_failing(cycle):
+    if not near.is_asked:
         return []
     rows = np.flatnonzero(find_model_nodes(cycle))
     if not len(rows):  # a worker can be built like a control plane node
@@ -62,11 +61,6 @@ def suggest_growing_nodes(near: NearMisses, pods: int) -> Iterator[Fix]:
     for candidate in suggest_new_nodes(near):
         row = near.cycle.snapshot.row_of[candidate[0].edits[0].key[2]]
         yield from (_added(near.cycle, row, nodes) for nodes in range(1, min(pods, _MAX_GROWTH) + 1))
-
-
-def _are_all_failing(cycle: Cycle) -> bool:
-    """Return whether every kubelet reports that its node is not ready, as that of a new node would."""
-    return all(get_readiness(node) == "False" for node in cycle.snapshot.columns.nodes)
 
 
 def _asked(cycle: Cycle) -> Mapping[str, int]:

@@ -33,6 +33,7 @@ from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
@@ -148,11 +149,14 @@ class Search:
         return found if len(self.cycle.feasible) else [*suggest_rollout_fixes(self._prepared, self.pod), *found]
 
     def _copies_stuck_node(self, fix: Fix) -> bool:
-        """A simulated copy loses its start-up taint. Only a node that has lost it shows that a real one would."""
+        """A simulated copy is ready and has no start-up taint. Only a node that got so far shows that one can."""
         if not any(map(_adds_node, fix.edits)):
             return False
-        workers = [node for node in self.cycle.snapshot.columns.nodes if not is_control_plane(node)]
-        return all(map(_awaits_add_on, workers or self.cycle.snapshot.columns.nodes))
+        nodes = self.cycle.snapshot.columns.nodes
+        if all(get_readiness(node) == "False" for node in nodes):
+            return True
+        workers = [node for node in nodes if not is_control_plane(node)]
+        return all(map(_awaits_add_on, workers or nodes))
 
     def _names_foreseen_pod(self, fix: Fix) -> bool:
         removals = (edit.key for edit in fix.edits if isinstance(edit, Restart | Delete) and edit.key[0] == "Pod")
@@ -308,6 +312,8 @@ class Search:
             return
         pods = (result.replicas.desired if result.replicas else 1) + len(self.others)
         for nodes in suggest_growing_nodes(NearMisses.of(attempt[1]), pods):
+            if self._copies_stuck_node(nodes):
+                return
             trial = self._try(structs.replace(combine_fixes([fix, nodes]), aim=Aim.CAUSE))
             yield trial
             if trial[1].fits:
