@@ -2,6 +2,7 @@
 
 import pytest
 
+from scheduler import services
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.commands import UpdateObject
@@ -9,6 +10,7 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.fixes.search import Search, ranked
+from scheduler.selectors.problems import get_audit
 from tests.engine.workload_world import World, a_template, a_workload
 from tests.what_if.asking import ask
 from tests.what_if.manifests import deployment, node, pod, running
@@ -50,9 +52,20 @@ def test_recovering_a_node_ends_the_condition_behind_its_taint(taint, condition,
     assert (best.fix.kind, best.commands) == ("recover", ())
 
 
-def test_no_node_is_added_while_every_kubelet_reports_a_failure():
-    cluster = [build_failing_node("a"), build_failing_node("b"), pod("x")]
-    assert list_kinds(cluster) == ["recover"]
+@pytest.mark.django_db
+@pytest.mark.sqlite_only
+@pytest.mark.usefixtures("plain_static")
+def test_recovering_a_node_is_not_called_a_workaround(admin_client):
+    cluster = services.cluster_create("c", [build_failing_node(), pod("x")])
+    page = admin_client.get(f"/c/c/problems/{get_audit(cluster).findings[0].id}/fix/").text
+    assert "Recover" in page
+    assert "workaround" not in page.lower()
+
+
+@pytest.mark.parametrize("selector", [{}, {"disk": "ssd"}, {"topology.kubernetes.io/zone": "other"}])
+def test_no_node_is_added_while_every_kubelet_reports_a_failure(selector):
+    cluster = [build_failing_node("a"), build_failing_node("b"), pod("x", nodeSelector=selector)]
+    assert not any("add-node" in kind for kind in list_kinds(cluster))
     assert "add-node" in list_kinds([*cluster, node("c"), pod("full", "c", cpu="4")])
 
 
