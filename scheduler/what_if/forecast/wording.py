@@ -26,6 +26,8 @@ from scheduler.what_if.forecast.table import Rank, Row, get_table, select_effect
 from scheduler.what_if.result import describe_launches
 from scheduler.what_if.tense import Tense
 
+_INCOMPLETE_INPUT = "The effect is unknown: the simulation lacks part of this cluster."
+
 
 def describe_forecast(pair: RunPair) -> EditOutcome:
     """Return the outcome. Its heading has the worst difference, and its details the others."""
@@ -84,7 +86,7 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
         clauses.insert(0, describe_blockers(pair, tense))
     launches = describe_launches(result.launches, tense=tense)
     if result.verdict == "unknown" and not (clauses or pair.assessment.deleted_claims):
-        heading = caveats.pop(0)
+        heading = _INCOMPLETE_INPUT if _doubts_input_first(pair) else caveats.pop(0)
     else:
         heading = capitalize(clauses.pop(0) if clauses else _describe_no_effect(pair, tense))
         if launches and result.verdict != "fails":
@@ -100,6 +102,11 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
     clauses += [*list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
     return heading, join_sentences(*list_causes(pair), *caveats, *others)
+
+
+def _doubts_input_first(pair: RunPair) -> bool:
+    """A warning about the input says nothing of the edit, so it cannot be the heading."""
+    return select_level(pair.result.caveats, Level.UNKNOWN)[0].code == "input-omission"
 
 
 def _doubts_only_gates(pair: RunPair) -> bool:
@@ -137,7 +144,19 @@ def _describe_no_effect(pair: RunPair, tense: Tense) -> str:
     table = get_table(pair)
     if not table.rows and _list_choices(pair.edited) != _list_choices(pair.without):
         return f"pods of the same workload {tense.inflect('trade')} nodes"
+    if not table.rows and _is_reordered(pair):
+        return f"the same pods {tense.inflect('be', 2)} scheduled in another order"
     return describe_rest(table, tense)
+
+
+def _is_reordered(pair: RunPair) -> bool:
+    without, edited = (_list_bound_pods(run) for run in (pair.without, pair.edited))
+    return without != edited and sorted(without) == sorted(edited)
+
+
+def _list_bound_pods(run: ForecastRun) -> list[str]:
+    cycles = (event.happening for event in run.events if isinstance(event.happening, CycleFinished))
+    return [cycle.pod for cycle in cycles if cycle.decision["outcome"] == "bound"]
 
 
 def _list_choices(run: ForecastRun) -> list[tuple[str, str]]:

@@ -1,6 +1,7 @@
 """What the forecast of an edit says, on pages and in the admin, and what is left of it after Run."""
 
 # ruff: noqa: F811
+import json
 import re
 
 import pytest
@@ -9,10 +10,11 @@ from django.utils.html import strip_tags
 from scheduler import services, store
 from scheduler.admin.action_page import CONFIRMED
 from scheduler.engine.objects import merge_patch
+from scheduler.manifests.sources import Source
 from scheduler.models import Node, Pod
 from scheduler.selectors.edit_warnings import load_edit_warnings
 from scheduler.services.draws import use_keyed_draws
-from scheduler.services.imports import DEMOS
+from scheduler.services.imports import DEMOS, cluster_import
 from scheduler.services.reruns import edit_at
 from scheduler.services.workloads import workloads_scale
 from scheduler.what_if.forecast.clauses import describe_effects
@@ -28,6 +30,7 @@ from tests.dashboard.edits.forecasting import (
 from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.finding_cases import CASES
 from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.playing import patch
 from tests.what_if import lifecycle_hooks as hooks
 from tests.what_if import manifests as build
 from tests.what_if.admission_objects import policy
@@ -297,3 +300,25 @@ def test_a_namespace_that_has_objects_is_not_assumed_to_be_created(tmp_path, adm
     workloads_scale(cluster.pk, [("Deployment", namespace, "web")], 1)
     page = admin_client.get("/c/test/edits/compare/").text
     assert ("would go to" in page, "assumed to be created" in page) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("name", "heading"),
+    [("second", "The same pods would be scheduled in another order."), ("first", "No pod would be affected.")],
+)
+def test_a_priority_that_only_reorders_the_queue_is_an_effect(name, heading):
+    pods = [a_pod("first"), a_pod("second")]
+    cluster = services.cluster_create("test", [a_node("a"), *pods])
+    patch(cluster, ("Pod", "default", name), {"spec": {"priority": 10}})
+    assert read_answer(cluster) == ("ok", heading)
+
+
+def test_a_warning_about_the_input_is_not_the_heading_of_an_edit(tmp_path):
+    nodes, controllers = tmp_path / "nodes.json", tmp_path / "replication-controllers.json"
+    nodes.write_text(json.dumps(build.node("a")))
+    controllers.write_text(json.dumps({"apiVersion": "v1", "kind": "ReplicationControllerList", "items": []}))
+    cluster = cluster_import("test", [Source(path.name, path) for path in (nodes, controllers)]).cluster
+    change_node(cluster, {"metadata": {"labels": {"disk": "ssd"}}})
+    outcome = forecast_last(cluster).outcome
+    assert outcome.heading == "The effect is unknown: the simulation lacks part of this cluster."
+    assert "kubectl cluster-info dump" in outcome.details
