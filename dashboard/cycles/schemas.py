@@ -399,6 +399,7 @@ class RowsView(TypedDict):
     nodes: list[NodeRow]
     groups: list[RowGroup]
     version: NotRequired[str]
+    cluster_version: NotRequired[str]  # if it is not the one that is simulated
     is_classic: NotRequired[bool]
     attempt: NotRequired[_RowsAttempt]
     question: NotRequired[_RowsQuestion]

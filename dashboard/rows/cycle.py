@@ -52,7 +52,7 @@ def build_cycle_rows(
     scale = compute_scale(cycle.snapshot.columns[("allocatable", resource)] for resource in resources)
     start_row = cache(partial(_start_row, attempt, resources, styles, scale))
     build_row = partial(_build_row, attempt, resources, start_row)
-    view = assemble_view(nodes, selection, query, resources, cycle.profile.behavior, build_row)
+    view = assemble_view(nodes, selection, query, resources, cycle.profile.behavior, build_row, cycle.settings)
     rows = view["nodes"] + [row for group in view["groups"] for row in group["nodes"]]
     places = [row["place"] for row in rows if "place" in row]
     if len(places) < len(cycle.feasible):

@@ -13,8 +13,9 @@ from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_controller
 from scheduler.engine.objects.nodes import list_avoided_controllers
+from scheduler.engine.settings import Settings
 from scheduler.engine.values.taints import format_taint
-from scheduler.engine.versions import Behavior
+from scheduler.engine.versions import Behavior, parse_version
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.reports.short_names import shorten_names
 
@@ -87,6 +88,7 @@ def assemble_view(
     resources: Resources,
     behavior: Behavior,
     build_row: Callable[[int], NodeRow],
+    settings: Settings | None = None,
 ) -> RowsView:
     """Return a view of the selected rows, without a cycle or a step."""
     leading = [build_row(row) for row in selection.rows]
@@ -95,7 +97,7 @@ def assemble_view(
     for rows in (leading, *(group["nodes"] for group in groups)):
         for row in rows:
             row["short"] = short_names[row["name"]]
-    return {
+    view: RowsView = {
         "title": selection.title,
         "is_grouped": len(nodes) > MAX_UNGROUPED,
         "prefix": "",
@@ -106,6 +108,11 @@ def assemble_view(
         "nodes": leading,
         "groups": groups,
     }
+    if settings and settings.kube_version:
+        minor_version = f"1.{parse_version(settings.kube_version)[0]}"
+        if minor_version != behavior.minor_version:
+            view["cluster_version"] = minor_version
+    return view
 
 
 def _present_group(group: Group, query: RowQuery, build_row: Callable[[int], NodeRow]) -> RowGroup:

@@ -161,9 +161,8 @@ def _build_view(
             row["change"] = changed[node.name]
         return row
 
-    view = assemble_view(
-        nodes, select_rows(nodes, query, select_changed), query, resources, state.settings.behavior, build_row
-    )
+    selection = select_rows(nodes, query, select_changed)
+    view = assemble_view(nodes, selection, query, resources, state.settings.behavior, build_row, state.settings)
     view["changed_nodes"] = len(changed)
     return view
 

@@ -8,6 +8,7 @@ from dashboard.saved_runs import document
 from scheduler import store
 from scheduler.analysis import node_bricks
 from scheduler.reports.picture.cluster import draw_cluster
+from scheduler.services.profiles import change_version
 from tests.dashboard.dock.builders import ShownDock
 from tests.saved_runs import create_cluster, expand, play, save_run, unpack
 from tests.scheduler.builders import a_node, a_pod
@@ -72,3 +73,16 @@ def test_one_added_line_shows_a_fact_in_every_view(admin_client, monkeypatch, tm
     save_run(cluster, tmp_path / "run.html")
     parts, _ = unpack((tmp_path / "run.html").read_text())
     assert in_cycle in [expand(parts, number) for number in range(len(parts))]
+
+
+@pytest.mark.parametrize(
+    ("version", "simulated", "own"), [("1.20.5", "1.31", "1.20"), ("1.31.1", "1.31", None), ("1.16.3", "1.16", None)]
+)
+def test_the_rows_name_a_version_that_is_simulated_as_another(admin_client, version, simulated, own):
+    cluster = create_cluster(a_node("n"), a_pod("web"), name="demo")
+    change_version(cluster.pk, version)
+    cluster.refresh_from_db()
+    step = load_step_rows(cluster, cluster.seq, None)
+    play(cluster)
+    cycle = admin_client.get("/c/demo/node-rows.json", {"cycle": 1}).json()
+    assert [(rows["version"], rows.get("cluster_version")) for rows in (step, cycle)] == [(simulated, own)] * 2

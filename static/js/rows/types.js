@@ -19,7 +19,7 @@
  *   nodes: NodeRow[], groups: Group[], attempt?: Attempt, question?: {run_number: number, pod: BarPod}, scores?: Scores, preemption?: Preemption, changed_nodes?: number, is_pod_page?: boolean,
  *   changes?: {subject: string, text: string}[], next_cycle?: NextCycle, empty_scores?: Scores | null,
  *   reported?: Reported, scheduler?: string, nearest?: NodeRow[], stage?: Stage, is_abridged?: boolean,
- *   has_panel?: boolean}} RowsView
+ *   has_panel?: boolean, cluster_version?: string}} RowsView
  *   `scheduler` is set if the verdicts and scores are those that it has `reported`
  * @typedef {{scheduler: string, problems: string[], has_filters: boolean, passed: number, rows: RowsView | null,
  *   verdicts: Record<string, string>, totals: Record<string, number>, scores: ReportedScores | null}} Reported
