@@ -22,6 +22,7 @@ from tests.dashboard.dock.builders import (
     send_edit,
     settle,
 )
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.roles import create_user, log_in
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import a_cluster, a_deployment, a_node, a_pod
@@ -151,11 +152,11 @@ def test_only_a_drain_that_stays_blocked_offers_to_evict_anyway(admin_client, al
     budget = an_object("policy/v1", "PodDisruptionBudget", selector=selector, maxUnavailable=allowed)
     cluster = create_settled(a_deployment(4), budget)
     send_edit(admin_client, "drain", "zone:zone-0")
-    assert ("Evict anyway" in admin_client.get("/c/demo/status/wait/").text) == (not allowed)
+    assert ("Evict anyway" in fetch_status(admin_client, "demo")) == (not allowed)
     cluster.refresh_from_db()
     admin_client.post("/c/demo/evict-anyway/", {"edit": load_edits(cluster.pk, cluster.seq).last.first_seq})
     assert list_edits(cluster)[1:] == ([] if allowed else ["Drain 2 nodes, ignoring budgets"])
-    assert "blocked" not in admin_client.get("/c/demo/status/wait/").text
+    assert "blocked" not in fetch_status(admin_client, "demo")
     settle(cluster)
     assert set(read_places(cluster).values()) == {"node-1", "node-3"}
 

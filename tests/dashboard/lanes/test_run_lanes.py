@@ -1,4 +1,4 @@
-"""What the lanes draw and the step bar says of a run."""
+"""What the lanes draw and the status line says of a run."""
 
 import random
 from collections import Counter
@@ -15,6 +15,8 @@ from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
 from scheduler.what_if.analysis import Analysis, Task
 from scheduler.what_if.question import Question
+from tests.dashboard.frames.fetching import fetch_frame, fetch_status, fetch_timeline
+from tests.dashboard.status.status_line import read_detail
 from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed, change_randomly
@@ -26,8 +28,18 @@ pytestmark = pytest.mark.django_db
 QUEUES = ("active", "backoff", "unschedulable", "gated")
 
 
-def get(client, cluster, name="run", **query):
-    return client.get(f"/c/{cluster.name}/{name}.json", query).json()
+def get(client, cluster, is_strip=False, **query):
+    if is_strip:
+        return fetch_frame(client, cluster.name, page="lanes", **query)["timeline"]
+    return fetch_timeline(client, cluster.name, page="lanes", **query)
+
+
+def load_line(client, cluster):
+    return fetch_status(client, cluster.name, page="lanes")
+
+
+def read_progress(client, cluster):
+    return read_detail(load_line(client, cluster), "Now")
 
 
 def list_notes(client, cluster, **query):
@@ -57,7 +69,7 @@ def test_the_picture_has_the_queues_of_each_moment(admin_client, seed):
     cluster = DEMOS["tour"]()
     Life(cluster.pk, seed).live(40)
     check_drawn_queues(admin_client, cluster)
-    check_drawn_queues(admin_client, cluster, strip=1)
+    check_drawn_queues(admin_client, cluster, is_strip=True)
 
 
 @pytest.mark.slow
@@ -111,7 +123,7 @@ def test_the_caption_names_no_undone_cycle(admin_client):
     assert get(admin_client, cluster)["cycle"] == 1
 
 
-@pytest.mark.parametrize("query", [{}, {"strip": 1}, {"at": 1}, {"open": ["rest", "no/such/lane"]}])
+@pytest.mark.parametrize("query", [{}, {"is_strip": True}, {"at": 1}, {"open": ["rest", "no/such/lane"]}])
 def test_an_empty_cluster_has_no_bars(admin_client, query):
     lanes = get(admin_client, a_cluster(nodes=0, pods=0, bound=0), **query)["picture"]["lanes"]
     assert not any(lane.get("bars") or lane.get("bands") for lane in lanes)
@@ -120,12 +132,13 @@ def test_an_empty_cluster_has_no_bars(admin_client, query):
 @pytest.mark.slow
 def test_a_rollout_that_cannot_finish_says_so_and_a_rollback_and_scaling_are_told_apart(admin_client):
     cluster = finish(begin_rollout(4, cpu="64"))
-    assert "stopped: 0 of 4 new pods placed, 2 Pending, 3 old left." in get(admin_client, cluster, "step")["next"]
+    assert "stopped: 0 of 4 new pods placed, 2 Pending, 3 old left." in read_progress(admin_client, cluster)
     finish(change(cluster, [FRONT], {"spec": {"template": build_template("10m")}}))
-    assert "finished: 4 of 4 pods Ready." in get(admin_client, cluster, "step")["next"]
+    assert "finished: 4 of 4 pods Ready." in read_progress(admin_client, cluster)
     change(cluster, [FRONT], {"spec": {"replicas": 6}})
-    assert get(admin_client, cluster, "step")["progress"] == "`default/front`: 4 of 6 pods placed."
-    assert "rollout" not in get(admin_client, finish(cluster), "step")["next"]
+    assert read_progress(admin_client, cluster) == "default/front: 4 of 6 pods placed."
+    scaled = read_progress(admin_client, finish(cluster))
+    assert ("6 of 6 pods Ready" in scaled, "rollout" in scaled) == (True, False)
     finish(change(cluster, [FRONT], {"spec": {"replicas": 0}}))
     assert list_notes(admin_client, cluster)["front"] == "none left"
 
@@ -135,15 +148,17 @@ def test_a_replayed_outage_names_the_cause_of_its_evictions_and_one_time_for_eac
     cluster = finish(DEMOS["rollout"]())
     steps = Analysis(store.borrow(cluster.pk)[1], Question("outage", nodes=("b-1", "b-2"))).run(Task(("",))).steps
     write(cluster.pk, lambda state: start_branch(state, steps, "replay"))
-    announced, step = [], get(admin_client, cluster, "step")
-    while not step["is_done"]:
-        announced.append(step["next"])
+    announced, line = [], load_line(admin_client, cluster)
+    while " data-done" not in line:
+        announced.append(read_detail(line, "Next"))
         services.take_step(cluster.pk)
-        step = get(admin_client, cluster, "step")
-        assert announced[-1].startswith("Schedule") or announced[-1].endswith(step["last"])
-    assert "In 4m50s: 2 pods are evicted: `b-1` was unreachable for 5m." in announced
+        line = load_line(admin_client, cluster)
+        last = read_detail(line, "Last step")
+        assert last
+        assert announced[-1].startswith("Schedule") or announced[-1].endswith(last)
+    assert "In 4m50s: 2 pods are evicted: b-1 was unreachable for 5m." in announced
     services.clock_advance(cluster.pk, store.state_at(cluster.pk).now_us + 60 * 10**6)
-    assert get(admin_client, cluster, "step")["last"].endswith(". Before that, 3 pods become Ready.")
+    assert read_detail(load_line(admin_client, cluster), "Last step").endswith(". Before that, 3 pods become Ready.")
 
 
 @pytest.mark.sweep
@@ -178,7 +193,7 @@ def test_more_pods_than_wanted_are_not_told_as_a_share(admin_client):
     cluster = finish(begin_rollout(4, cpu="10m"))
     finish(change(cluster, [FRONT], {"spec": {"template": build_template("10m"), "replicas": 6}}))
     change(cluster, [FRONT], {"spec": {"replicas": 2}})
-    assert get(admin_client, cluster, "step")["progress"] == "`default/front`: 6 pods, 2 wanted."
+    assert read_progress(admin_client, cluster) == "default/front: 6 pods, 2 wanted."
 
 
 @pytest.mark.slow

@@ -17,3 +17,7 @@ def read_note(line):
 
 def read_sentence(line):
     return read_text(line, r'id="status-sentence">(.*?)</p>')
+
+
+def read_detail(line, label):
+    return read_text(line, rf"<dt[^>]*>{label}</dt> <dd>(.*?)</dd>")

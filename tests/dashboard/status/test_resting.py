@@ -7,6 +7,7 @@ import pytest
 from scheduler import services
 from scheduler.services.imports import DEMOS
 from tests.dashboard.edits.forecasting import finish_run
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.status.status_line import read_sentence, read_text
 from tests.scheduler.builders import a_pod
 
@@ -15,7 +16,7 @@ OPENING = "This is the Kubernetes scheduler, simulated one pod at a time."
 
 
 def read_line(client, page="", **query):
-    line = client.get("/c/test/status/wait/", {"next": f"/c/test/{page}", **query}).text
+    line = fetch_status(client, "test", page=page.strip("/") or "board", path=f"/c/test/{page}", **query)
     return read_sentence(line), read_text(line, r'id="status-note"[^>]*>(.*?)</p>')
 
 

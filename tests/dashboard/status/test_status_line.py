@@ -15,6 +15,7 @@ from scheduler.services import forecasts
 from scheduler.services.purposes import Purpose, Target
 from scheduler.services.reruns import edit_at
 from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.status.status_line import read_note, read_sentence, read_text
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.what_if.manifests import workload
@@ -29,7 +30,7 @@ def cluster():
 
 
 def load_line(client, kind="lanes", page="", **query):
-    return client.get("/c/test/status/wait/", {"page": kind, "next": page or PAGES[kind], **query}).text
+    return fetch_status(client, "test", page=kind, path=page or PAGES[kind], **query)
 
 
 def read_state(line):
@@ -139,10 +140,12 @@ def test_the_line_omits_the_timers_that_only_repeat(cluster, admin_client):
 def test_a_reader_sees_the_marker_of_a_forecast_that_nobody_has_saved(cluster, client, settings):
     settings.PODIUM_ANONYMOUS_READ = "everyone"
     add_huge_pod(cluster)
-    finish_run(cluster)
+    services.take_step(cluster.pk)
     line = load_line(client)
     assert list_markers(line, 'class="status-head"', "</p>") == ["Leaves 1 Pending"]
     assert "status-form" not in line
+    finish_run(cluster)
+    assert list_markers(load_line(client), 'class="status-head"', "</p>") == ["Leaves 1 Pending"]
 
 
 def test_the_line_follows_a_run_from_its_start_to_its_end(cluster, admin_client):
@@ -150,7 +153,6 @@ def test_the_line_follows_a_run_from_its_start_to_its_end(cluster, admin_client)
     assert read_sentence(line) == "2 pods are in the queue."
     assert read_text(line, r'id="status-note".*?>(.*?)</p>') == "Next: default/web-0, which is first in the queue."
     assert read_state(load_line(admin_client, "quiet")) == "unchanged"
-    assert read_sentence(load_line(admin_client, "admin", "/admin/")) == "2 pods are in the queue."
     services.take_step(cluster.pk)
     sentences = {read_sentence(load_line(admin_client, kind)) for kind in ("lanes", "quiet")}
     assert len(sentences) == 1
@@ -302,7 +304,6 @@ def test_reading_the_line_changes_nothing(cluster, admin_client):
     before = list(Cluster.objects.values())
     assert load_line(admin_client) != ""
     assert list(Cluster.objects.values()) == before
-    assert admin_client.get("/c/test/status/?page=other").status_code == 404
 
 
 @pytest.mark.parametrize(

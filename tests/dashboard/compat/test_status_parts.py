@@ -1,20 +1,18 @@
-"""The answers that come with the status line, and what a Step costs in all."""
+"""The status line at `status/`, and the answers that come with it."""
 
 import json
 import re
 
 import pytest
 
-from dashboard.board.poller import Viewer, read_status
-from dashboard.board.presenters.delta import encode_update
 from dashboard.edits import forecast_progress
-from scheduler import services, store
-from scheduler.models import Cluster
+from scheduler import services
 from scheduler.models.edit import Edit
-from scheduler.services import forecasts, notifications
+from scheduler.services import forecasts
 from scheduler.services.restrictions import restrict_cluster
 from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, build_deployment
 from tests.dashboard.roles import create_user, log_in
+from tests.dashboard.status.status_line import read_sentence
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db
@@ -38,8 +36,8 @@ def ann(cluster):
     return user
 
 
-def deploy(user, cluster, name="web", replicas=3, clock="paused"):
-    KubeClient(user, cluster, clock).create(DEPLOYMENTS, build_deployment(name, replicas))
+def deploy(user, cluster):
+    KubeClient(user, cluster, "paused").create(DEPLOYMENTS, build_deployment("web", 3))
     cluster.refresh_from_db()
     return cluster.seq
 
@@ -112,33 +110,8 @@ def test_an_address_without_an_answer_is_left_out(ann, cluster):
     assert list(parts) == addresses[-1:]
 
 
-def test_a_live_write_is_announced_only_once_its_run_has_started(ann, cluster, monkeypatch):
-    states = []
-    monkeypatch.setattr(notifications, "send", lambda *_: states.append(Cluster.objects.get().wanted))
-    monkeypatch.setattr("scheduler.services.commit.find_pending_write", lambda: None)  # as outside a test
-    monkeypatch.setattr("scheduler.execution.alive", lambda _: True)
-    deploy(ann, cluster, clock="live")
-    assert states == ["running", "running"]
-
-
-@pytest.mark.slow
-def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_queries):
-    """They are those of the command, of the websocket and of the board's one request."""
-    client = log_in(ann)
-    viewer = Viewer(cluster.pk, client.session.session_key, False)
-    for number in range(4):
-        seq = deploy(ann, cluster, f"web-{number}", 1)
-
-    def step_from(before):
-        seq = client.post("/c/lab/commands/", {"command": "next"}, content_type="application/json").json()["seq"]
-        assert read_status([viewer]).allowed == {viewer}
-        with store.keep_summaries():
-            encode_update(cluster.pk, before, seq, with_marks=False)
-        assert len(load_status(client, list_addresses(seq))[1]) == 3
-        return seq
-
-    seq = step_from(seq)
-    for limit in [75] * 5 + [82]:  # the last step ends the run, and reads its result and its most telling cycle
-        with django_assert_max_num_queries(limit):
-            seq = step_from(seq)
-    assert cluster.events.filter(kind="CycleFinished").exists()
+def test_the_admin_is_a_kind_of_page_and_an_unknown_kind_is_refused(admin_client):
+    a_cluster(2, 2, 0, name="test")
+    line = admin_client.get("/c/test/status/wait/", {"page": "admin", "next": "/admin/"}).text
+    assert read_sentence(line) == "2 pods are in the queue."
+    assert admin_client.get("/c/test/status/?page=other").status_code == 404

@@ -1,0 +1,67 @@
+"""What a write announces to the board, and what a Step costs in all."""
+
+import pytest
+
+from dashboard.board.poller import Viewer, read_status
+from dashboard.frames.presenters import FramePresenter
+from dashboard.frames.schemas import View, build_stamp
+from scheduler import store
+from scheduler.models import Cluster
+from scheduler.services import notifications
+from scheduler.services.restrictions import restrict_cluster
+from tests.dashboard.kube.client import DEPLOYMENTS, KubeClient, build_deployment
+from tests.dashboard.roles import create_user, log_in
+from tests.scheduler.builders import a_cluster
+
+pytestmark = pytest.mark.django_db
+
+
+@pytest.fixture
+def cluster():
+    return a_cluster(4, 0, 0, name="lab")
+
+
+@pytest.fixture
+def ann(cluster):
+    user = create_user("ann", "operator", "class")
+    restrict_cluster("lab", ["class"])
+    return user
+
+
+def deploy(user, cluster, name="web", replicas=3, clock="paused"):
+    KubeClient(user, cluster, clock).create(DEPLOYMENTS, build_deployment(name, replicas))
+    cluster.refresh_from_db()
+    return cluster.seq
+
+
+def test_a_live_write_is_announced_only_once_its_run_has_started(ann, cluster, monkeypatch):
+    states = []
+    monkeypatch.setattr(notifications, "send", lambda *_: states.append(Cluster.objects.get().wanted))
+    monkeypatch.setattr("scheduler.services.commit.find_pending_write", lambda: None)  # as outside a test
+    monkeypatch.setattr("scheduler.execution.alive", lambda _: True)
+    deploy(ann, cluster, clock="live")
+    assert states == ["running", "running"]
+
+
+@pytest.mark.slow
+def test_the_queries_of_a_step_are_bounded(ann, cluster, django_assert_max_num_queries):
+    """They are those of the command, and of the poll and the frame that the websocket then sends."""
+    client = log_in(ann)
+    viewer = Viewer(cluster.pk, client.session.session_key, False)
+    for number in range(4):
+        seq = deploy(ann, cluster, f"web-{number}", 1)
+
+    def step_from(before):
+        seq = client.post("/c/lab/commands/", {"command": "next"}, content_type="application/json").json()["seq"]
+        with store.keep_summaries():
+            status = read_status([viewer], cluster.pk)
+            view, rights = View("board", "/c/lab/", opened=(), after=before), status.rights[viewer]
+            presenter = FramePresenter(status.clusters[cluster.pk], view, rights)
+            assert presenter.present(build_stamp(status.revision, rights))["cluster"]["seq"] == seq
+        return seq
+
+    seq = step_from(seq)
+    for limit in [60] * 5 + [77]:  # the last step ends the run, and reads its result and its most telling cycle
+        with django_assert_max_num_queries(limit):
+            seq = step_from(seq)
+    assert cluster.events.filter(kind="CycleFinished").exists()
