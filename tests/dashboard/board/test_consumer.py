@@ -1,4 +1,4 @@
-"""The websocket: hello, news, progress, acknowledgements, and frames that are lost."""
+"""A page's websocket: access, polling, progress, acknowledgements, and notifications that are lost."""
 
 import asyncio
 import json
@@ -14,80 +14,67 @@ from django.db import OperationalError, connection
 from django.test import Client
 from django.test.utils import CaptureQueriesContext
 
-from config.asgi import application
 from dashboard.board import consumers, feed, poller
-from dashboard.board.schemas import Hello, UpdateMessage
+from dashboard.frames.consumers import FrameConsumer
+from dashboard.frames.presenters import FramePresenter
 from dashboard.routing import websocket_urlpatterns
 from scheduler import services
 from scheduler.models import Cluster
 from scheduler.services.notifications import group_of
-from tests.dashboard.shapes import faults
+from tests.dashboard.board.listening import create_silent_cluster, opened, say, socket, step
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.database_specific]
-HERE = "http://127.0.0.1:8000"
-
-
-def socket(path="/ws/c/demo/", origin=HERE, host="127.0.0.1:8000", client="127.0.0.1", **headers):
-    return Socket(application, path, {"host": host, "origin": origin, **headers}, client)
-
-
-@pytest.fixture(autouse=True)
-def news_only_as_the_test_says(monkeypatch):
-    monkeypatch.setattr(services.notifications, "send", lambda *args: True)
-    monkeypatch.setattr(services.cycles, "send", lambda *args: True)
 
 
 @pytest.fixture
-def cluster():
-    return a_cluster(nodes=3, pods=5, bound=0, name="demo")
+def cluster(monkeypatch):
+    return create_silent_cluster(monkeypatch)
 
 
-async def opened(browser):
-    assert await browser.connect()
-    hello = await browser.hear()
-    assert faults(hello, Hello) == []
-    return hello
+async def subscribe(browser):
+    """Open the socket as a board does, and acknowledge its first frame."""
+    hello = await opened(browser)
+    await browser.say(json.dumps({"type": "view", "id": 1, "query": "page=board"}))
+    assert await hear_seq(browser) == hello["seq"]
+    await browser.say('{"type": "ack"}')
 
 
-async def say(cluster, message):
-    await get_channel_layer().group_send(group_of(cluster.pk), message)
+async def hear(browser):
+    """Return the next message that is not a reminder to acknowledge."""
+    while (message := await browser.hear())["type"] == "sent":
+        pass
+    return message
 
 
-async def step(cluster):
-    await sync_to_async(services.cycle_step)(cluster.pk)
-    await sync_to_async(cluster.refresh_from_db)()
-    await say(cluster, {"type": "news", "cluster": cluster.pk, "seq": cluster.seq})
+async def hear_seq(browser):
+    return (await hear(browser))["parts"]["cluster"]["seq"]
 
 
-async def test_hello_says_where_the_log_ends_and_news_follow(cluster):
-    browser = socket()
-    assert (await opened(browser))["seq"] == cluster.seq
-    before = cluster.seq
-    await step(cluster)
-    told = await browser.hear()
-    assert faults(told, UpdateMessage) == []
-    assert (told["from_seq"], told["seq"]) == (before, cluster.seq)
-    assert told["state"]["cycle"]["outcome"] == "bound"
-    await browser.leave()
+async def wait_for_close(browser):
+    """Return the code with which the server closes. Only reminders may precede it."""
+    while (output := await browser.receive_output(5))["type"] != "websocket.close":
+        assert json.loads(output["text"])["type"] == "sent"
+    return output["code"]
 
 
 async def test_dropped_frames_are_made_good_by_the_next_one(cluster):
     browser = socket()
-    hello = await opened(browser)
+    await subscribe(browser)
     for _ in range(3):
         await sync_to_async(services.cycle_step)(cluster.pk)  # their news are lost: nobody hears them
     await step(cluster)
-    told = await browser.hear()
-    assert (told["from_seq"], told["seq"]) == (hello["seq"], cluster.seq)
+    parts = (await hear(browser))["parts"]
+    assert (parts["cluster"]["seq"], sum(parts["pod_counts"])) == (cluster.seq, 4)
     await browser.leave()
 
 
 @pytest.mark.slow
-async def test_one_frame_is_under_way_and_the_newest_state_follows_its_acknowledgement(cluster):
+async def test_one_frame_is_under_way_and_the_newest_state_follows_its_acknowledgement(cluster, monkeypatch):
+    monkeypatch.setattr(consumers, "POLL_SECONDS", 60)
     browser = socket()
-    hello = await opened(browser)
+    await subscribe(browser)
     await step(cluster)
     first = await browser.hear()
     for _ in range(3):
@@ -95,19 +82,7 @@ async def test_one_frame_is_under_way_and_the_newest_state_follows_its_acknowled
     assert await browser.receive_nothing(timeout=0.4)
     await browser.say('{"type": "ack"}')
     second = await browser.hear()
-    assert (first["from_seq"], first["seq"], second["seq"]) == (hello["seq"], second["from_seq"], cluster.seq)
-    await browser.leave()
-
-
-async def test_a_browser_that_fetched_the_state_itself_says_what_it_holds(cluster):
-    browser = socket()
-    await opened(browser)
-    await step(cluster)
-    await browser.hear()
-    held = cluster.seq - 1
-    await browser.say(json.dumps({"type": "ack", "seq": held}))
-    await step(cluster)
-    assert (await browser.hear())["from_seq"] == held
+    assert (second["number"], second["parts"]["cluster"]["seq"]) == (first["number"] + 1, cluster.seq)
     await browser.leave()
 
 
@@ -115,28 +90,28 @@ async def test_a_browser_that_fetched_the_state_itself_says_what_it_holds(cluste
 async def test_a_stalled_browser_holds_little_and_is_let_go(cluster, monkeypatch):
     monkeypatch.setattr(feed, "ACK_DEADLINE", 0.6)
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await step(cluster)
-    await browser.hear()
+    await hear(browser)
     for number in range(300):
         await say(cluster, {"type": "news", "cluster": cluster.pk, "seq": cluster.seq})
         progress = {"type": "progress", "cycle": number, "phase": "Map", "phases": [], "algorithms": [], "tasks": []}
         await say(cluster, {**progress, "cells": [{"rows": [0, 3], "raw": [[number] * 3]}]})
-    assert await browser.closed() == 4408
+    assert await wait_for_close(browser) == 4408
     assert browser.output_queue.empty()
 
 
-async def test_progress_reaches_the_browser_with_all_its_cells(cluster):
+async def test_progress_reaches_the_browser_with_all_its_cells(cluster, monkeypatch):
+    monkeypatch.setattr(consumers, "POLL_SECONDS", 60)
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
+    await sync_to_async(services.cycle_step_phase)(cluster.pk)
     base = {"type": "progress", "cycle": 1, "phase": "Map", "phases": [], "algorithms": [], "tasks": []}
     for first in (0, 1, 2):
         await say(cluster, {**base, "cells": [{"rows": [first, first + 1], "raw": [[7]]}]})
     cells = []
     while len(cells) < 3:
-        told = await browser.hear()
-        assert told["type"] == "progress"
-        cells += told["cells"]
+        cells += (await hear(browser))["progress"]["cells"]
         await browser.say('{"type": "ack"}')
     assert [cell["rows"][0] for cell in cells] == [0, 1, 2]
     await browser.leave()
@@ -144,19 +119,19 @@ async def test_progress_reaches_the_browser_with_all_its_cells(cluster):
 
 async def test_a_write_outside_the_log_leaves_the_socket_open(cluster):
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await say(cluster, {"type": "unlogged"})
     await step(cluster)
-    assert (await browser.hear())["type"] == "news"
+    assert await hear_seq(browser) == cluster.seq
     await browser.leave()
 
 
 async def test_two_browsers_hear_the_same(cluster):
     browsers = [socket(), socket()]
     for browser in browsers:
-        await opened(browser)
+        await subscribe(browser)
     await step(cluster)
-    told = [await browser.text() for browser in browsers]
+    told = [await hear(browser) for browser in browsers]
     assert told[0] == told[1]
     for browser in browsers:
         await browser.leave()
@@ -171,9 +146,9 @@ async def test_two_browsers_hear_the_same(cluster):
         pytest.param({"origin": ""}, id="no origin"),
         pytest.param({"client": "10.0.0.9"}, id="other machine"),
         pytest.param({"x-forwarded-for": "10.0.0.9"}, id="proxy"),
-        pytest.param({"path": "/ws/c/nowhere/"}, id="no such cluster"),
+        pytest.param({"path": "/ws/c/nowhere/frames/"}, id="no such cluster"),
         pytest.param({"path": "/ws/"}, id="no such address"),
-        pytest.param({"path": "/ws/c/\0/"}, id="no name"),
+        pytest.param({"path": "/ws/c/\0/frames/"}, id="no name"),
     ],
 )
 async def test_who_may_not_listen_is_refused_at_the_door(cluster, refused):
@@ -193,25 +168,27 @@ async def test_a_login_opens_the_door_from_elsewhere(cluster, settings):
     cookie = f"{settings.SESSION_COOKIE_NAME}={await sync_to_async(log_in)()}"
     headers = {"origin": there["origin"], "host": there["host"], "cookie": cookie}
     # The list of hosts is read when the application is made: here the part behind that door is asked.
-    browser = Socket(AuthMiddlewareStack(URLRouter(websocket_urlpatterns)), "/ws/c/demo/", headers, "10.0.0.9")
-    await opened(browser)
+    browser = Socket(AuthMiddlewareStack(URLRouter(websocket_urlpatterns)), "/ws/c/demo/frames/", headers, "10.0.0.9")
+    await subscribe(browser)
     await browser.leave()
 
 
-@pytest.mark.parametrize("text", ["x", "[]", "{}", '{"type": "step"}', '{"type": "ack", "seq": "1"}', "[" * 5_000])
+@pytest.mark.parametrize(
+    "text", ["x", "[]", "{}", '{"type": "step"}', '{"type": "view", "id": "1", "query": ""}', "[" * 5_000]
+)
 async def test_whoever_says_anything_else_is_let_go(cluster, text):
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await browser.say(text)
-    assert await browser.closed() == 4400
+    assert await wait_for_close(browser) == 4400
 
 
 async def test_a_deleted_cluster_closes_its_sockets(cluster):
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await sync_to_async(services.cluster_delete)(cluster.pk)
     await say(cluster, {"type": "news", "cluster": cluster.pk, "seq": cluster.seq})
-    assert await browser.closed() == 4404
+    assert await wait_for_close(browser) == 4404
     assert not await sync_to_async(Cluster.objects.exists)()
 
 
@@ -229,13 +206,13 @@ async def test_a_cluster_deleted_during_the_handshake_is_refused_at_the_door(clu
 async def test_what_no_hint_told_is_seen_by_looking(cluster, monkeypatch):
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.05)
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await sync_to_async(services.cycle_step)(cluster.pk)
     await sync_to_async(cluster.refresh_from_db)()
-    assert (await browser.hear())["seq"] == cluster.seq
+    assert await hear_seq(browser) == cluster.seq
     await browser.say('{"type": "ack"}')
     await sync_to_async(services.run_start)(cluster.pk)
-    assert (await browser.hear())["state"]["cluster"]["wanted"] == "running"
+    assert (await hear(browser))["parts"]["cluster"]["wanted"] == "running"
     await browser.leave()
 
 
@@ -244,15 +221,15 @@ async def test_without_a_broker_sockets_open_and_hear_all_the_same(cluster, sett
     hosts = [{"address": f"unix://{tmp_path}/nobody.sock"}]
     settings.CHANNEL_LAYERS = {"default": {"BACKEND": "dashboard.layer.HintLayer", "CONFIG": {"hosts": hosts}}}
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await sync_to_async(services.cycle_step)(cluster.pk)
-    assert (await browser.hear())["state"]["cycle"]["outcome"] == "bound"
+    assert (await hear(browser))["parts"]["cycle"]["outcome"] == "bound"
     await browser.leave()
 
 
 async def test_a_closed_socket_leaves_its_group(cluster):
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await browser.leave()
     await asyncio.sleep(0)
     assert not get_channel_layer().groups.get(group_of(cluster.pk))
@@ -265,22 +242,23 @@ async def test_a_failing_task_is_logged_and_closes_the_socket(cluster, monkeypat
 
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.05)
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     if task == "send":
-        monkeypatch.setattr(poller, "encode_update", fail)
+        monkeypatch.setattr(FramePresenter, "present", fail)
         await step(cluster)
     else:
         monkeypatch.setattr(poller, "read_status", fail)
-    assert await browser.closed() == 4500
+    assert await wait_for_close(browser) == 4500
     assert "too many connections" in caplog.text
     await browser.leave()
 
 
 async def test_a_hint_beyond_the_log_does_not_freeze_the_board(cluster):
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     await say(cluster, {"type": "news", "cluster": cluster.pk, "seq": cluster.seq + 100})
-    assert await browser.closed() == 4500
+    await step(cluster)
+    assert await hear_seq(browser) == cluster.seq
     await browser.leave()
 
 
@@ -301,14 +279,14 @@ async def test_no_state_is_sent_after_the_login_has_ended(cluster, settings, mon
     client = Client()
     await client.aforce_login(await User.objects.acreate(username="mira"))
     browser = socket(cookie=f"{settings.SESSION_COOKIE_NAME}={client.cookies[settings.SESSION_COOKIE_NAME].value}")
-    await opened(browser)
+    await subscribe(browser)
     await step(cluster)
-    assert (await browser.hear())["type"] == "news"
+    assert await hear_seq(browser) == cluster.seq
     await sync_to_async(revoke)(client)
     if not idle:
         await browser.say('{"type": "ack"}')
         await step(cluster)
-    assert await browser.closed() == 4403
+    assert await wait_for_close(browser) == 4403
     await browser.leave()
 
 
@@ -328,10 +306,10 @@ def test_the_queries_of_a_poll_do_not_grow_with_the_viewers(cluster):
 async def test_each_unannounced_change_of_the_run_state_is_sent_once(cluster, monkeypatch):
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.02)
     browser = socket()
-    await opened(browser)
+    await subscribe(browser)
     for speed in (2, 3):
         await sync_to_async(services.run_speed)(cluster.pk, speed)
-        assert (await browser.hear())["state"]["cluster"]["speed"] == speed
+        assert (await hear(browser))["parts"]["cluster"]["speed"] == speed
         await browser.say('{"type": "ack"}')
     assert await browser.receive_nothing(0.3)
     await browser.leave()
@@ -339,39 +317,26 @@ async def test_each_unannounced_change_of_the_run_state_is_sent_once(cluster, mo
 
 async def test_news_checks_only_the_viewers_of_its_cluster(cluster, monkeypatch):
     await sync_to_async(a_cluster)(name="other")
-    browser, other = socket(), socket("/ws/c/other/")
-    await opened(browser)
-    await opened(other)
+    browser, other = socket(), socket("/ws/c/other/frames/")
+    await subscribe(browser)
+    await subscribe(other)
     polls, read_status = [], poller.read_status
     monkeypatch.setattr(poller, "read_status", lambda viewers, _: polls.append(viewers) or read_status(viewers))
     await step(cluster)
     await say(cluster, {"type": "news", "seq": cluster.seq})
-    assert (await browser.hear())["seq"] == cluster.seq
+    assert await hear_seq(browser) == cluster.seq
     assert [viewer.cluster_id for viewer in polls[0]] == [cluster.pk]
     await browser.leave()
     await other.leave()
-
-
-async def test_only_a_socket_that_says_so_gets_no_marks(cluster):
-    browsers = [socket(), socket("/ws/c/demo/?marks=0")]
-    for browser in browsers:
-        await opened(browser)
-    await step(cluster)
-    await say(cluster, {"type": "news", "seq": cluster.seq})
-    whole, short = [(await browser.hear())["state"] for browser in browsers]
-    assert whole.pop("marks")
-    assert whole.keys() == short.keys()
-    for browser in browsers:
-        await browser.leave()
 
 
 async def test_a_browser_that_leaves_during_an_update_is_no_error(caplog):
     async def send_to_nobody(_):
         raise OSError
 
-    consumer = consumers.BoardConsumer()
+    consumer = FrameConsumer()
     consumer.base_send = send_to_nobody
-    await consumer._run_task(lambda _: consumer.send("news"), feed.Feed(0))
+    await consumer._run_task(lambda _: consumer.send("frame"), feed.Feed(0))
     assert not caplog.records
 
 
@@ -381,7 +346,7 @@ async def test_idle_sockets_share_one_poll(cluster, monkeypatch):
     monkeypatch.setattr(consumers, "POLL_SECONDS", 0.1)
     browsers = [socket() for _ in range(10)]
     for browser in browsers:
-        await opened(browser)
+        await subscribe(browser)
     polls.clear()
     while len(polls) < 4:
         await asyncio.sleep(0.02)
