@@ -8,7 +8,6 @@ from django.contrib.auth.models import User
 from django.utils.html import strip_tags
 
 from scheduler import services
-from scheduler.compat import settled_edits
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.sources import Source
 from scheduler.selectors.edits import load_edits
@@ -52,11 +51,6 @@ def list_actions(cluster):
 def list_findings(cluster):
     cluster.refresh_from_db()
     return {finding.symptoms[0].subject[2]: finding for finding in get_audit(cluster).findings}
-
-
-def settle(cluster, committed):
-    settled_edits.settle_edit(cluster.pk, committed.last_seq)
-    return read_log(cluster).outcome
 
 
 def list_messages(response):

@@ -1,9 +1,6 @@
 """Forecasts a stored cluster's last edit, and runs it as the runner does."""
 
-import html
 from collections import Counter
-
-from django.utils.html import strip_tags
 
 from scheduler import store
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, find_pod_controller
@@ -43,6 +40,14 @@ def finish_run(cluster):
     cluster.refresh_from_db()
 
 
+def run_edit(cluster, committed):
+    """Forecast the edit as the board does, run it, and return its outcome."""
+    assert get_last_edit(cluster).last_seq == committed.last_seq
+    outcome = forecast_last(cluster).outcome
+    finish_run(cluster)
+    return outcome
+
+
 def check_forecast_counts(cluster):
     """Run a branch of the cluster, assert that every count of the last edit's forecast holds, and return the state."""
     pair = forecasts.get_pair(cluster, [get_last_edit(cluster)])
@@ -66,10 +71,6 @@ def _count_places(state):
 def import_production():
     path = PRODUCTION_DUMP
     return cluster_import("production", [Source(path.name, path)]).cluster
-
-
-def read_bar(client, name="test", query=""):
-    return " ".join(html.unescape(strip_tags(client.get(f"/c/{name}/edits/forecast/wait/{query}").text)).split())
 
 
 def list_steps(events):

@@ -6,10 +6,9 @@ import pytest
 from django.core.management import call_command
 
 from scheduler import services
-from scheduler.compat import settled_edits
 from scheduler.engine.objects import merge_patch
 from scheduler.services.tokens import create_api_token
-from tests.dashboard.edits.editing import settle
+from tests.dashboard.edits.forecasting import run_edit
 from tests.scheduler.builders import a_node
 from tests.what_if.manifests import deployment
 
@@ -30,7 +29,7 @@ def test_a_warning_about_a_workload_that_the_snapshot_lacks_lasts_until_the_repa
     commit, words, repair = CHANGES[change]
     cluster, web = services.cluster_create("test", [NODE, HIGH]), deployment("web", 1)
     web["spec"]["template"]["spec"] |= {"nodeSelector": {"pool": "web"}, "priorityClassName": "high"}
-    settled_edits.settle_edit(cluster.pk, services.objects_apply(cluster.pk, [web]).last_seq)
+    run_edit(cluster, services.objects_apply(cluster.pk, [web]))
 
     def read_pages():
         compared = admin_client.get("/c/test/what-if/compare/?origin", follow=True).context["result"]
@@ -39,7 +38,7 @@ def test_a_warning_about_a_workload_that_the_snapshot_lacks_lasts_until_the_repa
 
     committed = commit(cluster.pk)
     if is_run:
-        settle(cluster, committed)
+        run_edit(cluster, committed)
     verdict, (warning,) = read_pages()
     assert (verdict, warning.startswith("After edit 2"), words in warning) == ("unknown", True, True)
     output = io.StringIO()
@@ -48,5 +47,5 @@ def test_a_warning_about_a_workload_that_the_snapshot_lacks_lasts_until_the_repa
     for answer in (output.getvalue(), admin_client.get("/api/v1/clusters/test/problems", headers=headers).text):
         assert "Problems cannot be ruled out" in answer
         assert words in answer
-    settle(cluster, services.objects_apply(cluster.pk, [repair]))
+    run_edit(cluster, services.objects_apply(cluster.pk, [repair]))
     assert read_pages() == ("ok", [])

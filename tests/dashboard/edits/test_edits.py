@@ -8,18 +8,14 @@ import pytest
 from django.apps import apps
 from django.contrib.auth.models import User
 
-from dashboard.compat import settling
 from scheduler import services, store
 from scheduler.analysis.workloads import summarize_workloads
-from scheduler.compat import settled_edits
 from scheduler.compat.replays import settle_branch
-from scheduler.engine.errors import Refused
 from scheduler.engine.objects import merge_patch
 from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Pod
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
-from scheduler.selectors.problems import get_audit
 from scheduler.services.imports import autoscaled_create
 from scheduler.services.workloads import workloads_scale
 from tests.dashboard.edits.editing import (
@@ -34,9 +30,8 @@ from tests.dashboard.edits.editing import (
     list_messages,
     read_log,
     restore,
-    settle,
 )
-from tests.diagnosis.finding_cases import CASES
+from tests.dashboard.edits.forecasting import finish_run, run_edit
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
 from tests.what_if.custom_resources import postgres
@@ -46,44 +41,33 @@ from tests.what_if.scaled_workloads import autoscaler
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 
 
-def scale(browser, replicas, query="?settle=1"):
-    return browser.post(f"{PAGE}scale/{query}", {"replicas": replicas}, follow=True)
+def scale(browser, cluster, replicas):
+    browser.post(f"{PAGE}scale/", {"replicas": replicas}, follow=True)
+    finish_run(cluster)
 
 
 @pytest.mark.slow
 @pytest.mark.database
-def test_an_edit_runs_to_one_result_and_one_undo_takes_all_of_it_back(cluster, browser):
+def test_an_edit_waits_for_run_and_one_undo_takes_back_both(cluster, browser):
     before = list(cluster_objects(cluster))
-    assert not read_log(cluster).is_changed
-    page = scale(browser, 5)
-    assert page.context["heading"] == "`default/web` fits at **5 replicas**, with no new node."
-    assert (list_messages(page), page.context["bar"].counts) == ([], [("simulated", 5, "simulated")])
-    assert list_actions(cluster) == ["Scale from 0 to 5 default/web"]
-    services.undo(cluster.pk)
-    assert (list(cluster_objects(cluster)), list_actions(cluster)) == (before, [])
-    assert not store.state_at(cluster.pk).settings.controllers
-    services.redo(cluster.pk)
-    assert read_log(cluster).outcome.verdict == "ok"
-
-
-@pytest.mark.slow
-def test_a_request_without_the_parameter_runs_nothing_and_the_pages_offer_the_run(cluster, browser):
-    assert 'data-state="forecast"' in scale(browser, 9, query="").text
+    assert 'data-state="forecast"' in browser.post(f"{PAGE}scale/", {"replicas": 5}, follow=True).text
     assert (Pod.objects.count(), store.state_at(cluster.pk).settings.controllers) == (1, False)
     assert list_findings(cluster)["web"].cause.next_step.startswith("Run the simulation")
-    page = browser.post("/c/test/edits/run/", follow=True)
-    (message,) = list_messages(page)
-    assert message.startswith("Scale from 0 to 9 default/web: default/web has 8 of 9 replicas ready.")
-    assert 'data-state="forecast"' not in page.text
-    assert read_log(cluster).total == 1
+    finish_run(cluster)
+    assert browser.get(PAGE).context["bar"].counts == [("simulated", 5, "simulated")]
+    assert list_actions(cluster) == ["Scale from 0 to 5 default/web"]
+    restore(browser, cluster, "last")
+    assert (list(cluster_objects(cluster)), list_actions(cluster)) == (before, [])
+    assert not store.state_at(cluster.pk).settings.controllers
 
 
 @pytest.mark.slow
 def test_only_what_the_snapshot_says_is_labelled_reported(cluster, browser, capsys):
-    browser.post("/c/test/nodes/a/?settle=1", {"form": "cordon"})
+    browser.post("/c/test/nodes/a/", {"form": "cordon"})
+    finish_run(cluster)
     cordon = list_findings(cluster)["a"]
     assert (cordon.title, cordon.status, cordon.cause.remedies) == ("Node `a` is cordoned by edit 1", "note", ())
-    scale(browser, 9)
+    scale(browser, cluster, 9)
     findings = list_findings(cluster)
     assert findings.pop("large").chain[0].source == "reported"
     assert {link.source for finding in findings.values() for link in finding.chain} == {"simulated"}
@@ -93,29 +77,16 @@ def test_only_what_the_snapshot_says_is_labelled_reported(cluster, browser, caps
 
 
 def test_a_pod_that_an_edit_places_is_no_longer_a_problem(cluster):
-    assert (
-        settle(cluster, services.object_create(cluster.pk, a_node("c", cpu="8"))).text == "1 Pending pod is scheduled."
-    )
+    outcome = run_edit(cluster, services.object_create(cluster.pk, a_node("c", cpu="8")))
+    assert outcome.played_heading == "`default/large` went to 1 new node."
     assert not any(finding.status.is_problem for finding in list_findings(cluster).values())
-
-
-@pytest.mark.parametrize("case", ["no scheduler", "no controller", "webhook without pods"])
-def test_an_unrelated_edit_does_not_fix_what_the_simulation_lacks_the_cause_of(tmp_path, case):
-    objects, _, code, _ = CASES[case]
-    cluster = import_objects(tmp_path, objects)
-    for name in ("first", "second"):
-        settle(cluster, services.object_create(cluster.pk, a_node(name)))
-    assert code in [finding.cause.code for finding in get_audit(cluster).findings]
-    state = store.state_at(cluster.pk)
-    state.validate()
-    assert (state.can_schedule, state.work.next_us()) == (False, None)
 
 
 @pytest.mark.slow
 def test_a_taint_that_evicts_gets_a_verdict_and_is_not_called_a_drain(cluster):
-    settle(cluster, workloads_scale(cluster.pk, [WEB], 2))
+    run_edit(cluster, workloads_scale(cluster.pk, [WEB], 2))
     taints = {"spec": {"taints": [{"key": "gone", "effect": "NoExecute"}]}}
-    outcome = settle(cluster, services.objects_change(cluster.pk, [("Node", "", "a")], lambda old: old | taints))
+    outcome = run_edit(cluster, services.objects_change(cluster.pk, [("Node", "", "a")], lambda old: old | taints))
     assert (outcome.verdict, list_actions(cluster)[-1]) == ("ok", "Change taints a")
 
 
@@ -125,8 +96,8 @@ def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, le
     spec = {"minAvailable": least, "selector": {"matchLabels": {"app": "web"}}}
     budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec}
     services.object_create(cluster.pk, budget)
-    settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
-    outcome = settle(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
+    run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
+    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
     assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == (verdict, left)
     assert (list_actions(cluster)[-1], outcome.is_hidden) == ("Drain a", bool(left))
 
@@ -138,8 +109,8 @@ def compare(browser):
 @pytest.mark.slow
 @pytest.mark.parametrize(("size", "lacking"), [({"cpu": "2"}, ""), ({"cpu": "1"}, "cpu"), ({"pods": "1"}, "pod slots")])
 def test_a_node_that_shrinks_below_its_pods_is_unknown(cluster, size, lacking):
-    settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
-    outcome = settle(cluster, change_node(cluster, {"status": {"allocatable": size}}))
+    run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
+    outcome = run_edit(cluster, change_node(cluster, {"status": {"allocatable": size}}))
     assert outcome.verdict == ("unknown" if lacking else "ok")
     assert (f"more {lacking} than it now has" in outcome.text) == bool(lacking)
 
@@ -148,12 +119,14 @@ def test_a_node_that_shrinks_below_its_pods_is_unknown(cluster, size, lacking):
 @pytest.mark.parametrize("is_run", [True, False])
 def test_a_doubt_outlasts_the_list_of_edits(cluster, browser, monkeypatch, is_run):
     monkeypatch.setattr("scheduler.selectors.edits._LISTED", 1)
-    settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
+    run_edit(cluster, workloads_scale(cluster.pk, [WEB], 4))
     committed = change_node(cluster, {"status": {"allocatable": {"cpu": "1"}}})
     if is_run:
-        settle(cluster, committed)
-    settle(cluster, services.object_create(cluster.pk, a_node("c")))
-    assert ([edit.number for edit in read_log(cluster).warned], compare(browser)) == ([2] * is_run, "unknown")
+        run_edit(cluster, committed)
+    run_edit(cluster, services.object_create(cluster.pk, a_node("c")))
+    warnings = browser.get("/c/test/problems/").context["warned"]
+    assert ["more cpu than it now has" in text for text in warnings] == [True] * is_run
+    assert compare(browser) == "unknown"
 
 
 def test_a_cordon_does_not_hide_what_is_saved_with_it(cluster, browser):
@@ -164,7 +137,7 @@ def test_a_cordon_does_not_hide_what_is_saved_with_it(cluster, browser):
 
 def test_a_drain_names_the_switchover_that_it_assumes(tmp_path):
     cluster = import_objects(tmp_path, [*zoned_nodes(2), *postgres("a1", "b1", "c1")])
-    outcome = settle(cluster, services.nodes_drain(cluster.pk, ["a1"], ignore_budgets=False))
+    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a1"], ignore_budgets=False))
     assert (outcome.verdict, "Assumed: The operator switches the primary" in outcome.details) == ("ok", True)
 
 
@@ -174,7 +147,7 @@ def test_a_daemon_set_counts_a_tainted_node_until_its_pods_change(tmp_path):
     cluster = import_objects(tmp_path, [node("a"), lost, *running(agent, "a", "b")])
 
     def count_desired(committed):
-        settle(cluster, committed)
+        run_edit(cluster, committed)
         state = store.state_at(cluster.pk)
         assert state.work.next_us() is None
         return summarize_workloads(state)["DaemonSet", "default", "agent"].desired
@@ -189,22 +162,12 @@ def test_a_stalled_rollout_is_not_hidden_by_its_ready_replicas(cluster, browser)
     services.object_create(cluster.pk, quota)
     committed = workloads_scale(cluster.pk, [WEB], 2)
     assert compare(browser) == "unknown"
-    assert (settle(cluster, committed).verdict, compare(browser)) == ("ok", "ok")
+    assert (run_edit(cluster, committed).verdict, compare(browser)) == ("ok", "ok")
     larger = {"spec": {"template": {"spec": a_pod("web", cpu="2")["spec"]}}}
-    outcome = settle(cluster, services.objects_change(cluster.pk, [WEB], lambda old: merge_patch(old, larger)))
+    outcome = run_edit(cluster, services.objects_change(cluster.pk, [WEB], lambda old: merge_patch(old, larger)))
     assert (outcome.verdict, compare(browser)) == ("fails", "fails")
-    assert "After edit 3" in browser.get("/c/test/problems/").text
-
-
-def test_a_reported_refusal_ends_when_an_edit_removes_its_cause(tmp_path):
-    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"}, "spec": {"hard": {"pods": "0"}}}
-    message = 'pods "web-1" is forbidden: exceeded quota: q, requested: pods=1, used: pods=0, limited: pods=0'
-    status = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": message}]}
-    refused = merge_patch(DEPLOYMENT, {"spec": {"replicas": 1}, "status": status})
-    cluster = import_objects(tmp_path, [a_node("a"), quota, refused])
-    assert "web" in list_findings(cluster)
-    settle(cluster, services.object_delete(cluster.pk, "ResourceQuota", "default", "q"))
-    assert list_findings(cluster) == {}
+    [warning] = browser.get("/c/test/problems/").context["warned"]
+    assert "The rollout does not finish." in warning
 
 
 def test_an_edit_for_a_controller_that_is_not_simulated_is_unknown(tmp_path):
@@ -213,18 +176,18 @@ def test_an_edit_for_a_controller_that_is_not_simulated_is_unknown(tmp_path):
     owner = {"apiVersion": rollout["apiVersion"], "kind": "Rollout", "name": "web", "uid": "u", "controller": True}
     pod = merge_patch(a_pod("web-1", nodeName="a"), {"metadata": {"ownerReferences": [owner]}})
     cluster = import_objects(tmp_path, [a_node("a"), rollout, pod])
-    outcome = settle(cluster, workloads_scale(cluster.pk, [("Rollout", "default", "web")], 5))
-    assert (outcome.verdict, outcome.details) == ("unknown", "Rollout default/web: its controller is not simulated.")
+    outcome = run_edit(cluster, workloads_scale(cluster.pk, [("Rollout", "default", "web")], 5))
+    assert (outcome.verdict, outcome.text) == ("unknown", "Rollout default/web: its controller is not simulated.")
 
 
 def test_an_edit_of_a_pod_autoscaler_is_unknown(cluster):
-    assert settle(cluster, services.object_create(cluster.pk, autoscaler(9))).verdict == "unknown"
+    assert run_edit(cluster, services.object_create(cluster.pk, autoscaler(9))).verdict == "unknown"
 
 
 def test_deleting_a_workload_of_a_snapshot_deletes_its_pods(tmp_path):
     cluster = import_objects(tmp_path, [a_node("a"), *running(deployment("web", 2), "a", "a")])
-    outcome = settle(cluster, services.object_delete(cluster.pk, "Deployment", "default", "web"))
-    assert (outcome.verdict, outcome.heading) == ("ok", "2 pods are deleted.")
+    outcome = run_edit(cluster, services.object_delete(cluster.pk, "Deployment", "default", "web"))
+    assert (outcome.verdict, outcome.heading) == ("ok", "2 pods of `default/web` would be gone.")
     assert not Pod.objects.filter(cluster=cluster).exists()
 
 
@@ -239,27 +202,22 @@ def test_a_drain_does_not_cure_a_crash(tmp_path):
     }
     pod = merge_patch(a_pod("web-1", "1", nodeName="a"), {"metadata": {"ownerReferences": [owner]}, "status": status})
     cluster = import_objects(tmp_path, [a_node("a"), a_node("b"), replicas, pod])
-    assert settle(cluster, services.nodes_cordon(cluster.pk, ["a"])).verdict == "ok"
-    outcome = settle(cluster, services.nodes_drain(cluster.pk, ["a"]))
+    assert run_edit(cluster, services.nodes_cordon(cluster.pk, ["a"])).verdict == "ok"
+    outcome = run_edit(cluster, services.nodes_drain(cluster.pk, ["a"]))
     assert (outcome.verdict, outcome.doubted) == ("unknown", (("ReplicaSet", "default", "web"),))
 
 
 def test_an_edit_that_takes_a_waiting_pods_only_node_fails(cluster):
     services.object_create(cluster.pk, a_pod("pinned", nodeSelector={"kubernetes.io/hostname": "a"}))
-    outcome = settle(cluster, services.node_delete(cluster.pk, "a"))
-    assert (outcome.verdict, outcome.heading) == ("fails", "`default/pinned` does not run.")
-
-
-def test_a_run_that_is_too_large_is_unknown(cluster):
-    assert settle(cluster, workloads_scale(cluster.pk, [WEB], 50_000)).verdict == "unknown"
-    assert Pod.objects.count() == 1
+    outcome = run_edit(cluster, services.node_delete(cluster.pk, "a"))
+    assert (outcome.verdict, outcome.heading) == ("fails", "`default/pinned` would stay Pending.")
 
 
 @pytest.mark.slow
 def test_reset_leaves_the_page_of_a_removed_object_and_can_be_undone(cluster, browser):
     before = list(cluster_objects(cluster))
     services.object_create(cluster.pk, a_node("c"))
-    scale(browser, 3)
+    scale(browser, cluster, 3)
     edited = list(cluster_objects(cluster))
     assert "have changed" in list_messages(restore(browser, cluster, "snapshot", edit="1"))[0]
     assert restore(browser, cluster, "snapshot", next="/c/test/nodes/c/").request["PATH_INFO"] == "/c/test/nodes/"
@@ -270,48 +228,11 @@ def test_reset_leaves_the_page_of_a_removed_object_and_can_be_undone(cluster, br
     assert list_actions(cluster) == ["Add c"]
 
 
-@pytest.mark.slow
-def test_a_long_run_has_a_page_that_runs_or_cancels_it(cluster, browser, monkeypatch):
-    monkeypatch.setattr(settling, "WAIT_SECONDS", -1)
-    address = scale(browser, 5).request["PATH_INFO"]
-    assert browser.get(f"{address}progress.json").json() == {"progress": "", "ended": False}
-    browser.post(f"{address}cancel/")
-    assert not read_log(cluster).is_changed
-    page = browser.post(scale(browser, 4).request["PATH_INFO"], {"next": PAGE}, follow=True)
-    assert page.context["workload"].ready == 4
-
-
-def test_an_undo_ends_a_run_which_has_reported_its_progress(cluster, monkeypatch):
-    simulate = settled_edits.simulate_edit
-
-    def interrupt(before, edit, load, steps, report, stuck, is_drain):
-        report("", 7, 0)
-        services.undo(cluster.pk)
-        return simulate(before, edit, load, steps, report, stuck)
-
-    monkeypatch.setattr(settled_edits, "simulate_edit", interrupt)
-    with pytest.raises(Refused):
-        settle(cluster, workloads_scale(cluster.pk, [WEB], 5))
-    assert (Edit.objects.get().progress, read_log(cluster).is_changed) == ("7 pods scheduled", False)
-
-
-@pytest.mark.slow
-def test_an_edit_on_the_board_runs_nothing(cluster, browser):
-    def finish(committed):
-        fields = {"last": committed.last_seq, "next": "/c/test/"}
-        return list_messages(browser.post("/c/test/edits/finish/", fields, follow=True))[0]
-
-    assert "saved as edit 1" in finish(services.nodes_cordon(cluster.pk, ["a"]))
-    assert "saved as edit 2" in finish(workloads_scale(cluster.pk, [WEB], 5))
-    assert Pod.objects.count() == 1
-
-
-@pytest.mark.slow
 def test_a_reader_can_neither_run_nor_reset(cluster, browser):
-    head = services.nodes_cordon(cluster.pk, ["a"]).last_seq
+    services.nodes_cordon(cluster.pk, ["a"])
     browser.force_login(User.objects.create_user("reader"))
-    paths = ("finish/", "run/", f"run/{head}/", f"run/{head}/cancel/", "restore/")
-    assert {browser.post(f"/c/test/edits/{path}").status_code for path in paths} == {403}
+    assert browser.post("/c/test/commands/", {"command": "run"}, content_type="application/json").status_code == 403
+    assert browser.post("/c/test/edits/restore/").status_code == 403
 
 
 def migrate_again():

@@ -2,69 +2,54 @@
 
 import pytest
 
-from scheduler import services, store
+from scheduler import services
 from scheduler.engine.objects import merge_patch
 from scheduler.services.draws import use_keyed_draws
 from scheduler.services.workloads import workloads_scale
 from tests.dashboard.edits.editing import import_objects
-from tests.dashboard.edits.forecasting import (
-    finish_run,
-    get_last_edit,
-)
+from tests.dashboard.edits.forecasting import finish_run
+from tests.dashboard.frames.fetching import fetch_late_frame
+from tests.dashboard.picture.drawing import read_picture
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 
 
-def read_rows(client, name="test"):
-    return {row["name"]: row["forecast"] for row in client.get(f"/c/{name}/edits/forecast/rows.json").json()["nodes"]}
+def read_moves(client):
+    [difference] = fetch_late_frame(client, "test")["stage"]["forecast"]["differences"]
+    return dict(difference["moves"])
 
 
 def read_lanes(client, name="test"):
-    picture = client.get(f"/c/{name}/edits/forecast/lanes.json").json()["picture"]
+    picture = fetch_late_frame(client, name, lanes=1)["forecast_lanes"]
     return picture and [(lane["name"], lane.get("tag"), lane["note"]) for lane in picture["lanes"]]
 
 
-@pytest.mark.slow
-def test_both_ends_are_those_of_run(tour, admin_client):
-    services.node_delete(tour.pk, "node-b2")
-    rows = read_rows(admin_client, "tour")
-    assert (rows["node-b2"]["exists"], rows["node-b2"]["is_edited"]) == (False, True)
-    for side in (1, 0):
-        finish_run(tour)
-        assert admin_client.get("/c/tour/edits/forecast/rows.json").status_code == 404
-        drawn = {name: {pod["key"] for pod in bar["pods"]} for name, row in rows.items() if (bar := row["ends"][side])}
-        assert drawn == {info.name: {pod.key for pod in info.pods} for info in store.state_at(tour.pk).cluster}
-        services.cluster_reset(tour.pk, get_last_edit(tour).first_seq - 1)
-
-
-def test_a_lost_node_counts_its_pods_as_lost(tmp_path, admin_client):
+def test_the_pods_of_a_lost_node_would_move(tmp_path, admin_client):
     cluster = import_objects(tmp_path, [build.node("a", "x", 4), build.deployment("web", 3, "1")])
     finish_run(cluster)
     services.objects_apply(cluster.pk, [build.node("b", "x", 4)])
     finish_run(cluster)
     lost = {"conditions": [{"type": "Ready", "status": "Unknown"}]}
     services.objects_apply(cluster.pk, [merge_patch(build.node("a", "x", 4), {"status": lost})])
-    assert {name: row["difference"] for name, row in read_rows(admin_client).items()} == {
-        "a": "3 pods lost",
-        "b": "+3 `web`",
-    }
+    assert read_moves(admin_client) == {"a": -3, "b": 3}
 
 
 @pytest.mark.slow
-def test_a_harmless_edit_draws_no_difference(tour, admin_client):
+def test_a_harmless_edit_draws_no_difference_and_keeps_the_scale(tour, admin_client):
     services.nodes_cordon(tour.pk, ["node-a3"])
-    assert {row["difference"] for row in read_rows(admin_client, "tour").values()} == {""}
+    stage = fetch_late_frame(admin_client, "tour")["stage"]
+    assert "forecast" not in stage
+    assert {tuple(row["bar"]["scale"]) for row in stage["nodes"]} == {(8000, 32 << 30)}
     assert read_lanes(admin_client, "tour") is None
 
 
-def test_a_large_cluster_leads_with_the_nodes_that_differ(tmp_path, admin_client):
+def test_a_large_cluster_marks_the_nodes_that_differ(tmp_path, admin_client):
     cluster = import_objects(tmp_path, [*(a_node(f"n{number}") for number in range(30)), build.deployment("web", 0)])
     workloads_scale(cluster.pk, [("Deployment", "default", "web")], 9)
-    view = admin_client.get("/c/test/edits/forecast/rows.json?group=differing").json()
-    assert [group["count"] for group in view["groups"]] == [2, 21]
-    assert [row["forecast"]["difference"] for row in view["nodes"] + view["groups"][0]["nodes"]] == ["+1 `web`"] * 9
+    nodes = read_picture(fetch_late_frame(admin_client, "test")["picture"])["nodes"].values()
+    assert sorted([brick.mark for brick in node.bricks] for node in nodes) == [[]] * 21 + [["would-arrive"]] * 9
     assert read_lanes(admin_client) == [("web", "with the edit", "9 placed"), ("", "without", "no pods")]
 
 
@@ -74,15 +59,5 @@ def test_only_a_tie_is_called_chance(tmp_path, admin_client, cpu, chance):
     cluster = import_objects(tmp_path, [build.node("old", "a", 4), build.deployment("web", 1, "1")])
     use_keyed_draws(cluster.pk)
     services.objects_apply(cluster.pk, [build.node(f"new-{number}", "a", cpu) for number in range(9)])
-    old = read_rows(admin_client)["old"]
-    assert (old["difference"], old["chance"]) == ("−1 `web`", chance)
+    assert read_moves(admin_client)["old"] == -1
     assert read_lanes(admin_client) == [("web", chance or None, "1 pod goes elsewhere")]
-
-
-@pytest.mark.slow
-def test_a_forecast_keeps_the_scale_of_the_board(tour, admin_client):
-    services.nodes_cordon(tour.pk, ["node-a3"])
-    rows = admin_client.get("/c/tour/edits/forecast/rows.json").json()["nodes"]
-    bars = [bar for row in rows for bar in (row["bar"], *row["forecast"]["ends"])]
-    board = admin_client.get("/c/tour/node-rows.json").json()["nodes"]
-    assert {tuple(bar["scale"]) for bar in bars} == {tuple(row["bar"]["scale"]) for row in board} == {(8000, 32 << 30)}

@@ -22,11 +22,8 @@ from scheduler.what_if.forecast.differences import Effect, Fate
 from tests import twins
 from tests.agreement.change_cases import generate_case
 from tests.dashboard.edits.editing import DEPLOYMENT, WEB, change_node, cluster, import_objects, list_findings  # noqa: F401
-from tests.dashboard.edits.forecasting import (
-    finish_run,
-    forecast_last,
-    read_bar,
-)
+from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.frames.fetching import fetch_edits_menu, fetch_late_frame, fetch_status_text
 from tests.dashboard.twin_clusters import administrator, observe_twins, reader  # noqa: F401
 from tests.diagnosis.finding_cases import CASES
 from tests.scheduler.builders import a_node, a_pod
@@ -47,10 +44,10 @@ def read_answer(cluster):
 @pytest.mark.slow
 def test_a_cordon_is_not_blamed_for_what_the_scenario_does_and_moves_no_clock(tour, admin_client):
     admin_client.post("/c/tour/nodes/node-a3/", {"form": "cordon"})
-    assert read_bar(admin_client, "tour").startswith("Cordoned node-a3. No pod would be affected.")
+    assert fetch_status_text(admin_client, "tour").startswith("Cordoned node-a3. No pod would be affected.")
     assert store.state_at(tour.pk).now_us == tour.now_us
     finish_run(tour)
-    assert read_bar(admin_client, "tour").startswith("Cordoned node-a3. No pod was affected.")
+    assert "No pod was affected." in fetch_edits_menu(admin_client, "tour")
     assert admin_client.get("/c/tour/edits/compare/").context["result"].verdict == "ok"
 
 
@@ -183,10 +180,10 @@ def test_subsets_that_preempt_and_withdraw_for_ever_do_not_keep_a_run_going(tmp_
 def test_without_keyed_draws_only_counts_are_told_and_the_switch_is_offered(cluster, browser):
     workloads_scale(cluster.pk, [WEB], 2)
     services.nodes_cordon(cluster.pk, ["a"])
-    assert re.search("No workload would gain or lose a pod.*Use keyed draws", read_bar(browser))
+    assert re.search("No workload would gain or lose a pod.*Use keyed draws", fetch_status_text(browser, "test"))
     browser.post("/c/test/edits/draws/")
     services.nodes_cordon(cluster.pk, ["a"], cordoned=False)
-    text = read_bar(browser)
+    text = fetch_status_text(browser, "test")
     assert text.startswith("Uncordoned a. 1 pod of default/web would go to a instead of b.")
     assert "keyed" not in text
 
@@ -221,15 +218,17 @@ def test_a_forecast_shows_no_masked_value_and_still_sees_that_one_has_changed(re
         finish_run(cluster)
         seen = []
         changed = twins.add_values(build.deployment("web", 3), twins.FIRST + "-new")
-        for edit in (
-            lambda: workloads_scale(cluster.pk, [WEB], 3),
-            lambda: services.objects_apply(cluster.pk, [changed]),
+        for edit, moves in (
+            (lambda: workloads_scale(cluster.pk, [WEB], 3), (2, 0)),
+            (lambda: services.objects_apply(cluster.pk, [changed]), (3, 3)),
         ):
             edit()
-            seen.append((read_bar(administrator, "demo").split(". ")[1], read_bar(reader, "demo")))
-            paths = ("edits/compare/", "edits/forecast/rows.json", "edits/forecast/lanes.json", "problems/")
+            full, masked = (fetch_status_text(client, "demo") for client in (administrator, reader))
+            seen.append((full.split(". ")[1], re.sub(r"web-\w+", "web-HASH", masked)))  # hashes are not masked
+            paths = ("edits/compare/", "late-frame.json?lanes=1", "problems/")
             pages = "".join(reader.get(f"/c/demo/{path}").text for path in paths)
-            assert "+2 `web`" in pages or "3 pods of `web` changed" in pages
+            marks = fetch_late_frame(reader, "demo")["stage"]["forecast"]["nodes"]["a"]
+            assert (len(marks["arrivals"]), len(marks["departures"])) == moves
             assert twins.FIRST not in pages
             assert twins.SECOND not in pages
             finish_run(cluster)
@@ -249,8 +248,8 @@ def test_a_forecast_shows_no_masked_value_and_still_sees_that_one_has_changed(re
 def test_a_policy_does_not_reveal_a_masked_value_through_a_forecast(reader, administrator):
     def observe(cluster):
         workloads_scale(cluster.pk, [WEB], 3)
-        full = read_bar(administrator, "demo")
-        return full, read_bar(reader, "demo"), reader.get("/c/demo/problems/").context["warned"]
+        full = fetch_status_text(administrator, "demo")
+        return full, fetch_status_text(reader, "demo"), reader.get("/c/demo/problems/").context["warned"]
 
     first, second = observe_twins(lambda secret: [*twins.build_cluster(secret), *twins.PROBE], observe)
     assert first[0] != second[0]

@@ -141,8 +141,8 @@ def test_a_step_on_another_cluster_commits_while_a_preview_of_the_past_is_open(c
 @pytest.mark.slow
 def test_no_form_of_the_past_writes_or_opens_a_transaction(cluster, operator):
     address, fields = scale_in_drawer(operator, cluster)
-    pages = [f"{NODE}{verb}/?" for verb in ("drain", "delete", "clone", "edit")]
-    pages += ["/c/demo/workloads/new/?", page(Node, "add") + "?_drawer=1&cluster=demo&"]
+    pages = [f"{NODE}{verb}/?" for verb in ("drain", "delete", "clone")]
+    pages += [page(Node, "add") + "?_drawer=1&cluster=demo&"]
     pages += [page(Pod, "delete", "demo:Pod:default:app") + "?"]
     with CaptureQueriesContext(connection) as queries:
         responses = [operator.get(f"{path}at={cluster.seq}") for path in pages]

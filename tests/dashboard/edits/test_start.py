@@ -15,6 +15,7 @@ from scheduler.services import forecasts, withholding
 from scheduler.services.reruns import edit_at
 from scheduler.services.retention import prune_history
 from tests.dashboard.edits.editing import list_actions, list_messages, read_log, restore
+from tests.dashboard.frames.fetching import fetch_edits_menu, fetch_late_frame
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed
 
@@ -46,7 +47,7 @@ def move_start(browser, at=""):
 
 
 def read_menu(browser, **query):
-    return " ".join(html.unescape(strip_tags(browser.get("/c/test/edits/", query).text)).split())
+    return " ".join(html.unescape(strip_tags(fetch_edits_menu(browser, "test", page="quiet", **query))).split())
 
 
 def save_forecast(cluster):
@@ -183,7 +184,7 @@ def test_a_mirror_has_no_start_to_move(browser):
 def test_undo_of_an_earlier_edit_repeats_the_later_ones_as_edits(cluster, browser):
     built, edits = list(cluster_objects(cluster)), read_log(cluster).edits
     run_to_end(cluster)
-    assert f'value="only-{edits[1].first_seq}"' in browser.get("/c/test/edits/").text
+    assert f'value="only-{edits[1].first_seq}"' in fetch_edits_menu(browser, "test")
     restore(browser, cluster, f"only-{edits[1].first_seq}")
     log = read_log(cluster)
     assert list_actions(cluster) == ["Add a", "Add default/one", "Add default/two"]
@@ -275,17 +276,17 @@ def test_the_undo_of_a_reset_outlasts_a_move_of_the_start_and_a_second_reset(clu
 @pytest.mark.slow
 def test_an_edit_before_a_chosen_start_is_not_undone_alone(cluster, browser):
     first = Edit.objects.first().first_seq
-    assert f"only-{first}" in browser.get("/c/test/edits/").text
+    assert f"only-{first}" in fetch_edits_menu(browser, "test")
     move_start(browser)
     head = services.nodes_cordon(cluster.pk, ["b"]).last_seq
-    assert f"only-{first}" not in browser.get("/c/test/edits/").text
+    assert f"only-{first}" not in fetch_edits_menu(browser, "test")
     restore(browser, cluster, f"only-{first}")
     assert Cluster.objects.get().seq == head
 
 
 @pytest.mark.slow
 def test_the_clock_alone_does_not_make_a_forecast_a_fact(cluster, browser):
-    browser.get("/c/test/status/wait/")
+    fetch_late_frame(browser, "test")
     services.clock_advance(cluster.pk, store.state_at(cluster.pk).now_us + 60_000_000)
     assert "default/two would go to" in read_menu(browser)
     run_to_end(cluster)

@@ -6,6 +6,7 @@ import pytest
 
 from scheduler import services
 from tests.dashboard.edits.editing import list_actions
+from tests.dashboard.frames.fetching import fetch_edits_menu
 from tests.scheduler.builders import a_cluster
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -21,7 +22,7 @@ def test_undo_says_what_it_takes_back_and_leads_to_the_latest_state(admin_client
         moments.append(services.nodes_cordon(cluster.pk, [node]).last_seq)
         services.take_step(cluster.pk)
     at = moments[moment]
-    menu = admin_client.get("/c/test/edits/", {"at": at}).text
+    menu = fetch_edits_menu(admin_client, "test", at=at)
     target = re.search(rf'name="to" value="([^"]*)"[^>]*>{label}<', menu)[1]
     seen = re.search(r'name="edit" value="(\d+)"', menu)[1]
     response = admin_client.post(
