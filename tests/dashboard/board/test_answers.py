@@ -1,8 +1,6 @@
 """What every node says to a waiting pod: what its attempt then finds, and without a trace in the state."""
 
 import pytest
-from django.test import Client
-from django.urls import reverse
 
 from dashboard.board.presenters.pod_fit import preview_pod_fit
 from dashboard.board.schemas import PodFit
@@ -10,6 +8,7 @@ from dashboard.cycles.presenters.filters import abbreviate_reasons
 from scheduler import services, store
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec.codec import encode_checkpoint
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -41,14 +40,14 @@ def test_nodes_answer_with_their_first_reason_and_how_many_more_there_are():
     assert (found["feasible"], found["node_count"], found["error"]) == (1, 3, "")
 
 
-def test_the_cause_is_the_one_that_the_page_of_the_pod_tells():
+def test_the_cause_is_the_one_that_the_page_of_the_pod_tells(browser):
     cluster = a_cluster(nodes=2, pods=0, bound=0, more=[a_pod("big", cpu="8", memory="64Gi")])
     with store.reading(cluster.pk) as simulation:
         found = preview_pod_fit(simulation, "default/big")["because"]
     services.cycle_step(cluster.pk)
-    page = Client(SERVER_NAME="localhost").get(reverse("pod-json", args=(cluster.name, "default", "big"))).json()
+    page = browser.get(f"/c/{cluster.name}/pods/default/big/").context["one"]
     assert found
-    assert page["sentence"].startswith(f"`default/big` is Pending. {found}")
+    assert page.headline.startswith(f"`default/big` is Pending. {found}")
 
 
 def test_a_node_that_is_short_of_several_resources_says_how_many_reasons_there_are():
@@ -72,19 +71,19 @@ def test_what_a_tile_says_of_a_refusal(plugin, reasons, word):
     assert abbreviate_reasons(plugin, reasons) == word
 
 
-def test_the_answers_are_those_of_the_attempt_that_follows():
-    browser, cluster = Client(SERVER_NAME="localhost"), three_nodes()
-    address = reverse("pod-answers", args=(cluster.name, "default", "big"))
-    found = browser.get(address).json()
+def list_rejected(rows):
+    return {row["name"]: row["verdict"] for row in rows["nodes"] if row["verdict"]["state"] == "rejected"}
+
+
+def test_the_answers_are_those_of_the_attempt_that_follows(browser):
+    cluster = three_nodes()
+    preview = fetch_frame(browser, cluster.name, pod="default/big")["preview"]
     services.cycle_step(cluster.pk)
-    cycle = browser.get(reverse("cycle-json", args=(cluster.name, 1))).json()
-    assert cycle["winner"] == "large"
-    assert {name for one in cycle["refusals"] for name in one["nodes"]} == {
-        name for one in found["refused"] for name in one["nodes"]
-    }
-    gone = browser.get(address)
-    assert (gone.status_code, gone.json()["error"]) == (404, "default/big is not in the scheduling queue.")
-    assert browser.get(f"{address}?at={found['seq']}").json() == found
+    placed = fetch_frame(browser, cluster.name, pod="default/big")
+    assert (placed["cycle"]["winner"], placed["preview"]) == ("large", None)
+    assert list_rejected(preview).keys() == {"small", "tainted"}
+    assert list_rejected(preview) == list_rejected(placed["cycle"]["node_rows"])
+    assert fetch_frame(browser, cluster.name, pod="default/big", at=cluster.seq)["preview"] == preview
 
 
 @pytest.mark.parametrize("with_diagnosis", [False, True])

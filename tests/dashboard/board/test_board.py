@@ -1,63 +1,72 @@
-"""The picture of the board: lanes, cycle, map and marks, now and at an earlier event."""
+"""The board's frame: its queues, cycle, nodes and clock, now and at an earlier event."""
 
 import pytest
+from django.test import Client
 
-from dashboard.board.presenters.state import board_state
-from dashboard.board.schemas import BoardState
+from dashboard.board.schemas import ClusterState
+from dashboard.cycles.schemas import CycleView
 from dashboard.queue.presenters.cards import present_queue
 from dashboard.queue.schemas import Lane
+from dashboard.rows.schemas import NodeRow
 from scheduler import services, store
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.execution import live_clock
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 
 
-def board(cluster, at=None):
+def board(cluster, **query):
     cluster.refresh_from_db()
-    return board_state(cluster, at)
+    return fetch_frame(Client(SERVER_NAME="localhost"), cluster.name, **query)
 
 
-def lane_of(state, name):
-    return next(one for one in state["lanes"] if one["name"] == name)
+def check_shapes(frame):
+    assert faults(frame["cluster"], ClusterState) == []
+    assert faults(frame["lanes"], list[Lane]) == []
+    assert faults(frame["stage"]["nodes"], list[NodeRow]) == []
+    assert faults(frame["cycle"], CycleView | None) == []
 
 
-def tiles_of(state):
-    return {tile["name"]: tile for group in state["map"]["groups"] for tile in group["tiles"]}
+def lane_of(frame, name):
+    return next(one for one in frame["lanes"] if one["name"] == name)
+
+
+def bars_of(frame):
+    return {row["name"]: row["bar"] for row in frame["stage"]["nodes"]}
 
 
 def test_a_fresh_cluster_has_every_part_and_no_cycle():
-    state = board(a_cluster(nodes=3, pods=4, bound=2))
-    assert faults(state, BoardState) == []
-    assert state["cycle"] is None
-    assert lane_of(state, "active")["count"] == 4
-    assert [card["rank"] for card in lane_of(state, "active")["cards"]] == [1, 2, 3, 4]
-    assert state["map"]["pods_bound"] == 2
-    assert [group["name"] for group in state["map"]["groups"]] == ["zone-0", "zone-1"]
+    frame = board(a_cluster(nodes=3, pods=4, bound=2))
+    check_shapes(frame)
+    assert frame["cycle"] is None
+    assert lane_of(frame, "active")["count"] == 4
+    assert [card["rank"] for card in lane_of(frame, "active")["cards"]] == [1, 2, 3, 4]
+    assert sum(frame["pod_counts"]) == 2
+    assert [zone["name"] for zone in frame["zones"]] == ["zone-0", "zone-1"]
 
 
 def test_an_empty_cluster_can_be_shown():
-    state = board(a_cluster(nodes=0, pods=0, bound=0))
-    assert faults(state, BoardState) == []
-    assert state["map"]["groups"] == []
-    assert state["map"]["largest_free"] == {"cpu": "0", "memory": "0", "node": ""}
+    frame = board(a_cluster(nodes=0, pods=0, bound=0))
+    check_shapes(frame)
+    assert frame["zones"] == frame["stage"]["nodes"] == []
 
 
 def test_a_placed_pod_is_told_with_its_scores():
     cluster = a_cluster(nodes=3, pods=1, bound=0)
     services.cycle_step(cluster.pk)
-    state = board(cluster)
-    cycle = state["cycle"]
-    assert faults(state, BoardState) == []
+    frame = board(cluster)
+    cycle = frame["cycle"]
+    check_shapes(frame)
     assert cycle["outcome"] == "bound"
     assert cycle["message"] == f"Successfully assigned default/web-0 to {cycle['winner']}"
     assert len(cycle["rows"]["names"]) == cycle["feasible"] == 3
     parts = [sum(column[0] or 0 for column in cycle["rows"]["weighted"] if column)]
     assert parts == [cycle["rows"]["totals"][0]]
-    assert tiles_of(state)[cycle["winner"]]["lead"] is True
-    assert tiles_of(state)[cycle["winner"]]["pod_count"] == 1
+    assert cycle["node_rows"]["attempt"]["winner"] == cycle["winner"]
+    assert [pod["key"] for pod in bars_of(frame)[cycle["winner"]]["pods"]] == ["default/web-0"]
 
 
 def test_a_single_feasible_node_is_not_scored_and_that_is_said():
@@ -74,19 +83,19 @@ def test_a_single_feasible_node_is_not_scored_and_that_is_said():
 def test_a_refused_pod_names_what_refuses_and_how_often():
     cluster = a_cluster(nodes=3, pods=0, bound=0, more=[a_pod("big", cpu="99")])
     services.cycle_step(cluster.pk)
-    state = board(cluster)
-    cycle = state["cycle"]
-    assert faults(state, BoardState) == []
+    frame = board(cluster)
+    cycle = frame["cycle"]
+    check_shapes(frame)
     assert (
         cycle["sentence"] == "`default/big` is unschedulable. It needs 99 cpu. All 3 nodes have at most 4 allocatable."
     )
     assert [(one["plugin"], one["count"]) for one in cycle["refusals"]] == [("NodeResourcesFit", 3)]
-    assert {tile["verdict"] for tile in tiles_of(state).values()} == {"cpu"}
+    assert [row["verdict"]["text"] for row in cycle["node_rows"]["nodes"]] == ["lacks 95 cpu"] * 3
     assert cycle["message"].startswith("0/3 nodes are available: 3 Insufficient cpu.")
-    card = lane_of(state, "unschedulable")["cards"][0]
+    card = lane_of(frame, "unschedulable")["cards"][0]
     assert card["plugins"] == ["NodeResourcesFit"]
     assert 300_000_000 < card["flush_us"] - card["since_us"] <= 330_000_000  # the job looks every 30 seconds
-    assert card["flush_us"] == state["cluster"]["next_timer_us"]
+    assert card["flush_us"] == frame["cluster"]["next_timer_us"]
 
 
 def test_the_funnel_counts_every_node_once():
@@ -120,10 +129,10 @@ def test_an_open_cycle_shows_nothing_beyond_its_phase(phase):
     stepped = services.cycle_step_phase(cluster.pk)
     while phase and stepped.phase != phase:
         stepped = services.cycle_step_phase(cluster.pk)
-    state = board(cluster)
-    cycle = state["cycle"]
+    frame = board(cluster)
+    cycle = frame["cycle"]
     reached = max(PHASES.index(cycle["phase"]), 1)
-    assert faults(state, BoardState) == []
+    check_shapes(frame)
     assert cycle["outcome"] == "open"
     assert cycle["phase"] == (phase or "Pop")
     assert cycle["message"] == ""
@@ -136,7 +145,7 @@ def test_an_open_cycle_shows_nothing_beyond_its_phase(phase):
     assert any(cycle["rows"]["normalized"]) is shows("Reduce")
     assert (cycle["rows"]["totals"] is not None) is shows("Sum")
     assert bool(cycle["winner"]) is shows("Select")
-    assert any("verdict" in tile for tile in tiles_of(state).values()) is shows("Filter")
+    assert any("verdict" in row for row in cycle["node_rows"]["nodes"]) is shows("Filter")
     assert all((one["state"] == "idle") is (PHASES.index(one["name"]) > reached) for one in cycle["phases"])
 
 
@@ -151,13 +160,13 @@ def test_the_open_cycle_ends_as_the_step_at_once_does():
     assert first["winner"] == second["winner"]
 
 
-def test_the_past_is_drawn_as_it_was():
+def test_the_past_is_drawn_as_it_was(admin_client):
     cluster = a_cluster(nodes=3, pods=2, bound=0)
     before = board(cluster)
     services.cycle_step(cluster.pk)
     after = board(cluster)
-    past = board(cluster, at=before["cluster"]["seq"])
-    for part in ("lanes", "cycle", "map"):
+    past = fetch_frame(admin_client, cluster.name, at=before["cluster"]["seq"])
+    for part in ("lanes", "cycle", "stage", "zones", "pod_counts"):
         assert past[part] == before[part]
     assert past["cluster"]["seq"] < past["cluster"]["head_seq"] == after["cluster"]["seq"]
     assert past["cluster"]["can_write"] is False
@@ -167,8 +176,8 @@ def test_a_node_without_a_cycle_since_it_came_is_counted():
     cluster = a_cluster(nodes=2, pods=1, bound=0)
     services.cycle_step(cluster.pk)
     services.objects_apply(cluster.pk, [a_node("fresh", cpu="8"), a_pod("there", cpu="2", nodeName="fresh")])
-    tile = tiles_of(board(cluster))["fresh"]
-    assert (tile["cpu"], tile["pod_count"]) == (0.25, 1)
+    bar = bars_of(board(cluster))["fresh"]
+    assert (bar["allocatable"][0], [pod["amounts"][0] for pod in bar["pods"]]) == (8000, [2000])
 
 
 def test_drawing_changes_nothing_of_the_state():
@@ -230,15 +239,15 @@ def test_a_run_says_what_it_stops_at_and_how_far_that_is():
     cluster = a_cluster(nodes=2, pods=3)
     services.run_start(cluster.pk, 0, "cycle=+10,active=0,bound:web-0,time=+90s,idle")
     ninety_us = cluster.now_us + 90_000_000
-    state = board(cluster)
-    assert faults(state, BoardState) == []
-    assert [(one["aim"], one["missing"]) for one in state["cluster"]["until"][:3]] == [
+    frame = board(cluster)
+    check_shapes(frame)
+    assert [(one["aim"], one["missing"]) for one in frame["cluster"]["until"][:3]] == [
         ("cycle 10 is complete", "10 remaining"),
         ("ActiveQ has 0 pods", "3 now"),
         ("default/web-0 is scheduled", ""),
     ]
-    assert state["cluster"]["until"][3]["at_us"] == ninety_us
-    assert state["cluster"]["until"][4] == {
+    assert frame["cluster"]["until"][3]["at_us"] == ninety_us
+    assert frame["cluster"]["until"][4] == {
         "aim": "the scheduler is idle",
         "missing": "3 pods in the queues",
         "at_us": None,
@@ -258,7 +267,7 @@ def test_the_board_does_not_greet_with_a_pod_that_is_gone():
     refused = board(cluster)["cycle"]
     assert refused["pod"] == "default/huge"
     services.object_delete(cluster.pk, "Pod", "default", "huge")
-    assert board(cluster)["cycle"]["pod"] == "default/web-0"
-    assert board(cluster, at=cluster.seq - 1)["cycle"]["number"] == refused["number"]
+    assert (board(cluster)["cycle"], board(cluster)["stage"]["last_cycle"][0]) == (None, 1)
+    assert board(cluster, at=refused["finished_seq"])["cycle"]["number"] == refused["number"]
     services.object_delete(cluster.pk, "Pod", "default", "web-0")
-    assert board(cluster)["cycle"]["number"] == refused["number"]  # better than none
+    assert board(cluster)["stage"]["last_cycle"][0] == refused["number"]  # better than none

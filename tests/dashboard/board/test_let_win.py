@@ -18,6 +18,7 @@ from scheduler.services import forecasts
 from scheduler.services.projection.rebuild import differences
 from scheduler.services.reruns import edit_at
 from scheduler.what_if.forecast.wording import describe_forecast
+from tests.dashboard.frames.fetching import fetch_frame, fetch_status
 from tests.scheduler.builders import a_cluster, a_node
 from tests.scheduler.mirror.feed import Feed
 
@@ -65,8 +66,8 @@ def test_another_node_replaces_the_choice_and_the_drawn_one_undoes_it(admin_clie
         assert (record.pod, record.decision.node) == (original.pod, node)
         assert record.decision.overruled_node == original.decision.node
         assert list_edits(cluster) == [f"Let {node} win"]
-        page = admin_client.get("/c/demo/state.json").json()
-        assert "your choice of 3 nodes" in page["cycle"]["headline"]
+        frame = fetch_frame(admin_client, "demo")
+        assert "your choice of 3 nodes" in frame["cycle"]["headline"]
     assert let_win(admin_client, cluster, original.decision.node).json()["at"] is None
     assert read_cycle(cluster) == original
     assert list_edits(cluster) == []
@@ -135,7 +136,7 @@ def test_a_mirror_branches_first(admin_client):
     feed = Feed(nodes=[a_node("left"), a_node("right")])
     feed.schedule("web", "left")
     mirror = feed.cluster
-    assert admin_client.get("/c/prod/state.json").json()["cycle"]["node_rows"]["scores"]["is_choosable"]
+    assert fetch_frame(admin_client, "prod")["cycle"]["node_rows"]["scores"]["is_choosable"]
     answer = let_win(admin_client, mirror, "right").json()
     branch = Cluster.objects.get(parent=mirror)
     assert answer["address"] == branch.get_absolute_url()
@@ -150,7 +151,7 @@ def test_the_status_line_names_the_draw_and_offers_undo_until_the_next_step(admi
     let_win(admin_client, cluster, list_losers(cluster)[0])
     words = (f"Edit 1: the draw gave {drawn}.", ">Undo</button>", 'id="status-compare"')
     for is_shown in (True, False):
-        page = admin_client.get("/c/demo/status/wait/", {"page": "lanes", "next": "/c/demo/"}).text
+        page = fetch_status(admin_client, "demo")
         assert [word in page + strip_tags(page) for word in words] == [is_shown] * 3
         services.cycle_step(cluster.pk)
 

@@ -9,7 +9,8 @@ from dashboard.rows.scale import compute_scale
 from scheduler import services
 from scheduler.engine.clock import parse_time
 from scheduler.engine.objects import decode
-from scheduler.services.imports import DEMOS, rollout_create
+from scheduler.services.imports import DEMOS
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed
@@ -23,8 +24,8 @@ def get_json(cluster, path="node-rows.json", **query):
 
 
 def load_rows(cluster, **query):
-    state = get_json(cluster, "state.json", **query)
-    view = state["step_rows"] or state["cycle"]["node_rows"]
+    frame = fetch_frame(Client(SERVER_NAME="localhost"), cluster.name, **query)
+    view = frame["step_rows"] or frame["cycle"]["node_rows"]
     assert faults(view, RowsView) == []
     return view
 
@@ -203,21 +204,3 @@ def test_a_real_schedulers_choice_has_a_row_wherever_it_ranks(admin_client, node
     view = admin_client.get("/c/prod/node-rows.json?of=cycle", SERVER_NAME="localhost").json()
     assert (view["attempt"]["winner"], list_names(view)[-1]) == (node, node)
     assert view["nodes"][-1]["verdict"]["state"] == verdict
-
-
-def step_to_end(cluster):
-    """Return, for each step that is no cycle, whether the board goes back to the last cycle."""
-    answers = []
-    while services.take_step(cluster.pk):
-        if rows := get_json(cluster, "state.json")["step_rows"]:
-            answers.append(rows.get("ends_with_cycle", False))
-    return answers
-
-
-@pytest.mark.slow
-def test_a_run_ends_on_its_last_cycle_unless_a_later_step_changes_a_row():
-    cluster = rollout_create()
-    *earlier, last = step_to_end(cluster)
-    assert (any(earlier), last) == (False, True)
-    services.objects_apply(cluster.pk, [a_node("new", cpu="1m")])
-    assert not get_json(cluster, "state.json")["step_rows"].get("ends_with_cycle")

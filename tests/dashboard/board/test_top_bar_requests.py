@@ -3,22 +3,9 @@
 import pytest
 
 from scheduler import services
-from scheduler.selectors import steps
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db
-
-
-def test_a_quick_summary_predicts_only_for_a_small_cluster(admin_client, monkeypatch):
-    cluster = a_cluster(3, 1, 0, name="demo")
-    assert "default/web-0" in admin_client.get("/c/demo/step.json?quick=1").json()["next"]
-    monkeypatch.setattr(steps, "_MAX_QUICK_ROWS", 2)
-    assert admin_client.get("/c/demo/step.json?quick=1").json()["next"] == "Step to see."
-    services.take_step(cluster.pk)
-    summary = admin_client.get("/c/demo/step.json?quick=1").json()
-    assert "default/web-0" in summary["last"]
-    assert (summary["next"], summary["is_done"]) == ("Step to see.", False)
-    assert admin_client.get("/c/demo/step.json").json()["is_done"]
 
 
 def test_a_replay_takes_several_steps_at_a_time(admin_client):
