@@ -14,7 +14,7 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.operator_pods import is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import is_cut_off
+from scheduler.engine.state.stopping import is_cut_off
 from scheduler.engine.volumes.zones import get_zone
 
 

@@ -14,7 +14,12 @@ import msgspec
 from scheduler.engine.scenario import ScenarioStep
 
 OWN_GRACE_PERIOD = -1
-"""Stands for each pod's `terminationGracePeriodSeconds`, as in kubectl, or for 0 if grace periods are off."""
+"""Stands for each pod's `terminationGracePeriodSeconds`, as in kubectl.
+
+If grace periods are off, it stands for 0, except on an unreachable node.
+"""
+AT_ONCE_IF_READY = -2
+"""Stands for 0 on a ready node, and for `OWN_GRACE_PERIOD` on any other. A plain 0 forces the deletion."""
 
 
 class _Command(msgspec.Struct, frozen=True, tag_field="command"):

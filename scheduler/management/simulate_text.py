@@ -19,7 +19,8 @@ from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.runtime.diagnosis import merge_rejections
 from scheduler.engine.state.job_failures import JOB_BACKOFF, describe_assumed_exit
 from scheduler.engine.state.parts import OpenCycle
-from scheduler.engine.state.termination import is_cut_off, list_awaited_pods
+from scheduler.engine.state.stopping import is_cut_off
+from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.management.simulating import Run
 from scheduler.management.workload_text import format_workloads
 from scheduler.reports.diagnosis_details import format_details

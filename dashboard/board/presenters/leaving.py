@@ -8,7 +8,7 @@ from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.termination import is_cut_off
+from scheduler.engine.state.stopping import is_cut_off
 from scheduler.engine.volumes.zones import get_zone
 
 _LISTED = 2

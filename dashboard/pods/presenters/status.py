@@ -21,7 +21,8 @@ from scheduler.engine.queue.entry import GATED, IN_FLIGHT, UNSCHEDULABLE, Queued
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
 from scheduler.engine.state.objects import has_matching_profile
-from scheduler.engine.state.termination import is_cut_off, list_awaited_pods
+from scheduler.engine.state.stopping import is_cut_off
+from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.selectors.cycles import CycleRecord
 
 WORDS = {"active": "ActiveQ", "backoff": "BackoffQ", "unschedulable": "Unschedulable", "gated": "Gated"}

@@ -18,6 +18,7 @@ from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
 from scheduler.engine.state.objects import decode_manifest
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import has_cut_off_pod
 from scheduler.engine.values.taints import HARD_EFFECTS, first_untolerated
 from scheduler.engine.workloads.actions import PodCreation
 from scheduler.engine.workloads.daemon_set import plan_daemon_set
@@ -37,9 +38,8 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     used = {updated, *pods.revisions}
     others = (state.cluster.get("Node", "", name) for name in {pod.meant_for for pod in pods}.difference(eligible))
     may_stay = eligible_nodes(template, [node for node in others if isinstance(node, Node)], effects=("NoExecute",))
-    wanted = plan_daemon_set(
-        spec_of(workload), pods, eligible, updated, state.now_us, may_stay, awaits_stops=state.has_grace_periods
-    )
+    awaits = state.has_grace_periods or (bool(pods.terminating) and has_cut_off_pod(state, key))
+    wanted = plan_daemon_set(spec_of(workload), pods, eligible, updated, state.now_us, may_stay, awaits_stops=awaits)
     policies = Policies(state)
 
     def make(new: PodCreation) -> None:

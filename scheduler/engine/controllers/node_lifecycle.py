@@ -29,6 +29,7 @@ from scheduler.engine.state.nodes import retry_drains
 from scheduler.engine.state.operator_pods import switch_primaries
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import get_grace_seconds
 from scheduler.engine.values.taints import NO_EXECUTE
 
 TAINT_EVICTION = "TaintManagerEviction"
@@ -203,18 +204,12 @@ def _check_tolerations(state: SimulationState, node: Node, pods: list[Pod], *, i
 
 def _leaves_late(state: SimulationState, pod: Pod) -> bool:
     """Return whether the pod would be gone at once, although a real scheduler sees the taint before the deletion."""
-    return state.has_grace_periods and not termination.get_grace_seconds(pod)
+    return state.has_grace_periods and not get_grace_seconds(pod)
 
 
 def _evict(state: SimulationState, pod: Pod, reason: str) -> None:
-    """Evict a pod. On an unreachable node it stays Terminating, even where pods stop at once."""
     record_event(state, get_key("Pod", pod), "Normal", reason, f"Evicted for a NoExecute taint of {pod.node_name}.")
-    if pod.key in state.removable_pods or not termination.is_cut_off(state, pod):
-        termination.evict_pods(state, [pod], OWN_GRACE_PERIOD, _DISRUPTION)
-        return
-    termination.evict_pods(state, [pod], termination.get_grace_seconds(pod), _DISRUPTION)
-    if (remaining := state.pod(pod.key)) and remaining.is_terminating:
-        termination.replace_lost_pod(state, remaining)
+    termination.evict_pods(state, [pod], 0 if pod.key in state.removable_pods else OWN_GRACE_PERIOD, _DISRUPTION)
 
 
 def _list_evicting_taints(node: Node) -> set[tuple[str, str]]:

@@ -10,7 +10,7 @@ from scheduler.engine.queue.entry import IN_FLIGHT, PLACES, QueuedPod
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.termination import is_cut_off
+from scheduler.engine.state.stopping import is_cut_off
 
 
 def validate(state: SimulationState) -> None:

@@ -26,8 +26,9 @@ from scheduler.engine.state.disruption import (
 from scheduler.engine.state.garbage import has_deleted_controller
 from scheduler.engine.state.objects import has_active_controller, has_simulated_controller
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import describe_node_failure, never_stops
 
-Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
+Fate = Literal["replaced", "requeued", "lost", "stays", "blocked", "terminating"]
 BARE = "not managed by a controller, so it will not be recreated"
 DAEMON = "managed by a DaemonSet"
 STATIC = "a static pod, managed by the kubelet"
@@ -38,7 +39,8 @@ class PodEviction:
     """What happens to a pod when its node is drained or deleted. `why` is the reason shown to the user.
 
     `fate` is "replaced" (its controller creates a new pod), "requeued" (its controller is not simulated, so the same
-    pod is recreated), "lost" (not recreated), "blocked" (a disruption budget forbids it) or "stays" (a drain skips it).
+    pod is recreated), "lost" (not recreated), "blocked" (a disruption budget forbids it), "stays" (a drain skips it)
+    or "terminating" (it is evicted, but its kubelet never confirms that it has stopped).
     """
 
     pod: Pod
@@ -67,12 +69,19 @@ def plan_evictions(simulation: SimulationState, command: DrainNodes | DeleteNode
         api, ignore = EvictionApi(simulation), command.ignore_budgets
         plans = [plan_drain(simulation, name, ignore_budgets=ignore, api=api) for name in command.names]
     return [
-        plan_replacement(simulation, eviction.pod, requeues=command.requeues)
-        if eviction.fate == "requeued"
+        plan_removal(simulation, eviction.pod, command)
+        if eviction.goes and not is_node_bound(eviction.pod)
         else eviction
         for plan in plans
         for eviction in plan
     ]
+
+
+def plan_removal(simulation: SimulationState, pod: Pod, command: DrainNodes | DeleteNodes) -> PodEviction:
+    """Return the outcome for a pod that the command evicts."""
+    if isinstance(command, DrainNodes) and command.grace_seconds and never_stops(simulation, pod):
+        return PodEviction(pod, "terminating", f"its node is {describe_node_failure(simulation, pod)}")
+    return plan_replacement(simulation, pod, requeues=command.requeues)
 
 
 def plan_drain(

@@ -17,6 +17,7 @@ from scheduler.engine.state.operator_pods import find_successor, switch_primarie
 from scheduler.engine.state.policies import check_patch, explain_staying
 from scheduler.engine.state.removal import remove
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import never_stops
 from scheduler.engine.state.termination import evict_pods
 from scheduler.engine.values.endings import find_exit_node
 
@@ -67,6 +68,11 @@ def list_drained_pods(state: SimulationState, name: str) -> list[Pod]:
 def list_blocked_pods(state: SimulationState, drain: Drain) -> list[Pod]:
     present = {uid_of(info.pod): info.pod for info in state.cluster.pods_on(drain.node)}
     return [present[uid] for uid in drain.uids if uid in present]
+
+
+def list_stuck_pods(state: SimulationState, name: str) -> list[Pod]:
+    """Return the Terminating pods for which a drain of the node waits without end."""
+    return [pod for pod in list_drained_pods(state, name) if pod.is_terminating and never_stops(state, pod)]
 
 
 def retry_drains(state: SimulationState) -> None:

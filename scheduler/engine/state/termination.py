@@ -7,11 +7,11 @@ from typing import Any
 
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, SECOND_US, format_second, parse_time, to_rfc3339
-from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
+from scheduler.engine.commands import AT_ONCE_IF_READY, OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
 from scheduler.engine.events import EventRecorded
-from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, kind_of, merge_patch
-from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
-from scheduler.engine.objects.nodes import get_readiness
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, kind_of, merge_patch
+from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of
+from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.pods import (
     COPIED,
@@ -31,9 +31,16 @@ from scheduler.engine.state.listing import NEEDED_KINDS, is_missing, record_dele
 from scheduler.engine.state.node_conditions import is_out_of_service
 from scheduler.engine.state.operator_pods import find_pod_operator, is_stateful
 from scheduler.engine.state.owners import controller_of, is_orphan
-from scheduler.engine.state.policies import GRACE_US, explain_copy_refusal
+from scheduler.engine.state.policies import explain_copy_refusal
 from scheduler.engine.state.removal import Hold, collect_garbage, remove, remove_ephemeral_claims
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import (
+    get_grace_seconds,
+    get_pod_node,
+    is_cut_off,
+    is_deletion_overdue,
+    needs_forced_deletion,
+)
 
 _CASCADES = ("owner deleted", "namespace deleted")
 _DISRUPTIONS = {"preempted": "PreemptionByScheduler", "evicted": "EvictionByEvictionAPI"}
@@ -61,44 +68,55 @@ def delete_gracefully(
 
     `reason` is that of their DisruptionTarget condition, if it does not follow from `cause`. Raises Refused.
     """
-    hold = _build_hold(state, seconds, reason)
+    takes_time = _takes_time(state, seconds)
+    hold = _build_hold(state, seconds, reason) if takes_time or key[0] != "PersistentVolumeClaim" else None
     target = state.cluster.get(*key)
     remove(state, *key, cause, by, hold=hold)
     if not isinstance(target, Pod):
         return
     if is_active(target) or is_stopping(target):
         count_job_failure(state, target, cause, by, begins=is_active(target), ends=target.key not in state.pods)
-    if hold and is_active(target):
+    remaining = state.pod(target.key)
+    if is_active(target) and (takes_time or remaining):
         sync_simulated_budgets(state, key[1])
+        if remaining and cause == "evicted" and is_cut_off(state, remaining):
+            replace_lost_pod(state, remaining)
 
 
 def collect_gracefully(state: SimulationState, key: ObjectKey, owner: ObjectKey) -> None:
     """Collect an object whose owner was deleted earlier, and leave the running pods Terminating."""
-    hold = _build_hold(state, OWN_GRACE_PERIOD)
-    collect_garbage(state, [(key, owner)], hold)
-    if hold and key[0] == "Pod":
+    collect_garbage(state, [(key, owner)], _build_hold(state, OWN_GRACE_PERIOD))
+    if key[0] == "Pod":
         sync_simulated_budgets(state, key[1])
 
 
+def _takes_time(state: SimulationState, seconds: int) -> bool:
+    """Return whether a deletion with this grace period leaves a pod on a ready node Terminating."""
+    return seconds > 0 or (seconds == OWN_GRACE_PERIOD and state.has_grace_periods)
+
+
 def _build_hold(state: SimulationState, seconds: int, reason: str = "") -> Hold | None:
-    """Return the function that leaves a running pod Terminating for `seconds`, or None if pods stop at once."""
-    if not seconds or (seconds == OWN_GRACE_PERIOD and not state.has_grace_periods):
+    """Return the function that leaves a running pod Terminating for `seconds`, or None for a forced deletion."""
+    if not seconds:
         return None
 
     def hold(pod: Pod, cause: str, by: str) -> bool:
-        period = get_grace_seconds(pod) if seconds == OWN_GRACE_PERIOD else seconds
-        node = _get_node(state, pod)
-        stays = bool(period) and node is not None and not pod.is_finished and not is_out_of_service(node)
-        if stays:
+        node = get_pod_node(state, pod)
+        if node is None or pod.is_finished or is_out_of_service(node):
+            return False
+        if not is_down(node):
+            is_awaited = _takes_time(state, seconds)
+        elif is_cut_off(state, pod):
+            is_awaited = True
+        elif is_deletion_overdue(state, pod):  # marking it would stop it, which its kubelet has failed to do
+            return True
+        else:
+            is_awaited = seconds > 0 or state.has_grace_periods
+        if period := is_awaited and (seconds if seconds > 0 else get_grace_seconds(pod)):
             _mark_terminating(state, pod, period, cause, by, reason)
-        return stays
+        return bool(period)
 
     return hold
-
-
-def get_grace_seconds(pod: Pod) -> int:
-    seconds = read_field(pod.spec.termination_grace_period_seconds, int, GRACE_US // SECOND_US)
-    return 1 if seconds < 0 else seconds
 
 
 def _mark_terminating(state: SimulationState, pod: Pod, seconds: int, cause: str, by: str, reason: str = "") -> None:
@@ -140,12 +158,6 @@ def track_stop(state: SimulationState, pod: Pod) -> None:
     end_us = parse_time(pod.metadata.deletion_timestamp)
     if end_us is not None and not is_cut_off(state, pod):
         timers.stops.mark(pod.key, min(max(end_us, state.now_us + 1), LATEST_US))
-
-
-def is_cut_off(state: SimulationState, pod: Pod) -> bool:
-    """Return whether the pod's node is unreachable, so that no kubelet can confirm that the pod has stopped."""
-    node = _get_node(state, pod)
-    return node is not None and get_readiness(node) == "Unknown"
 
 
 def has_cut_off_pod(state: SimulationState, owner: ObjectKey) -> bool:
@@ -233,7 +245,7 @@ def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: st
             continue
         if not is_stopping(pod):
             delete_gracefully(state, get_key("Pod", pod), "evicted", pod.node_name, seconds, reason)
-        elif not seconds:
+        elif not seconds or (seconds == AT_ONCE_IF_READY and not needs_forced_deletion(state, pod)):
             remove_stopped_pod(state, pod)
     ownerless = {key for key, owner in owners.items() if owner and state.cluster.get(*owner) is None}
     for pod, copy in copies:
@@ -256,8 +268,3 @@ def list_awaited_pods(state: SimulationState, pod: Pod) -> list[Pod]:
         (other for other in others if other.is_terminating and other.priority < pod.priority),
         key=lambda other: other.key,
     )
-
-
-def _get_node(state: SimulationState, pod: Pod) -> Node | None:
-    node = state.cluster.get("Node", "", pod.node_name)
-    return node if isinstance(node, Node) else None
