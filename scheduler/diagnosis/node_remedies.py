@@ -62,8 +62,8 @@ def suggest_node_remedies(state: SimulationState, node: Node) -> tuple[Remedy, .
         (format_kubectl("delete", key),),
         (
             Clone(key, name_copy(state.cluster.objects["Node"], node.name)),
-            *(Delete(get_key("Pod", pod)) for pod in pods),
             Delete(key),
+            *(Delete(get_key("Pod", pod)) for pod in pods),
         ),
     )
     taint = {"key": OUT_OF_SERVICE, "value": "nodeshutdown", "effect": "NoExecute"}

@@ -5,13 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
-from scheduler.engine.commands import AddObject, ChangeProfile, Command, DeleteObject, InitializeObjects, UpdateObject
+from scheduler.engine.commands import (
+    OWN_GRACE_PERIOD,
+    AddObject,
+    ChangeProfile,
+    Command,
+    DeleteObject,
+    InitializeObjects,
+    UpdateObject,
+)
 from scheduler.engine.controllers.initialization import build_add_commands
 from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart
 from scheduler.engine.framework.fixes.manifests import with_arguments
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import has_active_controller
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import never_stops
 from scheduler.fixes.group_sizes import build_resize_commands
 from scheduler.fixes.manifest_editor import Lookup, ManifestEditor
 
@@ -38,7 +49,14 @@ def build_commands(
         elif isinstance(edit, Arguments):
             first.append(ChangeProfile(with_arguments(simulation.configuration, edit)))
         else:
-            first.append(DeleteObject(kind, namespace, name))
+            first.append(build_deletion(simulation, edit.key))
         if isinstance(edit, Restart) and not has_active_controller(simulation, simulation.pods[f"{namespace}/{name}"]):
             then += build_add_commands(kind, reset_pod(editor.present(edit.key)))
     return first, then
+
+
+def build_deletion(state: SimulationState, key: ObjectKey, cause: str = "") -> DeleteObject:
+    """Return the command that deletes an object at once, except for a pod that `kubectl delete` would never remove."""
+    pod = state.cluster.get(*key)
+    is_stuck = isinstance(pod, Pod) and never_stops(state, pod)
+    return DeleteObject(*key, cause, grace_seconds=OWN_GRACE_PERIOD if is_stuck else 0)

@@ -17,7 +17,6 @@ from scheduler.engine.commands import (
     AdvanceClock,
     ChangeProfile,
     Command,
-    DeleteObject,
     InitializeObjects,
     UpdateObject,
 )
@@ -37,7 +36,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.workloads.daemon_template import get_target_node
-from scheduler.fixes.edits import build_commands
+from scheduler.fixes.edits import build_commands, build_deletion
 from scheduler.fixes.plan import Plan, Recreate, Resize, Retry, Step, Wait, find_workload
 from scheduler.fixes.resizing import resize_pod
 
@@ -190,7 +189,7 @@ class _Execution:
         if isinstance(found, Pod) and found.node_name and (workload := find_workload(self.state, found)):
             self.shrunk.setdefault(workload, {pod.key for pod in summarize_workload(self.state, workload).pending})
         if found is not None:
-            self.handle(DeleteObject(*key))
+            self.handle(build_deletion(self.state, key))
 
     def _recreate(self, step: Recreate) -> None:
         if step.orphan:
@@ -202,7 +201,7 @@ class _Execution:
             self.moved += [pod.key] if pod.node_name else []
             if any(volume.ephemeral for volume in pod.spec.volumes or ()):  # its claims stand in for new ones
                 manifest["metadata"]["uid"], cause = pod.uid, "rescheduled"
-        self.handle(DeleteObject(*step.key, cause))
+        self.handle(build_deletion(state, step.key, cause))
         manifest = assign_identity(
             kind, admit(kind, manifest, build_admission_context(state)), to_rfc3339(state.now_us)
         )
