@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dashboard.dock.selections import Selected, find_label_selector, list_selected_nodes
 from dashboard.edits.menu import read_latest_result
 from scheduler.analysis.stepping import LoadFacts
-from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import AT_ONCE_IF_READY, DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import count
@@ -53,7 +53,7 @@ def build_loss(state: Simulation, selection: Selected) -> TriedChange:
 
 
 def _build_eviction(names: tuple[str, ...], title: str, *, ignore_budgets: bool) -> TriedChange:
-    drain = DrainNodes(names, ignore_budgets, requeues=False)
+    drain = DrainNodes(names, ignore_budgets, AT_ONCE_IF_READY, requeues=False)
     return TriedChange(lambda state, _: state.handle(drain), Purpose(title), is_drain=True)
 
 

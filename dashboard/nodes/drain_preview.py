@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field, replace
 
 from dashboard.common.formatting import count
-from scheduler.engine.commands import DeleteNodes, DrainNodes
+from scheduler.engine.commands import AT_ONCE_IF_READY, DeleteNodes, DrainNodes
 from scheduler.engine.objects.described import has_unknown_owner
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import DAEMON, PodEviction
@@ -83,7 +83,7 @@ class Preview:
 
 
 def drain_preview(simulation: Simulation, cluster_id: int, node: str, *, ignore_budgets: bool) -> Preview:
-    result = preview_evictions(simulation, cluster_id, DrainNodes((node,), ignore_budgets))
+    result = preview_evictions(simulation, cluster_id, DrainNodes((node,), ignore_budgets, AT_ONCE_IF_READY))
     preview = _build_preview(simulation.seq, result, f"Draining `{node}` would evict")
     if with_data := sum(one.loses_local_data for one in result.evictions):
         loss = f"{count(with_data, 'pod')} would lose emptyDir data, so kubectl drain needs `--delete-emptydir-data`."
@@ -110,7 +110,9 @@ def _build_preview(seq: int, result: EvictionPreview, beginning: str) -> Preview
     op, icon = _STYLES["unknown"]
     recreated["unknown"] += [line for line in list_pods("lost", op, icon) if line.pod in unknown]
     lost = [line for line in lost if line.pod not in unknown]
+    unconfirmed = list_pods("terminating", "skip", "lock")
     parts = [
+        Part(("would stay Terminating",) * 2, unconfirmed),
         Part(("cannot be evicted",) * 2, recreated["stuck"]),
         Part(BLOCKED, blocked),
         Part(("would stay Pending",) * 2, recreated["pending"]),
@@ -121,9 +123,11 @@ def _build_preview(seq: int, result: EvictionPreview, beginning: str) -> Preview
         Part(("is already terminating", "are already terminating"), recreated["terminating"]),
         Part(("is ignored", "are ignored"), list_pods("stays", "skip", "minus")),
     ]
-    evicted = len(lost) + sum(len(lines) for status, lines in recreated.items() if status != "stuck")
+    evicted = len(lost) + len(unconfirmed)
+    evicted += sum(len(lines) for status, lines in recreated.items() if status != "stuck")
     clauses = [f"{beginning} {count(evicted, 'pod')}"]
     for lines, text in (
+        (unconfirmed, "stay Terminating"),
         (lost, "not be recreated"),
         (recreated["pending"], "stay Pending"),
         (recreated["fails"], "not run again"),

@@ -34,7 +34,7 @@ def _name_failure(outcome: EditOutcome) -> str:
     """The edit itself was saved, so say what comes of it."""
     if outcome.pending:
         return f"Leaves {outcome.pending:,} Pending"
-    if outcome.blocked_nodes:
+    if outcome.blocked_nodes or outcome.has_stuck_drain:
         return "Drain blocked"
     if outcome.failing:
         return f"{len(outcome.failing):,} harmed"

@@ -98,7 +98,8 @@ class _Report:
         cause = join_sentences("" if self._is_on_own_page() else result.cause, self._describe_doubt())
         if self._end.typeless_pool and result.cause:
             cause = explain_problem(self._end)
-        problems = join_sentences(cause, self._end.losses.unreplaced, *self.harms[1:], self.older)
+        stuck = result.table.stuck and f"{result.table.stuck}."
+        problems = join_sentences(stuck, cause, self._end.losses.unreplaced, *self.harms[1:], self.older)
         note = problems or self._describe_cycle() or join_sentences(*rest)
         links = {}
         if result.preempting_cycle:

@@ -16,7 +16,7 @@ from scheduler.admin.base import ObjectAdmin, actor_of
 from scheduler.admin.moments import mark_as_asking
 from scheduler.admin.past_tables import read_shown_state
 from scheduler.admin.undoing import record_commit
-from scheduler.engine.commands import DeleteNodes, DrainNodes
+from scheduler.engine.commands import AT_ONCE_IF_READY, DeleteNodes, DrainNodes
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Taint, merge_patch
@@ -36,6 +36,7 @@ FATES: dict[Fate, str] = {
     "replaced": "will be recreated",
     "lost": "will be deleted",
     "blocked": "cannot be evicted",
+    "terminating": "will stay Terminating",
     "stays": "will be ignored",
 }
 _LANDINGS: dict[LandingStatus, str] = {
@@ -74,8 +75,7 @@ class NodeActions(ObjectAdmin):
         answer = page.answer(DrainForm)
         if answer is None:
             return page.shown(drain_preview(page.rows), danger=True)
-        verb = "Started draining" if answer["graceful"] else "Drained"
-        self._each(request, rows, verb, partial(nodes_drain, requeues=False, **answer))
+        self._each(request, rows, "Started draining", partial(nodes_drain, requeues=False, forces=False, **answer))
         return None
 
     @admin.action(description="Add a taint…", permissions=["change"])
@@ -195,7 +195,7 @@ def chosen(rows: list[Node], *says: str) -> Preview:
 
 def drain_preview(rows: list[Node]) -> Preview:
     """Return the what-if analysis's verdict on draining these nodes, and the outcome for each of their pods."""
-    previews = _preview_by_cluster(rows, lambda names: DrainNodes(names, ignore_budgets=False, requeues=False))
+    previews = _preview_by_cluster(rows, partial(DrainNodes, grace_seconds=AT_ONCE_IF_READY, requeues=False))
     listed = [_format_row(eviction, preview) for preview in previews.values() for eviction in preview.evictions]
     sentences = [f"{count(len(rows), 'node')} will be cordoned.", *_describe_previews(rows, previews)]
     return Preview(sentences, ("Pod", "Node", SENTENCE), listed)

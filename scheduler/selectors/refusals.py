@@ -1,4 +1,4 @@
-"""Finds the pods that disruption budgets keep, although the latest command tried to evict them."""
+"""Finds the pods that disruption budgets or failed nodes keep, although the latest command tried to evict them."""
 
 from collections import Counter
 from collections.abc import Iterable
@@ -6,7 +6,9 @@ from dataclasses import dataclass
 
 from scheduler import store
 from scheduler.analysis.settling import Ending
-from scheduler.engine.formatting import count, list_names
+from scheduler.analysis.stuck_pods import explain_stuck_pods, list_undrainable_pods
+from scheduler.engine.events import read_termination
+from scheduler.engine.formatting import count, join_sentences, list_names
 from scheduler.engine.objects import Pod, PodDisruptionBudget
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.simulation.simulation import Simulation
@@ -16,6 +18,7 @@ from scheduler.models import Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.selectors.cycles import build_lineage_filter
 from scheduler.selectors.edit_effects import find_last_change
+from scheduler.services.history import is_in_lineage
 from scheduler.services.refused_evictions import RefusedEvictions, is_latest_command, read_refused_evictions
 from scheduler.services.update_summaries import make_plain
 from scheduler.store.cache import LRUCache
@@ -36,13 +39,49 @@ class Refusal:
 
 
 _refusals: LRUCache[tuple[object, ...], tuple[Refusal | None]] = LRUCache(256)
+_stuck_drains: LRUCache[tuple[object, ...], tuple[str]] = LRUCache(256)
 
 
 def describe_refusal(cluster: Cluster, seq: int) -> str:
     """Return a sentence with markup, or ""."""
-    refusal = find_refusal(cluster, seq)
+    refusal, key = find_refusal(cluster, seq), (cluster.pk, cluster.created, seq)
+    (stuck,) = _stuck_drains.get_or_create(key, lambda: (_explain_stuck_drain(cluster, seq),))
     if refusal is None:
-        return ""
+        return stuck and f"The drain is **blocked**: {stuck}."
+    return join_sentences(_describe_budgets(refusal), stuck and f"{stuck}.")
+
+
+def _explain_stuck_drain(cluster: Cluster, seq: int) -> str:
+    """Return a clause about the pods that stay Terminating on the nodes which the latest command drained, or ""."""
+    with reveal_values(), store.reading(cluster.pk, seq) as state:
+        pods = list_undrainable_pods(state)
+        nodes = _select_drained_nodes(cluster, seq, pods) if pods else ()
+        return explain_stuck_pods(state, [pod for pod in pods if pod.node_name in nodes]) if nodes else ""
+
+
+def _select_drained_nodes(cluster: Cluster, seq: int, pods: list[Pod]) -> set[str]:
+    """Return those nodes of the pods that the latest command has drained."""
+    ranges = store.lineage(cluster.pk, seq)
+    edit_seq = find_last_change(cluster, ranges)
+    if edit_seq is None:
+        return set()
+    edits = Edit.objects.filter(cluster=cluster.pk, first_seq__range=(edit_seq, seq)).defer("commands", "forecast")
+    keys = {key for edit in edits if is_in_lineage(ranges, edit.first_seq) for key in _list_drained_keys(edit)}
+    return {pod.node_name for pod in pods if f"Node/{pod.node_name}" in keys or f"Pod/{pod.key}" in keys}
+
+
+def _list_drained_keys(edit: Edit) -> list[str]:
+    """Return the events' keys of the objects that a drain wrote, or of the pods that a client evicted."""
+    events = Event.objects.filter(cluster=edit.cluster_id, seq__range=(edit.first_seq, edit.last_seq))
+    if edit.is_drain:
+        return list(events.values_list("object_key", flat=True))
+    if events.filter(kind="EventRecorded").exists():  # a taint has evicted them
+        return []
+    patches = events.filter(kind="ObjectPatched").values_list("object_key", "payload")
+    return [key for key, payload in patches if (end := read_termination(payload["patch"])) and end[0] == "evicted"]
+
+
+def _describe_budgets(refusal: Refusal) -> str:
     budgets = list_names(make_plain(budget.name) for budget in refusal.budgets)
     is_one, nodes = len(refusal.pods) == 1, sorted({pod.node_name for pod in refusal.pods})
     pods = f"`{make_plain(refusal.pods[0].name)}`" if is_one else count(len(refusal.pods), "pod")

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 
-from scheduler.engine.commands import OWN_GRACE_PERIOD, Command, DeleteNodes, DrainNodes
+from scheduler.engine.commands import AT_ONCE_IF_READY, OWN_GRACE_PERIOD, Command, DeleteNodes, DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
@@ -27,13 +27,16 @@ def nodes_drain(
     seen: int | None = None,
     graceful: bool = False,
     requeues: bool = True,
+    forces: bool = True,
 ) -> Committed:
     """Cordon nodes and evict their pods in one commit. `plan_drain` decides which pods stay or are recreated.
 
-    With `graceful`, they take their grace periods, if the cluster uses those. See `DrainNodes` for `requeues`.
+    With `graceful`, they take their grace periods, if the cluster uses those. Otherwise they go at once, but
+    from a node that is not ready only with `forces`. See `DrainNodes` for `requeues`.
     Raises `Refused`, also if `seen` is given and is no longer the latest event number.
     """
-    drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else 0, requeues=requeues)
+    at_once = 0 if forces else AT_ONCE_IF_READY
+    drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else at_once, requeues=requeues)
     return write(cluster_id, _unless_changed(drain, seen), actor=actor, is_drain=True)
 
 

@@ -8,6 +8,7 @@ from typing import Any
 
 from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.commands import (
+    AT_ONCE_IF_READY,
     OWN_GRACE_PERIOD,
     CreateObject,
     DeleteNodes,
@@ -191,16 +192,24 @@ def object_delete(
 
 
 def objects_delete(
-    cluster_id: int, keys: Iterable[ObjectKey], actor: str = "", *, grace_period_seconds: int = 0, requeues: bool = True
+    cluster_id: int,
+    keys: Iterable[ObjectKey],
+    actor: str = "",
+    *,
+    grace_period_seconds: int = 0,
+    requeues: bool = True,
+    forces: bool = True,
 ) -> Committed:
     """Delete several objects atomically. An object that this call already deleted along with its owner is skipped.
 
     Running pods are Terminating for `grace_period_seconds`, except on a deleted node. With -1, each has its own grace
-    period, if the cluster uses those. `requeues` is that of `DeleteNodes`.
+    period, if the cluster uses those. Without `forces`, 0 means -1 on a node that is not ready.
+    `requeues` is that of `DeleteNodes`.
     """
     if grace_period_seconds < OWN_GRACE_PERIOD:
         raise Invalid("must be a number of seconds, or -1 for each pod's own", "grace_period_seconds")
-    decide = partial(delete_objects, keys=list(keys), grace_seconds=grace_period_seconds, requeues=requeues)
+    seconds = grace_period_seconds or (0 if forces else AT_ONCE_IF_READY)
+    decide = partial(delete_objects, keys=list(keys), grace_seconds=seconds, requeues=requeues)
     return write(cluster_id, decide, actor=actor)
 
 

@@ -9,7 +9,6 @@ from scheduler.analysis.caveats import Caveat, Level, Mention, Parts, select_lev
 from scheduler.analysis.reported import list_waiting_containers
 from scheduler.analysis.spread import count_by_domain
 from scheduler.analysis.workloads import count_replicas
-from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.cluster.affinity_terms import get_valid_terms
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.commands import CancelScenario
@@ -17,12 +16,14 @@ from scheduler.engine.formatting import capitalize, count, format_name, join_sen
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.described import is_unmanaged
+from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state import disruption
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.nodes import list_blocked_pods, list_drained_pods
 from scheduler.engine.state.policies import explain_staying
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.stopping import is_cut_off, is_deletion_overdue, never_stops
 from scheduler.engine.state.work import NODE_REMOVERS, SCALE_DOWN
 from scheduler.what_if.admission.nodes import block_eviction, judge_drain
 from scheduler.what_if.assessment import Assessment, TaskResult, explain_shortfall
@@ -45,7 +46,6 @@ from scheduler.what_if.run import Run
 from scheduler.what_if.solver import Solver
 from scheduler.what_if.unknowns import judge_pending_pod
 
-STUCK_US = 600 * SECOND_US
 MAX_SEPARATE_NODES, MAX_RETRIES = 20, 100
 _BUILT_IN_FINALIZERS = {"batch.kubernetes.io/job-tracking", "foregroundDeletion", "orphan"}
 
@@ -63,7 +63,8 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     assessment.collect(caveat for name in names for caveat in _judge_pods(baseline.state, name, question))
     for name in names:
         assessment.collect(judge_drain(assessment, name, deletes=ignore_budgets))
-    refused = {one.node for one in assessment.blockers}
+    blockers = select_level(assessment.caveats, Level.BLOCKER)
+    refused = {blocker.node for blocker in blockers if question.surge or not _is_only_awaited(baseline.state, blocker)}
     added, removed = [], []
     if question.surge:
         run.after.paused_autoscalers = NODE_REMOVERS  # the upgrade removes the nodes itself
@@ -99,6 +100,11 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     duration = describe_duration(assessment) if result.verdict == "ok" else ""
     result.summary = join_sentences(_summarize(result, question), duration, _describe_crowding(assessment))
     return outcome
+
+
+def _is_only_awaited(state: SimulationState, blocker: Caveat) -> bool:
+    """Return whether kubectl evicts the pods of a node that is down despite this blocker, and then waits."""
+    return blocker.code in ("unreachable-node", "stuck-deletion") and is_down(get_node(state, blocker.node))
 
 
 def _describe_crowding(assessment: Assessment) -> str:
@@ -230,7 +236,6 @@ def _judge_pods(state: SimulationState, name: str, question: Question) -> Iterat
 
     A pod with several causes gets one blocker, with the code of the first.
     """
-    unreachable = is_unreachable(get_node(state, name))
     for pod in (one.pod for one in state.cluster.pods_on(name) if not is_node_bound(one.pod)):
         causes: dict[str, Parts] = {}
         if is_unmanaged(pod) and not question.force:
@@ -239,9 +244,10 @@ def _judge_pods(state: SimulationState, name: str, question: Question) -> Iterat
         if (volumes := list_empty_dirs(pod)) and not question.delete_emptydir_data:
             text = f"It has local data in emptyDir {list_some(volumes)} ("
             causes["local-data"] = text, Mention("delete_emptydir_data"), " deletes it)."
-        if unreachable:
+        if is_cut_off(state, pod) and never_stops(state, pod):
             causes["unreachable-node"] = ("Its node is unreachable, so its deletion is never confirmed.",)
-        elif (deleted := pod.metadata.deletion_timestamp) and from_rfc3339(deleted) + STUCK_US < state.now_us:
+        elif is_deletion_overdue(state, pod):
+            deleted = pod.metadata.deletion_timestamp
             causes["stuck-deletion"] = (f"It has been terminating since {deleted}, and the drain waits for it.",)
         if causes:
             parts = [part for cause in causes.values() for part in (" ", *cause)][1:]

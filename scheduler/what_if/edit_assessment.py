@@ -30,9 +30,10 @@ from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import Correction, find_correction, find_target
 from scheduler.engine.state.evictions import PodEviction, list_empty_dirs, plan_drain
-from scheduler.engine.state.nodes import list_drained_pods
+from scheduler.engine.state.nodes import list_drained_pods, list_stuck_pods
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.policies import explain_staying, is_updating_request
+from scheduler.engine.state.stopping import describe_node_failure, is_cut_off, never_stops
 from scheduler.engine.state.write_requests import build_creation, build_eviction, build_stored_manifest, build_update
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES
 from scheduler.what_if.admission.reviews import has_reviewers, review_admitted
@@ -104,6 +105,7 @@ class EditAssessment(Assessment):
         self.corrections: dict[ObjectKey, Correction] = {}
         self.staying: dict[ObjectKey, str] = {}
         self.blocked_nodes: set[str] = set()
+        self.stuck_pods: list[Pod] = []  # evicted, but their kubelets never confirm that they have stopped
 
     def comes_with_node(self, key: ObjectKey) -> bool:
         """Return whether the object is an added node, or its CSINode, ResourceSlice or one of its first pods."""
@@ -225,12 +227,18 @@ class EditAssessment(Assessment):
             node = state.cluster.get("Node", "", name)
             if not isinstance(node, Node) or not node.spec.unschedulable:  # a later step has ended the drain
                 continue
-            if is_unreachable(node) and any(end.by == name for end in self.run.deleted.values()):
+            if self._has_forced_deletions(name):
                 text = "Its kubelet is unreachable, so a real drain never finishes. Here, its pods were deleted anyway."
                 yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
             if not self.run.is_exhausted:
                 yield from self._judge_remaining(node)
             yield from self._doubt_evictions(name)
+
+    def _has_forced_deletions(self, node: str) -> bool:
+        """Return whether a drain with a grace period of 0 has removed pods that a real one would wait for."""
+        before, state = self.run.before, self.run.after
+        evicted = (before.pod(key) for key, end in self.run.deleted.items() if end.by == node)
+        return any(pod and is_cut_off(state, pod) and never_stops(state, pod) for pod in evicted)
 
     def _judge_remaining(self, node: Node) -> Iterator[Caveat]:
         """Yield a blocker for each pod that a drain has left on the node, or one for a node that it never began."""
@@ -238,11 +246,18 @@ class EditAssessment(Assessment):
         evictions = [plan for plan in plan_drain(state, name, ignore_budgets=False) if plan.fate != "stays"]
         pods = [eviction.pod for eviction in evictions]
         is_untouched = set(map(uid_of, pods)) == set(map(uid_of, list_drained_pods(self.run.before, name)))
-        if pods and is_untouched and name not in state.node_timers.drains.blocked:
+        stuck = {pod.key for pod in list_stuck_pods(state, name)}
+        if pods and is_untouched and not stuck and name not in state.node_timers.drains.blocked:
             yield Caveat.blocker("eviction", ("Node", "", name), _explain_refusal(state, node, pods), node=name)
             return
         for eviction in evictions:
             key, why = get_key("Pod", eviction.pod), _explain_remaining(state, eviction)
+            if eviction.pod.key in stuck:
+                self.stuck_pods.append(eviction.pod)
+                why = self.staying[key] = f"its node is {describe_node_failure(state, eviction.pod)}"
+                code = "unreachable-node" if is_cut_off(state, eviction.pod) else "stuck-deletion"
+                yield Caveat.blocker(code, key, f"{key[2]} stays Terminating, because {why}.", node=name)
+                continue
             self.staying[key] = why
             may_be_deleted = not explain_staying(state, eviction.pod, is_eviction=False)
             if eviction.fate == "blocked" and may_be_deleted and name in self._drained:

@@ -52,6 +52,7 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
     nodes_added: int = 0
     pending: int = 0
     blocked_nodes: tuple[str, ...] = ()
+    has_stuck_drain: bool = False  # pods stay Terminating on a drained node that is not ready
 
     @property
     def text(self) -> str:
@@ -103,6 +104,7 @@ def judge_outcome(assessment: EditAssessment, result: Result) -> EditOutcome:
         nodes_added=len(result.launches),
         pending=sum(row.pending for row in failing),
         blocked_nodes=tuple(sorted(assessment.blocked_nodes)),
+        has_stuck_drain=bool(assessment.stuck_pods),
         is_latent=is_hidden and not (doubted or result.blockers) and codes.issubset(LATENT_CODES),
     )
 

@@ -9,7 +9,7 @@ from scheduler.engine.formatting import count, join_sentences
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_evictions, plan_replacement
+from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_evictions, plan_removal
 from scheduler.what_if import drain
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment, TaskResult
@@ -107,7 +107,7 @@ def _list_evictions(simulation: Simulation, command: DrainNodes | DeleteNodes, r
         rejection = api.evict(remaining) if remaining else ""
         if rejection:
             return PodEviction(pod, "blocked", rejection)
-        return plan_replacement(simulation, pod, requeues=command.requeues)
+        return plan_removal(simulation, pod, command)
 
     return [eviction if eviction.fate == "stays" else update(eviction.pod) for eviction in evictions]
 

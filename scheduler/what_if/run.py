@@ -19,6 +19,7 @@ from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.clock import LATEST_US, to_rfc3339
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.commands import (
+    AT_ONCE_IF_READY,
     ActivatePods,
     AdvanceClock,
     ChangeProfile,
@@ -54,7 +55,8 @@ from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.pod_security import keep_security_defaults
 from scheduler.engine.state.policies import explain_copy_refusal
-from scheduler.engine.state.termination import is_cut_off, mark_copy
+from scheduler.engine.state.stopping import is_cut_off
+from scheduler.engine.state.termination import mark_copy
 from scheduler.engine.values.draw import draw
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.volumes.claims import iter_claim_names
@@ -202,7 +204,8 @@ class Run(SettlingRun):
             case "delete":
                 self.apply([DeleteNodes((key[2],)) if kind == "Node" else DeleteObject(*key, **body)])
             case "drain":
-                self.apply([DrainNodes(tuple(body["names"]), body["ignore_budgets"], order=tuple(body["order"]))])
+                names, order = tuple(body["names"]), tuple(body["order"])
+                self.apply([DrainNodes(names, body["ignore_budgets"], AT_ONCE_IF_READY, order)])
             case "recreate":
                 old_manifest = state.get_manifest(key)
                 manifest = reset_pod(old_manifest)

@@ -39,8 +39,10 @@ def node_drain(request: HttpRequest, cluster: str, name: str) -> HttpResponseBas
         return apply_and_redirect(
             request,
             row,
-            lambda: services.nodes_drain(row.pk, [name], actor, ignore_budgets=ignore, seen=seen, requeues=False),
-            f"Drained {name}.",
+            lambda: services.nodes_drain(
+                row.pk, [name], actor, ignore_budgets=ignore, seen=seen, requeues=False, forces=False
+            ),
+            f"Started draining {name}.",
             reverse("node", args=(row.name, name)),
             reverse("node-drain", args=(row.name, name)) + ("?budgets=ignore" if ignore else ""),
         )

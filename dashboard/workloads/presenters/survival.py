@@ -94,6 +94,9 @@ def _judge_drain(workload: WorkloadSummary, node: str, preview: EvictionPreview)
         return "line", "The drain was not simulated", preview.why_not or f"No pod of it is on `{node}`."
     if blocked := [eviction for eviction in evictions if eviction.fate == "blocked"]:
         return "no", "It blocks a drain", f"{count(len(blocked), 'pod')} cannot leave `{node}`: {blocked[0].why}."
+    if stuck := [eviction for eviction in evictions if eviction.fate == "terminating"]:
+        text = f"{count(len(stuck), 'pod')} would stay Terminating, because `{node}` is not ready."
+        return "warn", "The drain does not finish", text
     landings = [preview.landings[eviction.pod.key] for eviction in evictions if eviction.pod.key in preview.landings]
     outcomes: tuple[tuple[str, Tone, str], ...] = (
         ("pending", "no", "A drain leaves pods Pending"),

@@ -22,7 +22,7 @@ from scheduler.analysis.more_replicas import has_replicas
 from scheduler.analysis.placement.summaries import REPLAY_CAVEAT
 from scheduler.analysis.placement.workloads import explain_workload_placement
 from scheduler.analysis.workloads import WorkloadSummary, find_object, find_top_owner
-from scheduler.engine.commands import DrainNodes
+from scheduler.engine.commands import AT_ONCE_IF_READY, DrainNodes
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.autoscalers import KIND as AUTOSCALER
@@ -127,7 +127,7 @@ def show_eviction(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
     node = survival.choose_drained_node(workload)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         if simulation.cluster.get("Node", "", node):
-            preview = preview_evictions(simulation, cluster.pk, DrainNodes((node,)))
+            preview = preview_evictions(simulation, cluster.pk, DrainNodes((node,), grace_seconds=AT_ONCE_IF_READY))
             check = survival.describe_drain(simulation, workload, node, preview)
         else:
             check = survival.Check("line", "The drain was not simulated", "The node of its pods is not in the input.")

@@ -11,6 +11,7 @@ from scheduler.analysis.caveats import format_parts, format_shared
 from scheduler.analysis.health import Health
 from scheduler.analysis.lives.causes import describe_eviction
 from scheduler.analysis.partial_gangs import discount_gangs
+from scheduler.analysis.stuck_pods import explain_stuck_pods, list_stuck_deletions
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner, list_short_workloads, summarize_workloads
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import Node, ObjectKey
@@ -102,6 +103,7 @@ class Table:
     rows: list[Row]
     ends: dict[str, NodeEnd]
     short: int
+    stuck: str = ""  # a clause about the deleted pods that stay Terminating
 
 
 _tables: WeakKeyDictionary[RunPair, Table] = WeakKeyDictionary()
@@ -151,6 +153,7 @@ class TableBuilder:
         self._old = discount_gangs(old, summarize_workloads(old))
         self._new = discount_gangs(self._state, summarize_workloads(self._state))
         self._ends = compare_nodes(old, self._state)
+        self._stuck = list_stuck_deletions(old, self._state)
         self.rows: dict[ObjectKey, Row] = {}
         for name, end in sorted(self._ends.items()):
             for sign, counts in ((-1, end.lost), (1, end.gained)):
@@ -217,7 +220,8 @@ class TableBuilder:
                 row.rank, row.is_harmed, row.has_failed = min(row.rank, Rank.LOST), True, True
         rows = sorted((row for row in self.rows.values() if not self._only_changes_owner(row)), key=_order_row)
         short = len(list_short_workloads(self._new.values())) if any(row.is_harmed for row in rows) else 0
-        return Table(rows, self._ends, short)
+        stuck = explain_stuck_pods(self._state, self._stuck) if self._stuck else ""
+        return Table(rows, self._ends, short, stuck)
 
     def _only_changes_owner(self, row: Row) -> bool:
         """Return whether one run lacks the owner, but has all its pods in place, as after `--cascade=orphan`."""

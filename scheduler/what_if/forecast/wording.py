@@ -4,6 +4,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Level, select_level
 from scheduler.analysis.own_schedulers import get_scheduler_name, name_schedulers
+from scheduler.analysis.stuck_pods import explain_stuck_pods
 from scheduler.analysis.workloads import list_pending_pods
 from scheduler.engine.events import CycleFinished
 from scheduler.engine.formatting import (
@@ -99,7 +100,7 @@ def _write_sentences(pair: RunPair, tense: Tense) -> tuple[str, str]:
         if result.verdict == "unknown":
             heading += _name_gates(pair) if _doubts_only_gates(pair) else ", but a real cluster may differ"
         heading += "."
-    clauses += [*list_remarks(pair, tense), launches, *describe_context(pair, tense)]
+    clauses += [table.stuck, *list_remarks(pair, tense), launches, *describe_context(pair, tense)]
     others = (f"{capitalize(clause)}." for clause in clauses if clause)
     return heading, join_sentences(*list_causes(pair), *caveats, *others)
 
@@ -135,7 +136,10 @@ def _write_reason(pair: RunPair) -> str:
             return ""
         return explain_doubt(pair, {row.owner for row in groups[0]})
     if pair.result.verdict == "ok":
-        return next(filter(None, map(make_clause, list_remarks(pair, Tense.CONDITIONAL))), "")
+        remarks = get_table(pair).stuck, *list_remarks(pair, Tense.CONDITIONAL)
+        return next(filter(None, map(make_clause, remarks)), "")
+    if pair.assessment.stuck_pods:  # the heading has the reason
+        return ""
     reasons = {blocker.cause for blocker in pair.result.blockers} or {row.reason for rows in groups[:1] for row in rows}
     return make_clause(reasons.pop()) if len(reasons) == 1 else ""
 
@@ -170,6 +174,8 @@ def describe_blockers(pair: RunPair, tense: Tense) -> str:
     if has_only_cuts(pair.result):
         names = list_objects(blocker.key for blocker in blockers)
         return f"{names} {tense.inflect('lose')} more pods than {'their' if blockers[1:] else 'its'} strategy allows"
+    if stuck := pair.assessment.stuck_pods:
+        return f"the drain {tense.inflect('be')} blocked: {explain_stuck_pods(pair.edited.after, stuck)}"
     titles = list_some((blocker.title for blocker in blockers), 1)
     if all(caveat.code == "eviction" for caveat in select_level(pair.result.caveats, Level.BLOCKER)):
         if all(blocker.key[0] == "Node" for blocker in blockers):

@@ -23,6 +23,7 @@ from scheduler.engine.operators.groups import CONTAINER_LISTS, PodGroup, patch_t
 from scheduler.engine.operators.table import Update
 from scheduler.engine.state.operator_pods import find_pod_operator
 from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.stopping import never_stops
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.result import Status
@@ -85,6 +86,9 @@ class Rollout:
         manifest |= {"apiVersion": "v1", **patch_template(manifest, self.old, self.group)}
         manifest["metadata"]["uid"] = f"{pod.uid}-{run.after.seq}"
         assessment.required[controller] = "updated"
+        if never_stops(run.after, pod):
+            assessment.failures[controller] = f"{pod.name} would stay Terminating, because its node is not ready."
+            return False
         run.change("delete", get_key("Pod", pod), {"cause": "rescheduled"})
         try:
             run.add("Pod", admit_pod(run.after, Policies(run.after), manifest))
