@@ -72,6 +72,7 @@ class Dock:
     is_stored: bool = False
     has_pending: bool = False
     subset_colours: dict[str, int] = field(default_factory=dict)  # by the title of a list
+    deletion_risk: str = ""  # set if deleting `pod` is a forced deletion
 
     @property
     def coloured_lists(self) -> list[tuple[DockList, int]]:

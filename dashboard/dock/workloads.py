@@ -12,9 +12,10 @@ from dashboard.workloads.presenters.page import write_heading
 from scheduler.analysis.lives.ownership import read_version
 from scheduler.analysis.more_replicas import has_replicas
 from scheduler.analysis.pod_traits import find_old_versions
+from scheduler.analysis.stuck_pods import explain_stuck_pods
 from scheduler.analysis.subsets import split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
-from scheduler.engine.formatting import format_name
+from scheduler.engine.formatting import format_name, strip_markup
 from scheduler.engine.objects import ObjectKey, Pod, Workload, api_kind
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active, is_static
@@ -24,6 +25,7 @@ from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import has_matching_profile, list_nodes
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion, never_stops
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.reports.short_names import shorten_hosts
@@ -59,6 +61,9 @@ def present_workload(state: Simulation, key: ObjectKey, drawn_owner: ObjectKey |
         dock.waiting = pod if is_waiting else None
         is_scheduled_here = has_matching_profile(state, pod) and not is_static(pod)
         dock.can_reschedule = bool(pod.node_name) and is_active(pod) and is_scheduled_here
+        dock.deletion_risk = FORCED_DELETION_RISK if needs_forced_deletion(state, pod) else ""
+        if pod.is_terminating and never_stops(state, pod):
+            dock.facts.insert(0, strip_markup(explain_stuck_pods(state, [pod])))
     return dock
 
 

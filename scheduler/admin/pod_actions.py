@@ -16,7 +16,8 @@ from scheduler.admin.past_tables import read_shown_state
 from scheduler.admin.undoing import has_written, record_commit
 from scheduler.analysis.workloads import format_owner
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, list_some
+from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion
 from scheduler.models import Pod
 from scheduler.services.pods import pods_activate, pods_clone, pods_requeue
 
@@ -50,7 +51,9 @@ class PodActions(ObjectAdmin):
                 return None
             except (Refused, Invalid) as error:
                 page.refuse(error)
-        return page.shown(listed(page.rows, describe_requeue(page.rows)), danger=True)
+        return page.shown(
+            listed(page.rows, describe_requeue(page.rows), *describe_forced_deletions(page.rows)), danger=True
+        )
 
     @admin.action(description="Clone…", permissions=["add"])
     @mark_as_asking
@@ -79,6 +82,19 @@ def describe_requeue(pods: list[Pod]) -> str:
     if waiting:
         sentences.append(f"{count(waiting, 'pending pod')} will be retried immediately.")
     return " ".join(sentences)
+
+
+def describe_forced_deletions(pods: list[Pod]) -> list[str]:
+    """Return a warning if deleting these pods passes over the kubelet of a node that is not ready."""
+    forced: list[str] = []
+    for cluster_id in sorted({row.cluster_id for row in pods if row.node_name}):
+        with read_shown_state(cluster_id) as state:
+            found = (state.pod(row.key) for row in pods if row.cluster_id == cluster_id)
+            forced += [pod.key for pod in found if pod and needs_forced_deletion(state, pod)]
+    if not forced:
+        return []
+    subject = f"{list_some(forced)} {'are each' if forced[1:] else 'is'} on a node that is not ready"
+    return [f"This is a forced deletion: {subject}. {FORCED_DELETION_RISK}"]
 
 
 def listed(pods: list[Pod], *says: str) -> Preview:
