@@ -16,7 +16,8 @@ import requests
 from scripts.support import ROOT
 from scripts.support.client import Board
 from scripts.support.server import run_server
-from tests.cluster.transcripts import LABS, Shell, read_lab
+from tests.agreement.drain_cases import CASES as DRAIN_CASES
+from tests.cluster.transcripts import LABS, Command, Shell, read_lab
 
 IS_FULL = bool(os.environ.get("TEST_FULL"))
 SAMPLE = ["drain-budget", "rollout-undo", "mistyped", "node-selector", "preemption", "quota", "spread", "taints"]
@@ -25,16 +26,17 @@ SAMPLE += ["same-name", "controller-events", "events-api", "stored-kinds", "defi
 SAMPLE += ["server-side", "explain", "bound-replicas"]
 SAMPLE += ["set-upgrade", "progress-deadline"]
 NAMES = sorted(path.stem for path in LABS.glob("*.txt")) if IS_FULL else SAMPLE
+DRAINS = list(DRAIN_CASES) if IS_FULL else ["healthy", "cordoned", "budgeted", "lost"]
 URGENT = """kubectl run urgent --image=app --override-type=strategic --overrides='{"spec": {"schedulerName": "mine",
     "priorityClassName": "high", "containers": [{"name": "urgent", "resources": {"requests": {"cpu": "8"}}}]}}'"""
 SET_UP = """
 import contextlib, io, json, sys
 from django.core.management import call_command
 configs = {}
-for name in %r:
-    if name not in ("autoscaled", "lab"):
+for name, file in %r.items():
+    if file:
         with contextlib.redirect_stdout(sys.stderr):
-            call_command("import_cluster", name, "-f", %r, "--controllers")
+            call_command("import_cluster", name, "-f", file, "--controllers")
     call_command("kubeconfig", name, stdout=(text := io.StringIO()))
     configs[name] = text.getvalue()
 print(json.dumps(configs))
@@ -56,7 +58,11 @@ def run_podium(server, *arguments):
 @pytest.fixture(scope="module")
 def shells(server, binaries, tmp_path_factory):
     """One process makes all the clusters, as each would take seconds to start."""
-    script = SET_UP % ([*NAMES, "autoscaled", "lab"], str(LABS / "cluster.yaml"))
+    files = dict.fromkeys(NAMES, str(LABS / "cluster.yaml")) | {"autoscaled": "", "lab": ""}
+    for case in DRAINS:
+        files[case] = str(server.home / f"{case}.json")
+        Path(files[case]).write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": DRAIN_CASES[case][0]}))
+    script = SET_UP % files
     configs = run_podium(server, "shell", "--verbosity=0", "--command", script)
     return {name: Shell(binaries, tmp_path_factory.mktemp(name), text) for name, text in configs.items()}
 
@@ -72,6 +78,36 @@ def replays(shells):
 def test_a_lab_prints_what_it_did_on_a_real_cluster(replays, name):
     for command, printed in zip(read_lab(name), replays[name].result(), strict=True):
         assert printed == command.expected, command.text
+
+
+DRAIN = "kubectl drain a --force --ignore-daemonsets --delete-emptydir-data --timeout=5s"
+LIST_STAYING = "kubectl get pods --field-selector=spec.nodeName=a --output=name"
+
+
+def drain_node(shell, staying):
+    """Return the pods that are left. kubectl need not wait for those that are stopping."""
+    assert "evicting pod default/db-0" in shell.run(DRAIN)
+    return shell.replay(Command(LIST_STAYING, True, sorted(f"pod/{name}" for name in staying)))
+
+
+@pytest.fixture(scope="module")
+def drains(shells):
+    with ThreadPoolExecutor(4) as pool:
+        yield {case: pool.submit(drain_node, shells[case], DRAIN_CASES[case][1]) for case in DRAINS}
+
+
+@pytest.mark.skipif(not IS_FULL, reason="It starts an API server, and tests no code of Podium.")
+def test_a_real_drain_leaves_the_same_pods_on_a_lost_node(control_plane, binaries, tmp_path):
+    objects, staying = DRAIN_CASES["lost"]
+    control_plane.kubectl("create", "serviceaccount", "default")
+    control_plane.apply(*objects)
+    shell = Shell(binaries, tmp_path, control_plane.kubeconfig.read_text())
+    assert drain_node(shell, staying) == sorted(f"pod/{name}" for name in staying)
+
+
+@pytest.mark.parametrize("case", DRAINS)
+def test_kubectl_drain_removes_the_pods_that_the_pages_do(drains, case):
+    assert drains[case].result() == sorted(f"pod/{name}" for name in DRAIN_CASES[case][1])
 
 
 def has_equal_totals(cycle):
