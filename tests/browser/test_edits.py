@@ -5,7 +5,6 @@ from playwright.sync_api import expect
 from scheduler import store
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
-from scheduler.services import nodes_cordon
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
@@ -13,7 +12,6 @@ from tests.browser.drawer import PRODUCTION
 from tests.browser.layout import find_layout_faults
 from tests.browser.looks import WCAG
 from tests.browser.pages import run_to_end
-from tests.scheduler.builders import a_cluster
 
 FORECAST = "#status-sentence"
 NODE = "ip-10-0-4-155.ec2.internal"
@@ -74,9 +72,3 @@ def test_the_admin_forecasts_a_bulk_action(visit, writer, runner):
     assert looks.violations(page, WCAG) == []
     click_and_load(page.locator("#line-run"))
     expect(page.locator("#line-queues")).to_contain_text("Unschedulable 10")
-
-
-def test_the_page_of_a_long_run_settles_its_edit(visit, writer):
-    head = elsewhere(nodes_cordon, elsewhere(a_cluster, 2, 0, 0, "test").pk, ["node-1"]).last_seq
-    page = visit().log_in().open(f"/c/test/edits/run/{head}/")
-    expect(page.locator("[data-message]")).to_contain_text("No running pod moves.")

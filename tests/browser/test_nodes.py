@@ -18,7 +18,6 @@ VIEWS = (
     "nodes/?view=table&node=node-0&at=9",
     "nodes/node-0/",
     "nodes/node-0/drain/",
-    "nodes/node-0/edit/",
 )
 BEYOND = "(table) => table.checkVisibility() && table.scrollWidth > table.clientWidth"
 LONG = "worker-pool-general-purpose-eu-central-1b-00017.example.com"

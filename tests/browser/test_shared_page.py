@@ -35,8 +35,8 @@ def test_a_failed_page_or_request_is_a_complaint(visit):
     visitor = visit()
     page = visitor.open("/absent/")
     with page.expect_console_message(lambda message: "none" in message.location["url"]):
-        page.evaluate("fetch('/c/none/state.json').then(() => null)")
-    assert {f"404: {visitor.site.url}{path}" for path in ("/absent/", "/c/none/state.json")} <= set(visitor.complaints)
+        page.evaluate("fetch('/c/none/frame.json').then(() => null)")
+    assert {f"404: {visitor.site.url}{path}" for path in ("/absent/", "/c/none/frame.json")} <= set(visitor.complaints)
     visitor.complaints.clear()
 
 

@@ -8,6 +8,7 @@ from django.urls import reverse
 from scheduler import services
 from scheduler.management.bootstrap import add_production_demo
 from scheduler.services.imports import DEMOS
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.status.status_line import read_sentence, read_text
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
@@ -37,7 +38,7 @@ def test_outage_is_a_demo_at_rest(admin_client):
     add_production_demo(pytest.fail)
     assert read_summaries(admin_client)["outage"] == "A made-up cluster of 30 nodes"
     assert admin_client.get(reverse("login-link")).url == "/c/tour/"
-    line = admin_client.get("/c/outage/status/wait/").text
+    line = fetch_status(admin_client, "outage")
     assert read_sentence(line) == "449 pods request 76% of cpu and 58% of memory."
     # 189.87 cpu is requested, 3.3 of it by this zone's DaemonSet pods. The other zones have 166.18.
     assert read_text(line, r'id="status-note"[^>]*>(.*?)</p>') == "Without us-east-1a, these nodes lack 20.39 cpu."

@@ -85,7 +85,7 @@ async def test_every_link_stays_under_the_sub_path(sub_path, admin_client):
     _, headers, _ = await fetch(application, "/import/")  # the proxy removed the sub-path
     assert headers[b"location"] == b"/ops/podium/login/?next=/ops/podium/import/"
     socket = Socket(
-        application, f"{sub_path}/ws/c/demo/", {"host": "localhost", "origin": "http://localhost"}, "127.0.0.1"
+        application, f"{sub_path}/ws/c/demo/frames/", {"host": "localhost", "origin": "http://localhost"}, "127.0.0.1"
     )
     assert await socket.connect()
     await socket.leave()
@@ -149,13 +149,13 @@ async def test_no_request_waits_for_a_forecast():
 
     async def view(scope, receive, send):
         others.append(load.ShareProcess.other_requests)
-        if "forecast" in scope["path"]:
+        if "late-frame" in scope["path"]:
             await finish.wait()
         await send({"type": "http.response.start", "status": 200, "headers": []})
         await send({"type": "http.response.body"})
 
     app = load.ShareProcess(view)
-    forecast = asyncio.create_task(fetch(app, "/c/a/edits/forecast/wait/?at=3"))
+    forecast = asyncio.create_task(fetch(app, "/c/a/late-frame.json?at=3"))
     while not others:
         await asyncio.sleep(0)
     assert (await fetch(app, "/c/a/?at=3"))[0] == 200
@@ -165,7 +165,7 @@ async def test_no_request_waits_for_a_forecast():
     assert (others, load.ShareProcess.other_requests) == ([0, 1], 0)
 
 
-@pytest.mark.parametrize("path", ["frame.json", "late-frame.json", "status/", "status/wait/"])
+@pytest.mark.parametrize("path", ["frame.json", "late-frame.json"])
 async def test_each_cluster_has_its_own_turns_for_status_lines_and_forecasts(settings, path):
     settings.PODIUM_EXPENSIVE_REQUESTS = 2
     running, finish = [], asyncio.Event()
@@ -218,7 +218,7 @@ async def test_an_error_page_uses_one_connection_and_returns_it(url, status):
 
 
 @pytest.mark.django_db
-@pytest.mark.parametrize("path", ["/", "/c/demo/state.json"])
+@pytest.mark.parametrize("path", ["/", "/c/demo/frame.json"])
 def test_a_pool_timeout_answers_503_and_logs_one_line(path, caplog):
     def time_out(*arguments):
         raise OperationalError("couldn't get a connection after 30.00 sec")
@@ -243,7 +243,7 @@ def test_a_pool_timeout_answers_503_and_logs_one_line(path, caplog):
         ("POST", "/admin/scheduler/node/1/change/", False),
         ("POST", "/c/a/commands/", False),
         ("POST", "/api/v1/clusters/a/instance-types", True),
-        ("GET", "/c/a/pods/b/c/answers.json", True),
+        ("GET", "/c/a/pods/b/c/fixes.json", True),
     ],
 )
 def test_previews_count_as_expensive_whatever_their_method(method, path, is_limited):

@@ -10,6 +10,7 @@ from scheduler.selectors.past import as_of
 from tests.agreement.change_cases import build_workload
 from tests.dashboard.edits.editing import import_objects
 from tests.dashboard.edits.forecasting import finish_run, get_last_edit
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_node
 from tests.what_if import manifests as build
 
@@ -28,10 +29,10 @@ def cluster(tmp_path, monkeypatch):
 def test_the_status_line_knows_what_comes_next_among_many_pods(tmp_path, admin_client):
     pods = [build.pod(f"pod-{number}", nodeName="a1") for number in range(1_001)]
     cluster = import_objects(tmp_path, [build.node("a1", "a"), *pods])
-    assert admin_client.get("/c/test/step.json?thrifty=1").json()["is_done"]
+    assert fetch_frame(admin_client, "test")["flags"]["is_done"]
     services.objects_apply(cluster.pk, [build_workload("Deployment", "app", 2, "1")])
     assert services.take_step(cluster.pk)
-    assert "Step to see" not in admin_client.get("/c/test/status/").text
+    assert "Step to see" not in fetch_frame(admin_client, "test")["status"]
 
 
 @pytest.mark.sweep
@@ -59,7 +60,7 @@ def test_a_pods_fixes_are_simulated_once_for_each_event(cluster, admin_client, m
 
 
 @pytest.mark.parametrize("change", [services.undo, lambda pk: services.object_create(pk, a_node("later"))])
-def test_a_forecast_shows_progress_and_gives_way_to_the_next_edit(cluster, admin_client, change):
+def test_a_forecast_gives_way_to_the_next_edit(cluster, change):
     services.nodes_cordon(cluster.pk, ["a1"])
     cluster.refresh_from_db()
     present, past = (
@@ -67,8 +68,6 @@ def test_a_forecast_shows_progress_and_gives_way_to_the_next_edit(cluster, admin
         for shown in (cluster, as_of(cluster, cluster.seq))
     )
     present("", 0, 0)
-    present("", 0, 0)
-    assert "2 engine steps simulated" in admin_client.get("/c/test/edits/forecast/").text
     change(cluster.pk)
     past("", 0, 0)
     with pytest.raises(Refused, match="edited again"):

@@ -21,6 +21,7 @@ from scheduler.services.commit import execute
 from scheduler.store.visibility import limit_values
 from tests import sensitive, twins
 from tests.dashboard import routes
+from tests.dashboard.frames.fetching import fetch_status_text
 from tests.dashboard.twin_clusters import (
     JOBS,
     administrator,  # noqa: F401
@@ -145,7 +146,8 @@ def test_a_result_that_read_the_values_of_its_release_is_only_for_its_author(rea
     create_cluster([*twins.build_cluster(SECOND), *twins.PROBE])
     number = ask(reader, release([twins.build_web("mine", image="app:2")]))
     assert (read_result(reader, number)["verdict"], read_result(operator, number)["verdict"]) == ("fails", "unknown")
-    assert "withheld" in operator.post(f"/c/demo/what-if/{number}/branch/", follow=True).text
+    for action in ("try", "branch"):
+        assert "withheld" in operator.post(f"/c/demo/what-if/{number}/{action}/", follow=True).text
     assert Cluster.objects.count() == 1
 
 
@@ -158,7 +160,7 @@ def test_an_operator_learns_no_value_from_an_edit(rules, operator):
         texts = [preview.json()["text"]]
         for replicas, query in ((2, ""), (3, "?settle=1")):
             response = operator.post(SCALE + query, {"replicas": replicas}, follow=True)
-            texts += map(str, response.context["messages"])
+            texts += [*map(str, response.context["messages"]), fetch_status_text(operator, "demo")]
         assert "withheld" in operator.get("/c/demo/problems/").text
         return texts, Pod.objects.count()
 

@@ -28,17 +28,16 @@ from tests.scheduler.playing import create_cluster, make_random_edit, read_head
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 SEEDS = range(int(os.environ.get("TEST_SEEDS", 2)))
+FRAME = "late-frame.json"  # unlike the usual frame, it does not depend on which forecasts are at hand
 CLUSTER_PATHS = (
-    *("state.json", "run.json", "step.json", "step.json?thrifty=1", "node-rows.json", "node-rows.json?of=cycle"),
-    *("queue/diagram.json", "queue/counts/", "lanes/unschedulable.json", "nodes.json", "pods.json", "flow.json"),
-    *("bricks.json", "edits/forecast/bricks.json"),
-    *("problems/count.json", "edits/forecast/rows.json", "edits/forecast/lanes.json", "objects.json"),
-    *("edits/forecast/wait/", "status/wait/"),
-    *("pods/?settle=1", "nodes/", "problems/", "uniteddeployments/"),
+    *(f"{FRAME}?{query}" for query in ("lanes=1", "page=queue", "page=quiet", "hide=1", "by=phase")),
+    *("node-rows.json", "node-rows.json?of=cycle", "queue/counts/", "lanes/unschedulable.json"),
+    *("nodes.json", "pods.json", "problems/count.json", "objects.json"),
+    *("pods/?wait=1", "nodes/", "problems/", "uniteddeployments/"),
 )
-POD_PATHS = (".json", "/story.json", "/nodes.json", "/?settle=1")
+POD_PATHS = (".csv", "/story.json", "/cycles/0/node-rows.json", "/?wait=1")
 NODE_PATHS = ("/", "/lately/")
-CYCLE_PATHS = (".json", "/rows.json")
+CYCLE_PATHS = (".json", "/scores.json")
 NOT_FROM_THE_LOG = re.compile(  # the browser asks for the badge and the forecast if a page lacks them
     r'name="csrf[^>]*>|<nav.*?</nav>|<status-line.*?</status-line>|data-reads-forecast.*?</header>'
     r'|"(?:is_done|awaits_simulation)": \w+(?=[^\n]*</script>)',
@@ -70,7 +69,7 @@ def restart():
 def read_page(client, url):
     response = client.get(url)
     assert response.status_code in (200, 404), url
-    text = response.getvalue().decode().replace("<status-line", "<part" if "/wait/" in url else "<status-line")
+    text = response.getvalue().decode()
     return NOT_FROM_THE_LOG.sub("", text).replace(',"', ',\n"').splitlines()
 
 
@@ -93,7 +92,7 @@ class _Session:
     def edit(self):
         make_random_edit(self.cluster, self.chance)
         if self.chance.random() < 0.5:
-            self.clients[0].get(f"/c/{self.cluster.name}/edits/forecast/wait/")
+            self.clients[0].get(f"/c/{self.cluster.name}/{FRAME}")
 
     def edit_past(self):
         seq = self.chance.choice(self.moments)
@@ -120,7 +119,7 @@ class _Session:
             *(f"cycles/{state.last_cycle}{path}" for path in CYCLE_PATHS),
         ]
         requests = []
-        for path in ["state.json", *chance.sample(paths, number)]:
+        for path in [FRAME, *chance.sample(paths, number)]:
             if seq != self.moments[-1]:
                 path += f"{'&' if '?' in path else '?'}at={seq}"
             requests.append((chance.choice(self.clients), f"/c/{self.cluster.name}/{path}"))
@@ -141,7 +140,7 @@ def test_after_steps_back_edits_and_undo_a_new_process_serves_the_same(admin_cli
             read_page(*request)
     requests = [request for _ in range(5 if IS_FULL else 2) for request in session.draw_requests(12)]
     for client, url in requests:
-        if "/wait/" in url:  # saves the forecast, by which the lanes are chosen
+        if FRAME in url:  # saves the forecast, by which the lanes are chosen
             client.get(url)
     answers = [read_page(*request) for request in requests]
     differences = {}
@@ -165,10 +164,10 @@ def test_a_reason_names_the_taint_of_the_event_that_is_shown(admin_client, order
         services.cycle_step(cluster.pk)
         seqs[key] = read_head(cluster)
     for key, seq in list(seqs.items())[::order]:
-        for path in ("state.json", "pods/"):
+        for path in ("frame.json", "pods/"):
             assert f"Untolerated taint {key}:NoSchedule" in admin_client.get(f"/c/test/{path}?at={seq}").text
     services.undo(cluster.pk)
-    assert "Untolerated taint early:NoSchedule" in admin_client.get("/c/test/state.json").text
+    assert "Untolerated taint early:NoSchedule" in admin_client.get("/c/test/frame.json").text
 
 
 def test_a_preview_that_ran_out_of_time_is_tried_again(monkeypatch):
@@ -183,7 +182,7 @@ def test_a_preview_that_ran_out_of_time_is_tried_again(monkeypatch):
 def test_a_mirrors_board_follows_its_pruned_log(admin_client, restart):
     feed = Feed()
     change_randomly(feed, random.Random(1), {}, 14)
-    url = f"/c/{feed.cluster.name}/state.json"
+    url = f"/c/{feed.cluster.name}/frame.json"
     read_page(admin_client, url)
     assert prune_history(feed.pk, 2**62)
     answer = read_page(admin_client, url)

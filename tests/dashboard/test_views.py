@@ -10,7 +10,7 @@ from django.contrib.auth.models import Permission, User
 from django.template.loader import render_to_string
 from django.test import Client
 
-from dashboard.board.schemas import BoardState
+from dashboard.board.schemas import ClusterState
 from dashboard.common import errors as refusals
 from dashboard.cycles.presenters import loading as source
 from dashboard.cycles.schemas import CycleView
@@ -18,6 +18,7 @@ from dashboard.queue.schemas import Lane
 from scheduler import services, store
 from scheduler.models import Cluster, Pod
 from scheduler.store import summary
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -107,16 +108,10 @@ def test_what_is_not_there_is_not_found(browser, cluster, address):
 
 
 def test_data_has_the_shapes_that_are_promised(browser, cluster):
-    assert faults(browser.get("/c/demo/state.json").json(), BoardState) == []
+    frame = fetch_frame(browser, "demo")
+    assert faults(frame["cluster"], ClusterState) == faults(frame["lanes"], list[Lane]) == []
     assert faults(browser.get("/c/demo/cycles/1.json").json(), CycleView) == []
     assert faults(browser.get("/c/demo/lanes/unschedulable.json").json(), Lane) == []
-
-
-def test_a_state_that_the_browser_has_is_not_sent_again(browser, cluster):
-    first = browser.get("/c/demo/state.json")
-    assert browser.get("/c/demo/state.json", headers={"If-None-Match": first["ETag"]}).status_code == 304
-    services.run_start(cluster.pk)
-    assert browser.get("/c/demo/state.json", headers={"If-None-Match": first["ETag"]}).status_code == 200
 
 
 def test_the_export_holds_every_layer_and_adds_up(browser, cluster):
@@ -306,12 +301,12 @@ def test_a_write_needs_the_token_of_our_own_page(cluster):
 
 
 def test_json_addresses_refuse_in_json(browser, cluster):
-    answer = browser.get("/c/demo/state.json?at=99999")
+    answer = browser.get("/c/demo/frame.json?at=99999")
     assert (answer.status_code, answer.json()["ok"]) == (404, False)
     assert "The latest event is" in answer.json()["error"]
 
 
-@pytest.mark.parametrize("address", ["/c/demo/profiles/", "/c/demo/state.json", "/c/demo/nodes/node-0/"])
+@pytest.mark.parametrize("address", ["/c/demo/profiles/", "/c/demo/frame.json", "/c/demo/nodes/node-0/"])
 def test_a_cluster_that_is_deleted_meanwhile_is_not_found(browser, cluster, address, monkeypatch):
     monkeypatch.setattr(summary, "_SUMMARY", f"{summary._SUMMARY} AND FALSE")
     source._cache.clear()

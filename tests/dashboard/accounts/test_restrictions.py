@@ -101,9 +101,9 @@ def test_a_case_and_the_cluster_opened_from_it_stay_hidden(prod, member, outside
 def test_a_hidden_cluster_looks_like_a_missing_one(prod, outsider):
     restrict_cluster("prod", ["team"])
     client = log_in(outsider)
-    hidden = client.get("/c/prod/state.json")
+    hidden = client.get("/c/prod/frame.json")
     services.cluster_delete(prod.pk)
-    missing = client.get("/c/prod/state.json")
+    missing = client.get("/c/prod/frame.json")
     assert (hidden.status_code, hidden.text) == (404, missing.text)
 
 
@@ -167,14 +167,17 @@ async def test_sockets_follow_restrictions_and_mirrors(prod, member, outsider, m
         headers = {"host": "localhost", "origin": "http://localhost"}
         if user:
             headers["cookie"] = f"sessionid={(await sync_to_async(log_in)(user)).cookies['sessionid'].value}"
-        return Socket(application, "/ws/c/prod/", headers, "127.0.0.1")
+        return Socket(application, "/ws/c/prod/frames/", headers, "127.0.0.1")
 
     await Mirror.objects.acreate(cluster=prod)
     assert not await (await create_socket(None)).connect()
     sockets = [await create_socket(user) for user in (member, outsider)]
     for socket in sockets:
         assert await socket.connect()
-        await socket.hear()
+        assert (await socket.hear())["type"] == "hello"
+        await socket.say('{"type": "view", "id": 1, "query": "page=quiet"}')
+        assert (await socket.hear())["type"] == "frame"
+        await socket.say('{"type": "ack"}')
     await sync_to_async(restrict_cluster)("prod", ["team"])
     assert await sockets[1].closed() == consumers.FORBIDDEN
     assert not await (await create_socket(outsider)).connect()

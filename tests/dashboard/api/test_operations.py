@@ -15,6 +15,7 @@ from scheduler.services import import_jobs
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.imports.import_page import BAD, a_file, home, sent  # noqa: F401 - fixtures
+from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.roles import ApiClient, create_user
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.playing import is_keyed
@@ -157,7 +158,7 @@ def test_problems_and_explanations_agree_with_the_pages(api, browser):
     url = "/clusters/demo/pods/default/big/explanation"
     explanation = api.get(url).json()
     assert explanation["rejections"] == [{"plugin": "NodeResourcesFit", "reason": "Insufficient cpu", "nodes": 2}]
-    assert explanation["diagnosis"]["reason"] == browser.get("/c/demo/pods/default/big.json").json()["reason"]
+    assert explanation["diagnosis"]["reason"] == read_pod_page(browser, "demo", "big").diagnosis.reason
     assert api.get(url, {"at": cluster.seq}).json()["attempts"] == []
 
 

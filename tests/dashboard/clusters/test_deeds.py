@@ -6,7 +6,6 @@ from django.contrib.auth.models import User
 from dashboard.clusters.presenters.recent_actions import list_recent_actions
 from dashboard.pods.presenters.history import load_history
 from scheduler.admin.node_actions import taint
-from scheduler.compat.settled_edits import settle_edit
 from scheduler.models import Event, Node, Pod
 from scheduler.services import (
     cluster_reset,
@@ -69,9 +68,9 @@ def test_many_of_a_sort_are_counted(cluster):
 @pytest.mark.slow
 def test_the_first_page_of_the_admin_lists_what_was_done_on_the_dashboard(cluster, admin_client):
     assert "No changes yet" in admin_client.get("/admin/").content.decode()
-    admin_client.post("/c/one/nodes/node-1/edit/", {"label-key": ["a"], "label-value": ["b"]})
+    admin_client.post("/c/one/nodes/node-1/", {"form": "cordon"})
     node = Node.objects.get(cluster=cluster, name="node-1")
-    assert node.labels
+    assert node.unschedulable
     cluster.refresh_from_db()
     text = admin_client.get("/admin/").content.decode()
     assert f'<a href="/c/one/?at={cluster.seq}">Node node-1 changed</a>' in text
@@ -87,7 +86,10 @@ def test_who_may_not_see_events_is_shown_none(cluster, client):
 
 
 def test_what_controllers_did_is_not_credited_to_the_user(cluster):
-    settle_edit(cluster.pk, objects_apply(cluster.pk, [deployment("api", 4, "10m")], "ada").last_seq, "ada")
+    controllers_switch(cluster.pk, "ada", on=True)
+    objects_apply(cluster.pk, [deployment("api", 4, "10m")], "ada")
+    while take_step(cluster.pk, actor="ada"):
+        pass
     actors = {action.text: action.actor for action in list_recent_actions(50)}
     assert (actors["Deployment default/api added"], actors["4 Pods added"]) == ("ada", "a controller")
     pod = Pod.objects.filter(name__startswith="api").first()

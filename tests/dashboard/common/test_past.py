@@ -77,7 +77,7 @@ def test_rows_of_the_past_are_those_that_the_tables_held_then():
 
 def test_a_pod_that_is_gone_stands_where_it_stood(admin_client, lived):
     cluster, then = lived
-    assert admin_client.get(f"/c/{cluster.name}/pods/default/web-0.json").status_code == 404
+    assert admin_client.get(f"/c/{cluster.name}/pods/default/web-0.csv").status_code == 404
     assert "went to" in page(admin_client, cluster, "pods/default/web-0/", then).lower()
 
 

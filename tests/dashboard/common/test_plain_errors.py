@@ -44,7 +44,6 @@ def test_what_is_not_there_in_a_cluster_that_is_keeps_its_menu(admin_client):
     [
         ("/c/demo/delete/", "/c/demo/edit/"),
         ("/c/demo/commands/", "/c/demo/"),
-        ("/c/demo/pods/default/web/fixes/", "/c/demo/pods/default/web/"),
         ("/learn/taint/delete/", "/learn/taint/edit/"),
         ("/learn/taint/open/", "/learn/taint/"),
         ("/import/3/cancel/", "/import/3/"),
@@ -63,7 +62,7 @@ def test_an_address_of_a_button_says_so_and_leads_to_its_page(admin_client, addr
 @pytest.mark.django_db
 def test_an_address_that_can_only_be_read_says_so(admin_client):
     assert "is read-only" in admin_client.post("/healthz").text
-    assert admin_client.post("/c/demo/state.json").json()["ok"] is False
+    assert admin_client.post("/c/demo/frame.json").json()["ok"] is False
 
 
 @pytest.mark.django_db(transaction=True)

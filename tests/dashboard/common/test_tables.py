@@ -7,6 +7,7 @@ import json
 import pytest
 
 from scheduler import services
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db
@@ -44,7 +45,7 @@ def test_pods(browser, cluster):
 def test_the_pods_of_the_board_and_those_called_pending_can_be_reconciled(browser):
     gated = a_pod("gated", schedulingGates=[{"name": "quota"}])
     cluster = a_cluster(nodes=1, pods=4, bound=1, name="demo", more=[gated, a_pod("other", schedulerName="volcano")])
-    board = browser.get("/c/demo/state.json").json()
+    board = fetch_frame(browser, "demo")
     for page in (browser.get("/c/demo/pods/"), browser.get("/c/demo/pods/", {"at": cluster.seq})):
         told = page.context["awaiting"]
         assert told == (5, 1, 1, 0)

@@ -2,35 +2,37 @@
 
 import pytest
 
-from dashboard.board.presenters.state import board_state
 from scheduler import services
 from scheduler.services.imports import DEMOS
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = pytest.mark.django_db
 
 
-def step(cluster):
+def step(client, cluster):
     services.cycle_step(cluster.pk)
     cluster.refresh_from_db()
-    return board_state(cluster)["cycle"]
+    return fetch_frame(client, cluster.name, at=cluster.seq)["cycle"]
 
 
 @pytest.mark.slow
-def test_plugins_are_named_in_words_and_no_node_before_select():
+def test_plugins_are_named_in_words_and_no_node_before_select(browser):
     tour = DEMOS["tour"]()
-    cycle = step(tour)
+    cycle = step(browser, tour)
     reason = ", 3 points ahead of `node-b1`: node affinity +60, resource fit −25, image −32."
     assert cycle["headline"] == f"`shop/checkout` goes to `node-a1`{reason}"
     for phase in ("Pop", "Filter", "Map", "Reduce", "Sum", "Select"):
-        headline = board_state(tour, cycle["popped_seq"], phase=phase)["cycle"]["headline"]
+        headline = fetch_frame(browser, "tour", at=cycle["popped_seq"], upto=phase)["cycle"]["headline"]
         assert headline.startswith(phase)
         assert ("node-" in headline) == headline.endswith(reason) == (phase == "Select")
-    assert step(tour)["headline"].endswith(", drawn from 2 nodes that tie at 461.")
+    assert step(browser, tour)["headline"].endswith(", drawn from 2 nodes that tie at 461.")
 
 
-def test_a_lone_node_and_a_preemption():
+def test_a_lone_node_and_a_preemption(browser):
     cluster = a_cluster(nodes=0, pods=0, bound=0, more=[a_node("a", cpu="1"), a_pod("low", cpu="1")])
-    assert step(cluster)["headline"] == "`default/low` goes to `a`, the only node that it fits."
+    assert step(browser, cluster)["headline"] == "`default/low` goes to `a`, the only node that it fits."
     services.objects_apply(cluster.pk, [a_pod("high", cpu="1", priority=5)])
-    assert step(cluster)["headline"].startswith("`default/high` fits no node. It preempts `default/low` on `a`.")
+    assert step(browser, cluster)["headline"].startswith(
+        "`default/high` fits no node. It preempts `default/low` on `a`."
+    )

@@ -9,6 +9,7 @@ from scheduler import execution, services
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.values.draw import draw
 from scheduler.services.imports import DEMOS
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -19,40 +20,27 @@ def create_cluster(nodes):
     return a_cluster(nodes=0, pods=1, bound=0, more=[a_node(f"n{at}", cpu=str(2 + at * 7 % 23)) for at in range(nodes)])
 
 
-def get(cluster, path="/map-reduce.json", **query):
-    return Client(SERVER_NAME="localhost").get(f"/c/{cluster.name}/cycles/1{path}", query).json()
+def get(path, **query):
+    return Client(SERVER_NAME="localhost").get(path, query).json()
 
 
-def test_a_large_cycle_shows_some_nodes_of_each_task_with_their_exact_scores(settings):
-    settings.PODIUM_MAP_RANGES = 4
-    cluster = create_cluster(150)
-    services.cycle_step(cluster.pk)
-    view, cycle, whole = get(cluster)["view"], get(cluster, ".json"), get(cluster, limit=500)["view"]
-    rows, ranges = view["rows"], view["ranges"]
-    assert faults(view, MapReduceView) == []
-    assert (view["feasible"], len(whole["rows"]["names"]), len(rows["names"])) == (100, 100, 12)
-    assert view["winner"] == cycle["winner"] in rows["names"]
-    spans = [span for span in ranges for _ in range(span["shown"])]
-    for name, span in zip(rows["names"], spans, strict=True):
-        assert span["first"] <= whole["rows"]["names"].index(name) < span["last"]
-    for column, raw, every in zip(view["algorithms"], rows["raw"], whole["rows"]["raw"], strict=True):
-        assert column["raw_range"] == [min(raw), max(raw)] == [min(every), max(every)]
-    constant = sum(plugin["points"] for plugin in view["constant"])
-    totals = dict(zip(cycle["rows"]["names"], cycle["rows"]["totals"], strict=True))
-    assert [sum(row) + constant for row in zip(*rows["weighted"], strict=True)] == [totals[n] for n in rows["names"]]
-    assert [plugin["name"] for plugin in view["constant"]] == ["TaintToleration", "ImageLocality"]
-    assert "NodeAffinity" in view["skipped"]
+def fetch_scores(cluster):
+    cluster.refresh_from_db()
+    frame = fetch_frame(Client(SERVER_NAME="localhost"), cluster.name, at=cluster.seq)
+    return frame["cycle"]["node_rows"].get("scores")
 
 
 def test_it_says_when_scoring_ran_in_process_or_was_not_recorded(monkeypatch, django_capture_on_commit_callbacks):
     cluster = create_cluster(8)
     with django_capture_on_commit_callbacks(execute=True):
         services.cycle_step(cluster.pk)
-    view = get(cluster)["view"]
+    view = fetch_scores(cluster)
     assert [span["worker"] for span in view["ranges"]] == ["core"] * 8
     assert view["execution"].startswith("Map ran as 8 tasks in process. Computed in process: ")
     monkeypatch.setattr(execution, "find_report", lambda *_: None)
-    view = get(cluster)["view"]
+    cluster = create_cluster(8)  # the first one has a cached frame
+    services.cycle_step(cluster.pk)
+    view = fetch_scores(cluster)
     assert [span["worker"] for span in view["ranges"]] == [""] * 8
     assert view["execution"].startswith("No tasks are on record")
 
@@ -60,7 +48,7 @@ def test_it_says_when_scoring_ran_in_process_or_was_not_recorded(monkeypatch, dj
 def test_each_layer_appears_with_its_phase():
     cluster, seen = create_cluster(3), {}
     while len(seen) < 8:
-        phase, view = services.cycle_step_phase(cluster.pk).phase, get(cluster)["view"]
+        phase, view = services.cycle_step_phase(cluster.pk).phase, fetch_scores(cluster)
         rows = view and view["rows"]
         seen[phase] = view and (any(rows["raw"]), any(rows["normalized"]), bool(rows["totals"]), bool(view["winner"]))
     assert [name for name, layers in seen.items() if layers is None] == ["Pop", "PreFilter", "Filter"]
@@ -70,29 +58,13 @@ def test_each_layer_appears_with_its_phase():
 def test_a_single_feasible_node_has_no_view():
     cluster = create_cluster(1)
     services.cycle_step(cluster.pk)
-    assert get(cluster) == {"view": None}
-
-
-def test_a_task_for_each_of_many_nodes_still_gives_a_sample():
-    cluster = create_cluster(60)
-    services.cycle_step(cluster.pk)
-    view = get(cluster, columns="all")["view"]
-    assert (len(view["ranges"]), len(view["rows"]["names"]), view["constant"], view["today"]) == (60, 12, [], None)
-    assert [sum(row) for row in zip(*view["rows"]["weighted"], strict=True)] == view["rows"]["totals"]
-
-
-def test_looking_ahead_gives_the_scores_of_an_open_cycle_but_no_result():
-    cluster = create_cluster(3)
-    services.cycle_step_phase(cluster.pk)
-    view = get(cluster, ahead=1)["view"]
-    assert (view["phase"], any(view["rows"]["normalized"]), view["rows"]["totals"]) == ("Pop", True, None)
-    assert get(cluster, "/explain.json", ahead=1, node="n0", algorithm="NodeResourcesFit")["steps"]
+    assert fetch_scores(cluster) is None
 
 
 def step_cluster(manifests, version="1.16", **options):
     cluster = services.cluster_create("old", manifests, settings=set_version(Settings(), version), **options)
     services.cycle_step(cluster.pk)
-    return get(cluster, columns="all")["view"]
+    return fetch_scores(cluster)
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
@@ -144,20 +116,20 @@ def classic():
 
 
 def test_the_classic_demo_uses_every_priority_and_ends_in_a_tie(classic):
-    view = get(classic)["view"]
+    view = fetch_scores(classic)
     assert faults(view, MapReduceView) == []
     assert [len(set(scores)) > 1 for scores in view["rows"]["normalized"]] == [True] * 8
     assert (view["max_score"], view["tie"]["nodes"]) == (10, ["node-a1", "node-b1", "node-c1"])
     assert view["today"]["sentence"].endswith("choose `node-b3`. It ignores that node's `preferAvoidPods` annotation.")
-    cell = get(classic, "/explain.json", node="node-a1", algorithm="InterPodAffinityPriority")
+    cell = get("/c/classic/cycles/1/explain.json", node="node-a1", algorithm="InterPodAffinityPriority")
     assert (cell["max_score"], cell["is_function"], cell["about"].split()[0]) == (10, True, "Prefers")
-    today = get(classic, version="today")["view"]
+    today = get("/c/classic/node-rows.json", of="cycle", version="today")["scores"]
     assert (today["version"], today["max_score"], today["winner"], today["today"]) == ("1.34", 100, "node-b3", None)
 
 
 def test_the_lesson_has_the_scores_and_draws_of_the_classic_demo(classic):
-    view = get(classic, columns="all")["view"]
-    lesson = Client(SERVER_NAME="localhost").get("/learn/prioritize-nodes/map-reduce.json").json()["view"]
+    view = fetch_scores(classic)
+    lesson = get("/learn/prioritize-nodes/node-rows.json")["scores"]
     assert [lesson[key] for key in ("rows", "tie_break", "today")] == [
         view[key] for key in ("rows", "tie_break", "today")
     ]

@@ -9,6 +9,7 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.selectors.cycle_numbers import count_started_cycles, load_cycle_numbers
 from scheduler.services import cycle_step, undo
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -85,9 +86,9 @@ def test_pages_count_cycles_within_their_run_and_addresses_keep_the_numbers_of_t
     for page in ("cycles/", "moves/"):
         assert 'cycles/3/">2</a>' in admin_client.get(base + page).text
     assert 'cycles/3/" title="Cycle 2"' in admin_client.get(f"{base}pods/default/web-1/").text
-    cycle = admin_client.get(f"{base}state.json").json()["cycle"]
+    frame = fetch_frame(admin_client, cluster.name, lanes=1)
+    cycle, lanes = frame["cycle"], frame["timeline"]
     assert (cycle["number"], cycle["run_number"], cycle["node_rows"]["attempt"]["run_number"]) == (3, 2, 2)
-    lanes = admin_client.get(f"{base}run.json").json()
     assert (lanes["cycle"], lanes["run_cycle"]) == (3, 2)
     assert admin_client.get(f"{base}cycles/1/?of=run").url == f"{base}cycles/2/"
 

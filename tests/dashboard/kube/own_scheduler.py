@@ -6,6 +6,7 @@ import re
 from django.utils.html import strip_tags
 
 from scheduler.models import Event
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.kube.client import PODS, build_deployment, build_pod, require_success
 
 
@@ -45,5 +46,5 @@ def read_text(markup):
 
 
 def read_status(client, cluster):
-    line = client.get(f"/c/{cluster.name}/status/wait/").text
+    line = fetch_status(client, cluster.name)
     return read_text(re.search(r'id="status-sentence">(.*?)</p>', line, re.DOTALL)[1])

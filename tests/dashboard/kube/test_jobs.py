@@ -13,6 +13,7 @@ from scheduler.services.objects import manifest_of
 from scheduler.services.undo import undoables
 from scheduler.what_if.run import Run
 from tests.dashboard.edits.forecasting import finish_run, forecast_last
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.kube.client import PODS, build_pod, require_success
 
 JOBS, CRON_JOBS = (f"apis/batch/v1/namespaces/default/{plural}" for plural in ("jobs", "cronjobs"))
@@ -285,4 +286,4 @@ def test_a_running_pod_that_gets_a_duration_completes(kube, admin_client):
     require_success(kube.patch(f"{PODS}/once", {"metadata": {"annotations": {DURATION: "3s"}}}))
     kube.run()
     assert list_statuses(kube) == ["Completed"]
-    assert "no pods" not in admin_client.get("/c/lab/status/?page=lanes").text
+    assert "no pods" not in fetch_status(admin_client, "lab")

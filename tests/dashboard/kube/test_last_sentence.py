@@ -6,6 +6,7 @@ from scheduler import services, store
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.formatting import strip_markup
 from tests.dashboard.edits.forecasting import forecast_last
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, build_deployment, build_pod, require_success
 from tests.dashboard.kube.own_scheduler import bind, build_own_deployment, list_waiting
 from tests.dashboard.status.status_line import read_note, read_sentence
@@ -17,7 +18,7 @@ NEW_IMAGE = {"spec": {"template": {"spec": {"containers": [{"name": "app", "imag
 
 def read_ending(kube, client):
     kube.run()
-    line = client.get("/c/lab/status/wait/").text
+    line = fetch_status(client, "lab")
     return read_sentence(line), read_note(line)
 
 
@@ -70,7 +71,7 @@ def test_beside_another_problem_a_lost_pod_is_folded_except_on_the_board(kube, a
         "Evicted default/bare from node-0. default/bare is lost.",
         "default/bare was evicted, and no controller recreates it. default/huge is Pending.",
     )
-    line = admin_client.get("/c/lab/status/wait/?page=quiet").text
+    line = fetch_status(admin_client, "lab", page="quiet")
     assert read_sentence(line) == "The run has ended. default/huge is Pending."
     assert "no controller recreates it" in line
 
@@ -112,7 +113,7 @@ def test_a_preemption_comes_before_the_victims_replacement_and_links_to_its_cycl
         "Added default/a. default/a (priority 1,000) preempted 1 pod of default/low (priority 0) on "
     )
     assert note == "default/low has 1 of 2 replicas ready."
-    assert '<a href="/c/lab/cycles/3/">' in admin_client.get("/c/lab/status/wait/").text
+    assert '<a href="/c/lab/cycles/3/">' in fetch_status(admin_client, "lab")
 
 
 def test_a_write_after_the_run_does_not_hide_the_result_of_its_command(kube, admin_client):
@@ -122,7 +123,7 @@ def test_a_write_after_the_run_does_not_hide_the_result_of_its_command(kube, adm
     kube.create(f"{NAMESPACE}/services", {"metadata": {"name": "hook"}, "spec": {"ports": [{"port": 80}]}}, **command)
     kube.create(f"{NAMESPACE}/secrets", {"metadata": {"name": "release"}}, **command)
     for page in ("lanes", "quiet"):
-        line = admin_client.get("/c/lab/status/wait/", {"page": page}).text
+        line = fetch_status(admin_client, "lab", page=page)
         assert "No pod" not in line
     assert read_ending(kube, admin_client)[0].endswith("2 pods of default/web went to 2 nodes.")
 

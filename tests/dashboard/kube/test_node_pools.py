@@ -5,6 +5,7 @@ import pytest
 from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
 from scheduler.engine.objects.karpenter import CatalogSpec, InstanceType
 from scheduler.services.objects import objects_apply
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.kube.client import PODS, build_pod
 from tests.dashboard.kube.watches import switch_controllers
 from tests.dashboard.status.status_line import read_note
@@ -37,9 +38,9 @@ def test_the_board_links_to_the_field_if_types_might_help(kube, admin_client, po
     kube.create(POOLS, build_pool("c5.large"))
     for name in pods:
         kube.create(PODS, build_pod(name, nodeSelector={"pool": wanted}))
-    forecast = admin_client.get("/c/lab/status/wait/?page=lanes").text
+    forecast = fetch_status(admin_client, "lab")
     kube.run()
-    ending = admin_client.get("/c/lab/status/wait/?page=lanes").text
+    ending = fetch_status(admin_client, "lab")
     assert "--instance-types" not in forecast + ending
     assert read_note(ending).startswith("NodePool batch allows no known instance type.") == (wanted == "batch")
     assert ('<a href="/c/lab/profiles/#h-autoscalers">Supply instance types</a>' in ending) == (wanted == "batch")

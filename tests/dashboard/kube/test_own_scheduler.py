@@ -24,6 +24,7 @@ from scheduler.services.projection.rebuild import differences
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.runs import run_live, run_pause
 from tests.dashboard.edits.forecasting import finish_run
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.kube.client import (
     CONFIG_MAPS,
     DEPLOYMENTS,
@@ -251,10 +252,10 @@ def test_a_what_if_about_its_pods_is_unknown(cluster, kube, mine, question):
 def test_only_a_scheduler_that_has_never_answered_is_told_how_to_connect(cluster, kube, mine, admin_client):
     kube.create(DEPLOYMENTS, build_own_deployment("web"))
     kube.run()
-    assert "--scheduler" in admin_client.get("/c/lab/status/?page=lanes").text
+    assert "--scheduler" in fetch_status(admin_client, "lab")
     bind(mine, list_waiting(kube)[0], "node-0")
     kube.run()
-    assert "--scheduler" not in admin_client.get("/c/lab/status/?page=lanes").text
+    assert "--scheduler" not in fetch_status(admin_client, "lab")
 
 
 @pytest.mark.slow

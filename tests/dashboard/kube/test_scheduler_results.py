@@ -10,6 +10,7 @@ from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position
 from scheduler.services.projection.rebuild import differences
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.kube.client import PODS, build_pod, require_success
 from tests.dashboard.kube.own_scheduler import bind, build_own_pod, fail, list_cycles, read_status, read_text
 from tests.scheduler.builders import a_node
@@ -76,10 +77,9 @@ def test_late_scores_reach_the_past_and_a_branch_and_are_no_edit_or_step(
     bind(mine, "a", "node-1")
     bind(mine, "b", "node-0")
     seq, edits = list_cycles(cluster)[0].seq, Edit.objects.count()
-    past = f"/c/lab/state.json?at={seq}"
-    assert "reported" not in admin_client.get(past).json()["cycle"]["node_rows"]
+    assert "reported" not in fetch_frame(admin_client, "lab", at=seq)["cycle"]["node_rows"]
     write(request.getfixturevalue(context), SCORES)
-    assert read_totals(admin_client.get(past).json()["cycle"]["node_rows"]["reported"]) == TOTALS
+    assert read_totals(fetch_frame(admin_client, "lab", at=seq)["cycle"]["node_rows"]["reported"]) == TOTALS
     assert (load_report(admin_client, 2), Edit.objects.count()) == (None, edits)
     cluster.refresh_from_db()
     steps = History(cluster, Position(list_cycles(cluster)[1].seq - 2)).iterate_next_steps()

@@ -8,6 +8,7 @@ from dashboard.edits.menu import build_edit_menu
 from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
 from scheduler.services.objects import manifest_of
+from tests.dashboard.frames.fetching import fetch_edits_menu, fetch_status
 from tests.dashboard.kube.client import DEPLOYMENTS, PODS, KubeClient, build_deployment, build_pod, require_success
 from tests.dashboard.roles import ApiClient, create_user, log_in
 
@@ -145,9 +146,9 @@ def test_one_command_is_one_edit_with_one_undo(kube):
 def test_a_forecast_follows_the_edit_as_it_grows(kube):
     page = log_in(create_user("olga", "operator"))
     kube.create(PODS, build_pod("fits"), **SESSION)
-    assert b"1 Pending" not in page.get("/c/lab/status/wait/").content
+    assert "1 Pending" not in fetch_status(page, "lab")
     kube.create(PODS, build_pod("huge", cpu="999"), **SESSION)
-    assert b"1 Pending" in page.get("/c/lab/status/wait/").content
+    assert "1 Pending" in fetch_status(page, "lab")
 
 
 @pytest.mark.slow
@@ -160,7 +161,7 @@ def test_evictions_with_a_run_between_them_are_one_drain(kube):
         kube.create(f"{PODS}/{name}/eviction", {"metadata": {"name": name}}, **SESSION)
     assert list_menu(kube)[2:] == [("Drain", node, "Undo")]
     page = log_in(create_user("olga", "operator"))
-    menu = page.get("/c/lab/edits/").text
+    menu = fetch_edits_menu(page, "lab")
     assert ("<span>3 edits</span>" in menu, re.findall(r'edit-mark">(\d)', menu)) == (True, ["1", "2", "3"])
     page.post("/c/lab/edits/restore/", {"to": "last", "edit": re.search(r'name="edit" value="(\d+)', menu)[1]})
     assert ["deletionTimestamp" in pod["metadata"] for pod in kube.get(PODS)["items"]] == [False, False]

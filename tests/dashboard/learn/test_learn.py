@@ -107,14 +107,13 @@ def test_the_queues_and_map_reduce_come_first(browser):
     ],
 )
 def test_a_journey_follows_the_pod_and_is_hidden_until_the_guess(browser, slug, places):
-    frames = browser.get(f"/learn/{slug}/journey.json").json()["frames"]
+    frames = browser.get(f"/learn/{slug}/", {"guess": LESSONS[slug].head.answer}).context["journey"]
     assert [frame["place"] for frame in frames] == places
     assert browser.get(f"/learn/{slug}/").context["journey"] == frames[:1]
-    assert browser.get(f"/learn/{slug}/", {"guess": LESSONS[slug].head.answer}).context["journey"] == frames
 
 
 def test_a_lesson_without_a_pod_has_no_journey(browser):
-    assert browser.get("/learn/priority/journey.json").json() == {"frames": []}
+    assert "journey" not in browser.get("/learn/priority/", {"guess": LESSONS["priority"].head.answer}).context
 
 
 def test_the_raw_scores_are_shown_before_the_guess_and_mislead(browser):

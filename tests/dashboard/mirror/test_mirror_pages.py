@@ -10,6 +10,7 @@ from django.utils import timezone
 from scheduler.models import Cluster, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services.retention import prune_history
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.manifests.api_server import api  # noqa: F401
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
@@ -88,7 +89,6 @@ def test_the_mirror_page_has_the_rate_the_gaps_and_a_way_to_any_time(admin_clien
     text = admin_client.get("/c/prod/mirror/").text
     assert "33% of 3 bindings" in text
     assert "a new list of nodes" in text
-    assert admin_client.get("/c/prod/marks.json").json()["marks"][-1]["sign"] == "gap"
     cycles = admin_client.get("/c/prod/mirror/?time=2026-01-01T00:00:25", follow=True)
     assert [(row["record"].pod, row["clock"]) for row in cycles.context["rows"]] == [
         ("default/best", "Jan 01 00:00:20.000")
@@ -103,7 +103,7 @@ def test_pages_work_after_pruning_and_older_links_say_why_they_do_not(admin_clie
     for path in (*PAGES, "pods/default/best/", "pods/default/huge/"):
         for at in ("", oldest):
             assert admin_client.get(f"/c/prod/{path.partition('?')[0]}?at={at}").status_code == 200, path
-    assert "Insufficient cpu (no node is large enough)" in admin_client.get("/c/prod/state.json").text
+    assert "Insufficient cpu (no node is large enough)" in str(fetch_frame(admin_client, "prod")["lanes"])
     assert "older than the history" in admin_client.get(f"/c/prod/pods/?at={oldest - 1}").text
     assert admin_client.get("/c/prod/cycles/1/").status_code == 404
 

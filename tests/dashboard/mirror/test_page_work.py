@@ -16,12 +16,12 @@ from tests.scheduler.mirror.feed import Feed, failing
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 SITE_PAGES = ("/", "/metrics", "/admin/", "/admin/scheduler/event/")
 PAGES = """
-    . state.json marks.json run.json lanes/active.json find.json?q=a export/ edit/ time/ scenario/ branch/
+    . frame.json frame.json?lanes=1 lanes/active.json find.json?q=a export/ edit/ time/ scenario/ branch/
     case/ mirror/ mirror/status/
     cycles/ cycles/?outcome=error cycles/?outcome=bound cycles/?pod=default/huge cycles/?pod=default/huge&outcome=bound
     cycles/1/ cycles/2.json nodes/ nodes/small/ nodes/small/lately/ nodes/small/drain/ problems/ profiles/
-    pods/ pods/default/huge/ pods/default/old/ pods/default/huge.json pods/default/huge/story.json
-    queue/ queue/counts/ queue/diagram.json flow.json moves/ moves/?pod=default/huge moves/?lane=unschedulable
+    pods/ pods/default/huge/ pods/default/old/ pods/default/huge/?wait=1 pods/default/huge/story.json
+    queue/ queue/counts/ frame.json?page=queue moves/ moves/?pod=default/huge moves/?lane=unschedulable
     moves/?event=Absent moves/?before=500 moves/?after=10 what-if/ workloads/ workloads/Deployment/default/web/
     uniteddeployments/ uniteddeployments/default/web/ ?at=LAST pods/?at=LAST cycles/?at=LAST pods/default/huge/?at=LAST
 """.split()  # noqa: SIM905

@@ -184,7 +184,6 @@ DEEDS = {
     "drain": ("nodes/node-0/drain/", {"budgets": "ignore"}),
     "delete": ("nodes/node-0/delete/", {}),
     "clone": ("nodes/node-1/clone/", {"copies": "3"}),
-    "edit": ("nodes/node-0/edit/", {"label-key": "pool", "label-value": "gold"}),
 }
 
 
@@ -267,19 +266,6 @@ def test_clones_are_uncordoned_and_start_with_only_their_daemon(mira, lab):
     assert {row.manifest["metadata"]["labels"]["kubernetes.io/hostname"] for row in made} == {"node-3", "node-4"}
     assert mira.post("/c/lab/nodes/node-0/clone/", {"copies": "501"}).status_code == 200
     assert Node.objects.filter(cluster=lab).count() == 5
-
-
-def test_labels_and_taints_are_rows_and_faults_are_told(mira, lab):
-    form = {"label-key": ["pool", ""], "label-value": ["gold", ""], "taint-key": ["t", "t"], "taint-value": ["", "v"]}
-    wrong = mira.post("/c/lab/nodes/node-1/edit/", {**form, "taint-effect": ["NoSchedule", "NoSchedule"]})
-    assert wrong.status_code == 400
-    assert "Duplicate taint t:NoSchedule." in wrong.content.decode()
-    bad = mira.post("/c/lab/nodes/node-1/edit/", {"label-key": "-x", "label-value": "1"})
-    assert (bad.status_code, "metadata.labels" in bad.content.decode()) == (400, True)
-    mira.post("/c/lab/nodes/node-1/edit/", {**form, "taint-effect": ["NoSchedule", "PreferNoSchedule"]})
-    row = Node.objects.get(cluster=lab, name="node-1")
-    assert row.manifest["metadata"]["labels"] == {"pool": "gold"}
-    assert row.taints == "t:NoSchedule, t=v:PreferNoSchedule"
 
 
 @pytest.mark.slow

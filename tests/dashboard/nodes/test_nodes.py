@@ -10,7 +10,6 @@ import numpy as np
 import pytest
 from django.contrib.auth.models import User
 
-from dashboard.board.presenters.cluster import build_cluster_view
 from dashboard.compat.node_map import build_map, present_map
 from dashboard.nodes.presenters.columns import build_fleet
 from dashboard.nodes.presenters.export import select_nodes
@@ -19,7 +18,6 @@ from dashboard.nodes.presenters.labels import parse_grouping
 from dashboard.nodes.presenters.recent_cycles import NodeResult, RecentCycles
 from dashboard.nodes.presenters.search import search_nodes
 from dashboard.nodes.presenters.summary import describe_groups, find_largest_free
-from dashboard.nodes.presenters.tiles import Marks
 from dashboard.templatetags.podium import parted, tainted
 from scheduler import services, store
 from scheduler.engine.volumes.zones import ZONE
@@ -193,8 +191,6 @@ def test_the_most_free_capacity_is_by_the_scarcer_resource_on_a_node_that_takes_
     cluster = Cluster.objects.get(name="c")
     with store.reading(cluster.pk) as simulation:
         assert find_largest_free(build_fleet(simulation, cluster.pk)) == {"node": "both", "text": "4 cpu / 8Gi"}
-        on_board = build_cluster_view(simulation, cluster.pk, Marks())["largest_free"]
-    assert on_board == {"cpu": "4", "memory": "8Gi", "node": "both", "exact": "4 cpu and 8Gi memory"}
 
 
 def test_the_headline_sums_up_what_most_nodes_offer(browser, lab):

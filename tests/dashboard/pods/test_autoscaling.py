@@ -1,7 +1,5 @@
 """The pages and the API show what a cluster's autoscalers would do for a pod, and open their fixes as branches."""
 
-import json
-
 import pytest
 from django.contrib.auth.models import Permission, User
 
@@ -9,6 +7,7 @@ from scheduler import store
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.services.imports import cluster_import
+from tests.dashboard.edits.forecasting import finish_run
 from tests.dashboard.roles import ApiClient, create_user
 from tests.diagnosis.autoscaled import AT_MAXIMUM, Dump
 
@@ -51,15 +50,15 @@ def test_the_problems_page_fetches_the_tried_fixes_of_a_pool(browser, load):
         (lambda: Dump().use_group().report("Pod", "api", "NotTriggerScaleUp", AT_MAXIMUM), "group-size"),
     ],
 )
-def test_on_the_branch_of_a_fix_the_autoscaler_adds_the_node(client, load, build, kind):
+def test_after_a_tried_fix_the_autoscaler_adds_the_node(client, load, build, kind):
     pod, user = load(build()), User.objects.create_user("mira")
     user.user_permissions.set(Permission.objects.filter(codename__in=["change_cluster", "add_cluster"]))
     client.force_login(user)
     answer = client.get(f"/c/c/{pod}/fixes.json").json()
     fix = answer["fixes"][0]
     assert (fix["kind"], fix["outcome"], len(fix["added_nodes"])) == (kind, "fits", 1)
-    body = json.dumps({"fix": fix["id"], "seq": answer["seq"], "play": True})
-    opened = client.post(f"/c/c/{pod}/fixes/", body, content_type="application/json").json()
-    with store.reading(Cluster.objects.get(name=opened["cluster"]).pk) as branch:
-        assert all(found.node_name for found in branch.pods.values())
-        assert len(branch.cluster.tree) == 4
+    client.post(f"/c/c/what-if/fix/try/?event={answer['seq']}&pod={pod.removeprefix('pods/')}&fix={fix['id']}")
+    finish_run(cluster := Cluster.objects.get())
+    with store.reading(cluster.pk) as state:
+        assert all(found.node_name for found in state.pods.values())
+        assert len(state.cluster.tree) == 4

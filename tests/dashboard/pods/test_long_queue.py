@@ -4,28 +4,13 @@ import pytest
 
 from dashboard import load
 from scheduler import services, store
-from scheduler.diagnosis import problems
 from scheduler.selectors.problems import diagnose_pods
-from tests.scheduler.builders import START_US, a_node, a_pod
+from tests.dashboard.pods.long_queue import LOSES, PODS, cluster, runs
+from tests.dashboard.pods.pod_page import read_pod_page
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
-PODS = "/c/demo/pods/"
-LOSES = "other pending pods are scheduled first"
+__all__ = ["cluster", "runs"]
 WAITING = '<div class="banner" id="dry-run" data-scripted role="note">'
-
-
-@pytest.fixture
-def cluster():
-    """The node has room for 40 of the 60 pods."""
-    pods = [a_pod(f"web-{number:02}", cpu="100m") for number in range(60)]
-    return services.cluster_create("demo", [a_node("n1", memory="1Ti"), *pods], start_us=START_US)
-
-
-@pytest.fixture
-def runs(monkeypatch):
-    made, settle = [], problems.settle_workloads
-    monkeypatch.setattr(problems, "settle_workloads", lambda *arguments: made.append(1) or settle(*arguments))
-    return made
 
 
 @pytest.mark.slow
@@ -34,14 +19,14 @@ def test_a_page_says_that_it_lacks_the_dry_run_and_promises_nothing(admin_client
     assert WAITING in page
     assert not [text for text in (LOSES, "Schedulable", "<fix-list") if text in page]
     assert WAITING in admin_client.get(PODS).text
-    assert admin_client.get(f"{PODS}default/web-50/nodes.json").json()["nodes"]
+    assert admin_client.get(f"{PODS}default/web-50/cycles/0/node-rows.json").json()["nodes"]
     assert admin_client.get(f"{PODS}default/web-50.csv").status_code == 200
     assert runs == []
 
 
 @pytest.mark.slow
 def test_all_pods_share_one_dry_run_for_each_state(admin_client, cluster, runs):
-    for path in ("default/web-50/?settle=1", "default/web-51/", "default/web-52.json", "default/web-53/issue.md"):
+    for path in ("default/web-50/?wait=1", "default/web-51/", "default/web-53/issue.md"):
         page = admin_client.get(PODS + path).text
         assert (LOSES in page, WAITING in page) == (True, False)
     listed = admin_client.get(f"{PODS}?wait=1").text
@@ -49,7 +34,7 @@ def test_all_pods_share_one_dry_run_for_each_state(admin_client, cluster, runs):
     assert len(runs) == 1
     services.cycle_step(cluster.pk)
     assert WAITING in admin_client.get(f"{PODS}default/web-50/").text
-    assert LOSES in admin_client.get(f"{PODS}default/web-50.json").json()["sentence"]
+    assert LOSES in read_pod_page(admin_client, cluster.name, "web-50").sentence
     assert len(runs) == 2
 
 
@@ -58,21 +43,19 @@ def test_the_shared_dry_run_gives_each_pod_the_result_of_its_own(admin_client, c
     for name in ("web-00", "web-39", "web-40", "web-59"):
         with store.reading(cluster.pk) as state:
             own = diagnose_pods(state, [state.pods[f"default/{name}"]])[f"default/{name}"]
-        shared = admin_client.get(f"{PODS}default/{name}.json").json()
-        assert shared["reason"] == own.reason
-        assert [(one["label"], one["text"]) for one in shared["diagnosis"]] == own.list_details(
-            simulated=own.overrides_simulation
-        )
+        shared = read_pod_page(admin_client, cluster.name, name)
+        assert shared.diagnosis.reason == own.reason
+        assert shared.details == own.list_details(simulated=own.overrides_simulation)
 
 
 @pytest.mark.parametrize(
     ("path", "query", "is_limited"),
     [
         ("pods/a/b/", "", False),
-        ("pods/a/b/nodes.json", "", False),
-        ("pods/a/b/", "tab=nodes&settle=1", True),
+        ("pods/a/b/cycles/0/nodes.json", "", False),
+        ("pods/a/b/", "tab=nodes&wait=1", True),
         ("pods/", "wait=1", True),
-        *((path, "", True) for path in ("pods/a/b.json", "pods/a/b/issue.md", "pods.csv", "pods.json")),
+        *((path, "", True) for path in ("pods/a/b/issue.md", "pods.csv", "pods.json")),
     ],
 )
 def test_whatever_waits_for_the_dry_run_is_an_expensive_request(path, query, is_limited):

@@ -8,75 +8,53 @@ import pytest
 import yaml
 from django.utils.html import strip_tags
 
-from dashboard.compat.pod_schemas import Why
-from dashboard.pods.presenters.evidence import _cache, build_free_chart
+from dashboard.pods.presenters.evidence import build_free_chart
 from dashboard.pods.presenters.message import format_messages
 from scheduler import services
 from scheduler.engine.commands import DeleteObject
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.models import Cluster, Event
-from tests.dashboard.shapes import faults
+from tests.dashboard.pods.pod_page import read_pod_page
+from tests.dashboard.pods.why_clusters import SECOND_US, TAINT, cluster, site_of_two
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+__all__ = ["cluster", "site_of_two"]
 
 POD = "/c/why/pods/default/big/"
-SECOND_US = 1_000_000
-TAINT = {"spec": {"taints": [{"key": "dedicated", "value": "ml", "effect": "NoSchedule"}]}}
 
 
-@pytest.fixture
-def cluster():
-    """`big` was refused twice; before its second attempt two nodes came."""
-    cluster = a_cluster(nodes=3, pods=1, bound=3, name="why", more=[a_pod("big", cpu="9")])
-    for _ in range(2):
-        services.cycle_step(cluster.pk)
-    services.objects_apply(cluster.pk, [a_node("extra", cpu="8"), a_node("ml-1", cpu="16") | TAINT], actor="mira")
-    services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 400 * SECOND_US)
-    services.cycle_step(cluster.pk)
-    cluster.refresh_from_db()
-    _cache.clear()
-    return cluster
+def read_page(browser, pod="big", **query):
+    return read_pod_page(browser, "why", pod, **query)
 
 
-def data(browser, query="", pod="big"):
-    answer = browser.get(f"/c/why/pods/default/{pod}.json{query}")
-    assert answer.status_code == 200
-    assert faults(answer.json(), Why) == []
-    return answer.json()
+def list_nodes(page):
+    table = page.found.columns
+    return [table.names[row] for row in table.order]
 
 
 def test_the_sentence_tells_the_cause_and_the_facts_what_follows(browser, cluster):
-    told = data(browser)
-    assert told["sentence"] == (
+    told = read_page(browser)
+    assert told.sentence == (
         "`default/big` is Pending. It needs 9 cpu. The 4 eligible nodes have at most 8 allocatable."
     )
-    assert told["detail"].startswith("It would fit, but `ml-1` has an untolerated taint")
-    assert told["facts"][:1] == ["attempt 2, 0s ago"]
-    assert any(re.fullmatch(r"periodic retry in \w+", fact) for fact in told["facts"])
-    assert any(fact.startswith("retried on Pod/Delete, ") for fact in told["facts"])
-
-
-def test_the_data_hold_what_the_page_shows_besides(browser, cluster):
-    told = data(browser)
-    assert told["request"][-1] == {
-        "part": "effective request",
-        "note": "",
-        "amounts": {"cpu": "9", "memory": "256Mi"},
-        "state": "total",
-    }
-    assert [line["text"] for line in told["history"]][-2:] == ["Moved to ActiveQ", "Created"]
+    assert told.detail.startswith("It would fit, but `ml-1` has an untolerated taint")
+    facts = [strip_tags(fact) for fact in told.stands.facts]
+    assert facts[:1] == ["attempt 2, 0s ago"]
+    assert any(re.fullmatch(r"periodic retry in \w+", fact) for fact in facts)
+    assert any(fact.startswith("retried on Pod/Delete, ") for fact in facts)
 
 
 def test_every_node_has_all_reasons_and_the_nearest_miss_is_first(browser, cluster):
-    nodes = data(browser)["nodes"]
-    assert (nodes["names"][0], nodes["names"][-1]) == ("extra", "ml-1")
-    cpu = nodes["resources"][0]
-    assert (cpu["name"], cpu["asked"], cpu["free"][0], cpu["allocatable"][0]) == ("cpu", 9000, 8000, 8000)
-    assert nodes["distance"] == sorted(nodes["distance"])
-    assert nodes["distance"][0] == round(1 / 9, 3)
-    said = [[nodes["reasons"][number][1] for number in numbers] for numbers in nodes["of"]]
+    table = read_page(browser).found.columns
+    first, *_, last = table.order
+    assert (table.names[first], table.names[last]) == ("extra", "ml-1")
+    cpu = table.rooms[0]
+    assert (cpu.resource, cpu.asked, cpu.free[first], cpu.allocatable[first]) == ("cpu", 9000, 8000, 8000)
+    assert [table.distance[row] for row in table.order] == sorted(table.distance)
+    assert table.distance[first] == round(1 / 9, 3)
+    said = [[table.reasons[number][1] for number in table.of[row]] for row in table.order]
     assert said == [["Insufficient cpu"]] * 4 + [["node(s) had untolerated taint {dedicated: ml}"]]
 
 
@@ -86,20 +64,19 @@ def test_the_node_that_the_cause_calls_nearest_is_the_first_of_the_table(browser
     big = a_pod("big", cpu="48", memory="96Gi")
     cluster = a_cluster(nodes=0, pods=0, bound=0, name="why", more=[*nodes, big])
     services.cycle_step(cluster.pk)
-    assert data(browser)["nodes"]["names"] == ["tall", "wide", "less"]
-    assert data(browser)["conflict"]["nearest"][0]["node"] == "tall"
+    page = read_page(browser)
+    assert list_nodes(page) == ["tall", "wide", "less"]
+    assert page.found.conflict["nearest"][0]["node"] == "tall"
 
 
 def test_what_changed_since_the_attempt_before_is_told(browser, cluster):
-    told = data(browser)
-    assert dict(zip(told["nodes"]["names"], told["nodes"]["before"], strict=True)) == {
-        "node-0": None,
-        "node-1": None,
-        "node-2": None,
-        "extra": [-1],
-        "ml-1": [-1],
-    }
-    assert [(one["reason"], one["nodes"], one["printed"], one["before"]) for one in told["reasons"]] == [
+    context = browser.get(POD).context
+    told = context["one"]
+    assert context["changed_nodes"] == [
+        "`extra`: did not exist → Insufficient cpu",
+        "`ml-1`: did not exist → node(s) had untolerated taint {dedicated: ml}",
+    ]
+    assert [(one["reason"], one["nodes"], one["printed"], one["before"]) for one in told.reasons] == [
         ("Insufficient cpu", 4, 4, 3),
         ("node(s) had untolerated taint {dedicated: ml}", 1, 1, 0),
     ]
@@ -111,8 +88,8 @@ def test_a_cordon_counts_once_and_nodes_that_the_pod_does_not_want_come_last(bro
     picky = a_pod("big", nodeSelector={"disk": "nvme"})
     cluster = a_cluster(nodes=2, pods=0, bound=0, name="why", more=[wanted, a_node("a"), picky])
     services.cycle_step(cluster.pk)
-    nodes = data(browser)["nodes"]
-    assert (nodes["names"][0], nodes["distance"]) == ("nvme", [1, 1, 1, 1])
+    page = read_page(browser)
+    assert (list_nodes(page)[0], page.found.columns.distance) == ("nvme", [1, 1, 1, 1])
 
 
 @pytest.mark.slow
@@ -132,9 +109,9 @@ def test_the_headline_of_an_edited_pod_does_not_give_its_old_request(browser, cl
 
 
 def test_an_earlier_attempt_can_be_looked_at(browser, cluster):
-    told = data(browser, "?attempt=1")
-    assert (told["attempt"], told["nodes"]["before"]) == (1, None)
-    assert told["sentence"].startswith(
+    told = read_page(browser, attempt=1)
+    assert (told.chosen.attempt, told.before) == (1, None)
+    assert told.sentence.startswith(
         "`default/big` was unschedulable at attempt 1. It needs 9 cpu. All 3 nodes have at most 4 allocatable."
     )
     assert ">Attempt 1 of 2</h2>" in browser.get(f"{POD}?attempt=1").content.decode()
@@ -143,11 +120,11 @@ def test_an_earlier_attempt_can_be_looked_at(browser, cluster):
 
 @pytest.mark.database
 def test_the_past_shows_what_was_known_then(browser, cluster):
-    then = next(one["cycle"] for one in data(browser)["attempts"] if one["attempt"] == 1)
+    then = next(one.number for one in read_page(browser).records if one.attempt == 1)
     seq = cluster.events.get(kind="CycleFinished", cycle=then).seq + 1
-    told = data(browser, f"?at={seq}")
-    assert [one["attempt"] for one in told["attempts"]] == [1]
-    assert len(told["nodes"]["names"]) == 3
+    told = read_page(browser, at=seq)
+    assert [one.attempt for one in told.records] == [1]
+    assert len(list_nodes(told)) == 3
 
 
 def test_the_table_can_be_taken_along(browser, cluster):
@@ -176,12 +153,6 @@ def test_only_a_pod_that_waits_asks_for_fixes_and_only_beside_its_last_attempt(b
     assert '<fix-list data-pod="default/big"></fix-list>' in browser.get(POD).content.decode()
     assert "<fix-list" not in browser.get(f"{POD}?attempt=1").content.decode()
     assert "<fix-list" not in browser.get("/c/why/pods/default/web-0/").content.decode()
-
-
-def test_the_other_address_leads_to_the_page(browser, cluster):
-    assert (
-        browser.get("/c/why/pods/default/big/why?attempt=1&tab=reasons")["Location"] == f"{POD}?attempt=1&tab=reasons"
-    )
 
 
 # --- the message ------------------------------------------------------------------------------------------------------
@@ -215,15 +186,15 @@ def test_the_form_is_kept_in_the_address(browser, cluster):
 
 def compare(browser, pod, other=""):
     page = browser.get(f"/c/why/pods/default/{pod}/", {"vs": other})
-    return browser.get(f"{page.context['attempt_url']}comparison/", {"vs": other}).text
+    return browser.get(f"{page.context['attempt_url']}comparison/", {"vs": other})
 
 
 def test_a_placed_pod_is_compared_with_the_next_best_node(browser, cluster):
-    found = data(browser, pod="web-0")["versus"]
+    found = compare(browser, "web-0").context["versus"]
     assert found["margin"] == sum(one["points"] for one in found["parts"])
     assert found["here"] != found["there"]
     assert not found["refused"]
-    assert f">{found['there']}</th>" in compare(browser, "web-0")
+    assert f">{found['there']}</th>" in compare(browser, "web-0").text
 
 
 def test_headline_podium_table_and_comparison_have_the_same_rival(browser):
@@ -231,47 +202,31 @@ def test_headline_podium_table_and_comparison_have_the_same_rival(browser):
     nodes = [a_node("best", cpu="64"), a_node("z"), a_node("m"), a_node("a")]
     cluster = a_cluster(nodes=0, pods=0, bound=0, name="why", more=[*nodes, a_pod("p", cpu="1")])
     services.cycle_step(cluster.pk)
-    found = data(browser, pod="p")
+    found = read_page(browser, pod="p")
     cycle = browser.get("/c/why/cycles/1.json").json()
-    rival = found["versus"]["there"]
-    assert "Beat `z` by 24" in found["sentence"]
+    rival = compare(browser, "p").context["versus"]["there"]
+    assert "Beat `z` by 24" in found.sentence
     assert cycle["sentence"].endswith("Beat `z` by 24: Fit +12, Balanced +12.")
-    assert cycle["podium"][1]["node"] == found["nodes"]["names"][1] == rival != "a"
+    assert cycle["podium"][1]["node"] == list_nodes(found)[1] == rival != "a"
 
 
 def test_what_would_turn_it_was_tried(browser, site_of_two):
-    found = data(browser, "?vs=large", pod="p")["versus"]
+    found = compare(browser, "p", "large").context["versus"]
     assert (found["here"], found["there"]) == ("small", "large")
     flip = found["flip"]
     assert (flip["algorithm"], flip["before"], flip["after"]) == ("TaintToleration", 3, 0)
     assert (flip["holds"], flip["node"]) == (True, "large")
     turns = {one["algorithm"]: one["flip"] for one in found["parts"]}
     assert (turns["TaintToleration"], turns["ImageLocality"]) == (0, None)
-    page = compare(browser, "p", "large")
+    page = compare(browser, "p", "large").text
     assert "TaintToleration 3 → 0</b> (disabled). It would go to <code>large</code>" in page
 
 
-@pytest.fixture
-def site_of_two():
-    """`large` has more room, but a taint that puts off; `closed` is tainted for good."""
-    put_off = {"spec": {"taints": [{"key": "spot", "value": "", "effect": "PreferNoSchedule"}]}}
-    more = [
-        a_node("small", cpu="4"),
-        a_node("large", cpu="64") | put_off,
-        a_node("closed") | TAINT,
-        a_pod("p", cpu="3"),
-    ]
-    cluster = a_cluster(nodes=0, pods=0, bound=0, name="why", more=more)
-    services.cycle_step(cluster.pk)
-    return cluster
-
-
 def test_a_node_that_was_refused_says_why_and_that_no_weight_helps(browser, site_of_two):
-    found = data(browser, "?vs=closed", pod="p")["versus"]
+    found = compare(browser, "p", "closed").context["versus"]
     assert found["sentence"] == "`closed` was rejected: node(s) had untolerated taint {dedicated: ml}."
     assert (found["parts"], found["flip"], found["margin"]) == ([], None, None)
-    assert browser.get("/c/why/pods/default/p.json?vs=nobody").status_code == 404
-    assert "Node <code>nobody</code> did not exist" in compare(browser, "p", "nobody")
+    assert "Node <code>nobody</code> did not exist" in compare(browser, "p", "nobody").text
 
 
 # --- free blocks ------------------------------------------------------------------------------------------------------
@@ -304,13 +259,13 @@ def test_room_that_is_kept_for_a_nominated_pod_is_told_as_that(browser):
     services.cycle_step(one.pk)
     services.object_delete(one.pk, "Pod", "default", "low")
     services.cycle_step(one.pk)
-    table = data(browser, pod="next")["nodes"]
-    assert dict(zip(table["names"], table["kept"], strict=True)) == {"a": "default/high", "b": ""}
+    table = read_page(browser, pod="next").found.columns
+    assert {table.names[row]: pods for row, pods in table.kept.items()} == {"a": ("default/high",)}
     page = browser.get("/c/why/pods/default/next/?tab=request").content.decode()
     assert "Free capacity on <code>a</code> is reserved for <code>default/high</code>, nominated" in page
     refused = browser.get("/c/why/cycles/2.json").json()["sentence"]
     assert "(`a`) is reserved for a nominated pod (`default/high`)" in refused
-    assert data(browser, pod="high")["nodes"]["kept"] is None
+    assert read_page(browser, pod="high").found.columns.kept == {}
 
 
 # --- the text for an issue --------------------------------------------------------------------------------------------
@@ -438,41 +393,41 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     held = [a_pod(f"low-{at}", nodeName="a", cpu="2", priority=1) for at in range(2)]
     more = [a_node("a", cpu="4"), a_node("b", cpu="2"), *held, a_pod("high", cpu="4", priority=100)]
     cluster = a_cluster(nodes=0, pods=0, bound=0, name="why", more=more)
-    assert data(browser, pod="high")["sentence"] == (
+    assert read_page(browser, pod="high").sentence == (
         "`default/high` waits in ActiveQ for its first attempt: it is next because no other pod is in ActiveQ."
     )
     services.cycle_step(cluster.pk)
-    assert "until `default/low-0` and `default/low-1` have terminated" in data(browser, pod="high")["sentence"]
+    assert "until `default/low-0` and `default/low-1` have terminated" in read_page(browser, pod="high").sentence
     services.objects_delete(cluster.pk, [("Pod", "default", f"low-{at}") for at in range(2)])
-    told = data(browser, pod="high")
-    assert told["sentence"] == (
+    told = read_page(browser, pod="high")
+    assert told.sentence == (
         "`default/high` will be retried when its backoff ends. It is nominated to `a` after preemption. "
         "Attempt 1 failed."
     )
-    assert told["messages"]["1.37"].endswith("potential placement for pod on node a, preempting 2 victims")
-    assert told["preemption"]["nominated"] == "a"
+    assert told.messages["1.37"].endswith("potential placement for pod on node a, preempting 2 victims")
+    assert told.found.preemption["nominated"] == "a"
     services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 60 * SECOND_US)
     services.cycle_step(cluster.pk)
-    assert data(browser, pod="high")["sentence"].startswith("`default/high` was scheduled to `a`")
-    assert data(browser, "?attempt=1", pod="high")["detail"].endswith(
+    assert read_page(browser, pod="high").sentence.startswith("`default/high` was scheduled to `a`")
+    assert read_page(browser, attempt=1, pod="high").detail.endswith(
         "Preempting `default/low-1` and `default/low-0` on `a`."
     )
 
 
 @pytest.mark.slow
 def test_what_an_attempt_would_find_now_is_told(browser, cluster):
-    assert data(browser)["now"] == ""
+    assert read_page(browser).now == ""
     services.objects_apply(cluster.pk, [a_node("large", cpu="64")], actor="mira")
-    told = data(browser)
-    assert told["now"] == "It now fits on `large`."
-    assert told["sentence"].startswith(f"`{told['pod']}` now fits on `large`, but it is still ")
-    assert told["detail"].startswith("It was unschedulable at attempt 2. ")
-    assert data(browser, f"?at={cluster.seq}")["now"] == ""
-    assert data(browser, "?attempt=1")["now"] == ""
+    told = read_page(browser)
+    assert told.now == "It now fits on `large`."
+    assert told.sentence.startswith("`default/big` now fits on `large`, but it is still ")
+    assert told.detail.startswith("It was unschedulable at attempt 2. ")
+    assert read_page(browser, at=cluster.seq).now == ""
+    assert read_page(browser, attempt=1).now == ""
     more = [a_pod("gated", schedulingGates=[{"name": "example.com/wait"}]), a_pod("vast", cpu="900")]
     services.objects_apply(cluster.pk, more, actor="mira")
-    assert data(browser, pod="gated")["now"] == "It currently fits on 5 nodes."
-    assert data(browser, pod="vast")["now"] == (
+    assert read_page(browser, pod="gated").now == "It currently fits on 5 nodes."
+    assert read_page(browser, pod="vast").now == (
         "It does not currently fit on any node. It needs 900 cpu. The 5 eligible nodes have at most 64 allocatable."
     )
 
@@ -497,11 +452,11 @@ def test_a_node_that_is_gone_is_told_so(browser):
     more = [a_pod("ghost", nodeName="nowhere"), a_pod("x")]
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=more)
     services.cycle_step(cluster.pk)
-    assert data(browser, pod="ghost")["sentence"] == (
+    assert read_page(browser, pod="ghost").sentence == (
         "`default/ghost` was already assigned to `nowhere` when it was added. That node is not in the cluster."
     )
     services.execute(cluster.pk, DeleteObject("Node", "", "node-0"))
-    assert data(browser, pod="x")["sentence"].endswith("the only feasible node. That node is not in the cluster.")
+    assert read_page(browser, pod="x").sentence.endswith("the only feasible node. That node is not in the cluster.")
 
 
 @pytest.mark.database
@@ -530,16 +485,17 @@ def test_a_pod_without_an_attempt_shows_the_filter_results_of_a_dry_run(browser)
     cluster = a_cluster(
         nodes=2, pods=0, bound=0, name="why", more=[a_node("ml-1", cpu="16") | TAINT, a_pod("big", cpu="9")]
     )
-    page, found = browser.get(POD), data(browser)
-    lost = {step["plugin"]: step["lost"] for step in page.context["one"].found.funnel["funnel"] if step["lost"]}
+    page = browser.get(POD)
+    found = page.context["one"].found
+    lost = {step["plugin"]: step["lost"] for step in found.funnel["funnel"] if step["lost"]}
     assert lost == {"TaintToleration": 1, "NodeResourcesFit": 2}
-    assert (found["attempt"], found["nodes"]["verdicts"], found["free"]["resource"]) == (None, [1, 1, 1], "cpu")
+    assert (page.context["number"], list(found.columns.verdicts), found.free["resource"]) == (0, [1, 1, 1], "cpu")
     assert "eligible nodes, in the forecast" in page.text
     rejected = browser.get(f"{page.context['attempt_url']}nodes.json?q=taint").json()["nodes"]
     assert [node["node"] for node in rejected] == ["ml-1"]
-    filters = browser.get(f"{POD}filters.json?node=ml-1").json()["filters"]
+    filters = browser.get(f"{POD}cycles/0/explain.json?node=ml-1").json()["filters"]
     assert [result["plugin"] for result in filters if result["reasons"]] == ["TaintToleration"]
-    assert browser.get(f"{POD}filters.json?node=none").status_code == 404
+    assert browser.get(f"{POD}cycles/0/explain.json?node=none").status_code == 404
 
     services.objects_apply(cluster.pk, [a_node("large", cpu="16")], actor="mira")
     later = browser.get(POD)

@@ -6,6 +6,7 @@ from dashboard.nodes.drain_preview import delete_preview
 from dashboard.pods.presenters.page import deletion_facts
 from scheduler import services, store
 from scheduler.models import Cluster, Event
+from tests.dashboard.pods.pod_page import read_pod_page
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = pytest.mark.django_db
@@ -26,7 +27,7 @@ def page(browser, name="leaving"):
 @pytest.mark.slow
 def test_that_it_is_being_deleted_comes_before_how_it_came_to_its_node(browser):
     a_cluster(nodes=1, pods=0, bound=0, name="why", more=[leaving(nodeName="node-0")])
-    told = browser.get("/c/why/pods/default/leaving.json").json()["sentence"]
+    told = read_pod_page(browser, "why", "leaving").sentence
     assert told == "`default/leaving` is Terminating. Its requests count against **`node-0`** until it is deleted."
     assert "still count on this node" in page(browser)
     assert "<would-go" not in page(browser)
@@ -34,7 +35,7 @@ def test_that_it_is_being_deleted_comes_before_how_it_came_to_its_node(browser):
 
 def test_on_a_node_that_is_gone_it_holds_nothing(browser):
     a_cluster(nodes=1, pods=0, bound=0, name="why", more=[leaving(nodeName="nowhere")])
-    told = browser.get("/c/why/pods/default/leaving.json").json()["sentence"]
+    told = read_pod_page(browser, "why", "leaving").sentence
     assert told == "`default/leaving` is Terminating. Its node `nowhere` is not in the cluster."
 
 
@@ -80,7 +81,7 @@ def test_a_cause_of_several_constraints_counts_each_node_once(browser):
     services.cycle_step(cluster.pk)
     services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 400 * SECOND_US)
     services.cycle_step(cluster.pk)
-    told = browser.get("/c/why/pods/default/big.json").json()["sentence"]
+    told = read_pod_page(browser, "why", "big").sentence
     assert "It is rejected by all 3 nodes: `node-0` and `node-1` have at most 4 of the requested 99 cpu" in told
 
 

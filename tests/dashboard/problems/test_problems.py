@@ -12,20 +12,19 @@ from scheduler.analysis.causes import Link, Remedy, RootCause
 from scheduler.compat.answer_tiles import mark_findings
 from scheduler.diagnosis.findings import Finding, Symptom
 from scheduler.diagnosis.suggestions import merge_remedies
-from scheduler.engine.commands import UpdateObject
 from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.sources import Source
 from scheduler.models import Pod
 from scheduler.selectors.problems import get_audit, get_remedies
-from scheduler.services.commit import execute
 from scheduler.services.imports import DEMOS, cluster_import
+from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.what_if.pages import read_heading
 from tests.diagnosis.finding_cases import QUIET
 from tests.diagnosis.subset_cases import build_node, build_united
 from tests.fixes import fix_cases
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
-from tests.scheduler.management.builders import NODE, PINNED, REAL, build_workload, edit, own, report
+from tests.scheduler.management.builders import NODE, PINNED, REAL, edit, own, report
 from tests.what_if.manifests import deployment, running
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
@@ -94,36 +93,6 @@ def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
     assert '<dt>problems</dt><dd class="mono no">3</dd>' in browser.get("/").text
 
 
-@pytest.mark.slow
-def test_the_result_of_every_fix_is_what_its_trial_promised(admin_client, autoscaled):
-    tried = [(found, fix) for found in get_audit(autoscaled).findings for fix in get_remedies(autoscaled, found)]
-    playable = [(finding, remedy) for finding, remedy in tried if remedy.is_playable]
-    assert [remedy.works for _, remedy in playable] == [True] * 4  # three for the lost node, one for the pool
-    for finding, remedy in playable:
-        page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": remedy.id}, follow=True)
-        assert read_heading(page).startswith("Fixed "), remedy.title
-    # Karpenter also adds two nodes without the pool's fix, under other names.
-    assert (page.context["result"].nodes_added, page.context["result"].nodes_removed) == (1, [])
-    assert "whether the cloud supplies the new nodes" in page.text
-    page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": "other"}, follow=True)
-    assert "This fix no longer applies." in page.text
-
-
-@pytest.mark.slow
-@pytest.mark.database
-def test_a_result_that_needs_a_doubtful_node_is_not_called_fixed(admin_client, autoscaled):
-    with store.reading(autoscaled.pk) as state:
-        pool = state.get_manifest(("NodePool", "", "batch"))
-    conditions = [{"type": "Ready", "status": "True"}, {"type": "NodeRegistrationHealthy", "status": "False"}]
-    execute(autoscaled.pk, UpdateObject("NodePool", pool | {"status": {"conditions": conditions}}))
-    autoscaled.refresh_from_db()
-    finding = next(found for found in get_audit(autoscaled).findings if "cpu limit" in found.title)
-    remedy = get_remedies(autoscaled, finding)[0]
-    assert remedy.works is None
-    page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": remedy.id}, follow=True)
-    assert read_heading(page).startswith("unknown The result needs new nodes")
-
-
 def test_a_searched_fix_that_replaces_a_remedy_keeps_the_risks_of_both():
     own = Remedy("Uncordon", "high", ("Ask first.",), ("kubectl uncordon n1",))
     searched = Remedy("Uncordon n1", "low", ("Evicts pods.",), own.commands, result="Fits.", works=True)
@@ -187,12 +156,12 @@ def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
 )
 def test_pod_pages_give_the_reason_before_any_attempt(browser, pod, sentence, reason):
     services.cluster_create("c", [NODE, own(pod, "StatefulSet", "web")])
-    data = browser.get("/c/c/pods/default/web.json").json()
-    assert (data["status"], data["owner"]) == ("ContainerCreating" if pod is PINNED else "Pending", "StatefulSet/web")
-    assert sentence in data["sentence"]
-    assert "fits" not in data["now"]
+    data = read_pod_page(browser, "c", "web")
+    assert (data.row.status, data.owner) == ("ContainerCreating" if pod is PINNED else "Pending", "StatefulSet/web")
+    assert sentence in data.sentence
+    assert "fits" not in data.now
     assert reason in browser.get("/c/c/pods/").text
-    assert f"{data['reason']},StatefulSet/web" in b"".join(browser.get("/c/c/pods.csv")).decode()
+    assert f"{data.diagnosis.reason},StatefulSet/web" in b"".join(browser.get("/c/c/pods.csv")).decode()
     assert "payroll" not in browser.get("/c/c/pods/default/web/issue.md").text
     assert not any("<payroll>" in browser.get(f"/c/c/{page}/").text for page in ("problems", "pods/default/web"))
 
@@ -204,17 +173,6 @@ def test_migration_corrects_pending_pods_stored_as_running():
     apps = MigrationLoader(None).project_state().apps
     import_module("scheduler.migrations.0011_pending_on_node").correct_phases(apps, None)
     assert dict(Pod.objects.values_list("name", "status")) == {"web": "Pending", "runs": "Running"}
-
-
-@pytest.mark.slow
-def test_only_a_writer_enables_controllers(browser, admin_user):
-    services.cluster_create("c", [NODE, build_workload(2)])
-    browser.post("/c/c/workloads/controllers/")
-    browser.force_login(admin_user)
-    page = browser.get("/c/c/workloads/").text
-    assert "0/2" in page
-    page = browser.post("/c/c/workloads/controllers/", follow=True).text
-    assert "Controllers enabled" in page
 
 
 @pytest.mark.slow

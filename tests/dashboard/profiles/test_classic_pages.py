@@ -105,7 +105,6 @@ def test_a_what_if_strategy_becomes_a_priority(admin_client, monkeypatch):
 
 
 @pytest.mark.slow
-def test_no_page_offers_spread_constraints_or_promises_a_retry_on_any_event(admin_client):
+def test_no_page_promises_a_retry_on_any_event(admin_client):
     place(create([a_node("n"), a_pod("p", cpu="99")]))
-    assert "Spread over zones" not in read(admin_client, "workloads/new/")
     assert "retried on most changes" in read(admin_client, "pods/default/p/")

@@ -57,7 +57,7 @@ def writer():
     "address",
     [
         "",
-        "state.json",
+        "frame.json",
         "?at=3",
         "cycles/",
         *(

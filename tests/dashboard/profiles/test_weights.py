@@ -5,6 +5,7 @@ import pytest
 from scheduler import services, store
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.settings import Settings, set_version
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.scheduler.builders import a_cluster
 
 PACKING = [{"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": "MostAllocated"}}}]
@@ -15,10 +16,6 @@ CONFIGURATION = DEFAULT_DOCUMENT | {"podMaxBackoffSeconds": 30, "profiles": PROF
 def post_weights(client, weights, **options):
     body = {"command": "weights", "profile": "default-scheduler", "weights": weights, **options}
     return client.post("/c/demo/commands/", body, content_type="application/json")
-
-
-def read_state(client):
-    return client.get("/c/demo/state.json").json()
 
 
 def list_weights(cycle):
@@ -33,10 +30,13 @@ def list_weights(cycle):
 def test_weights_apply_to_the_next_cycle_and_change_nothing_else(admin_client, version, raised, disabled):
     cluster = a_cluster(name="demo", configuration=CONFIGURATION, settings=set_version(Settings(), version))
     services.cycle_step(cluster.pk)
-    before = read_state(admin_client)
+    before = fetch_frame(admin_client, "demo")
     for _ in range(2):  # the second request has nothing to change
         assert post_weights(admin_client, {raised: 500, disabled: 0}).json()["seq"] == before["cluster"]["seq"] + 1
-    assert read_state(admin_client)["cycle"] == before["cycle"]
+    assert (
+        fetch_frame(admin_client, "demo", pod=before["cycle"]["pod"], selected=before["cluster"]["seq"] + 1)["cycle"]
+        == before["cycle"]
+    )
     with store.reading(cluster.pk) as simulation:
         saved = simulation.configuration
     score = saved["profiles"][1]["plugins"]["score"]
@@ -45,14 +45,14 @@ def test_weights_apply_to_the_next_cycle_and_change_nothing_else(admin_client, v
     services.cycle_step(cluster.pk)
     expected = dict(list_weights(before["cycle"])) | {raised: 500}
     del expected[disabled]
-    after = read_state(admin_client)
+    after = fetch_frame(admin_client, "demo")
     assert list_weights(after["cycle"]) == list(expected.items())
     assert after["cluster"]["weights"] == {"other": dict(list_weights(before["cycle"])), "default-scheduler": expected}
 
 
 def test_invalid_weights_are_refused_and_save_nothing(admin_client, browser):
     a_cluster(name="demo")
-    before = read_state(admin_client)["cluster"]
+    before = fetch_frame(admin_client, "demo")["cluster"]
     for weights, options, message in [
         ({}, {}, "weights: is required"),
         ({"ImageLocality": -1}, {}, "must be from 0 to 2147483647"),
@@ -65,9 +65,11 @@ def test_invalid_weights_are_refused_and_save_nothing(admin_client, browser):
     ]:
         assert message in post_weights(admin_client, weights, **options).json()["error"]
     assert post_weights(browser, {"ImageLocality": 2}).status_code in (401, 403)
-    assert read_state(admin_client)["cluster"]["seq"] == before["seq"]
+    assert fetch_frame(admin_client, "demo")["cluster"]["seq"] == before["seq"]
 
 
 def test_a_column_names_a_strategy_that_is_not_the_default(admin_client):
     services.cycle_step(a_cluster(name="demo", configuration=CONFIGURATION).pk)
-    assert "fit (most allocated)" in [column["title"] for column in read_state(admin_client)["cycle"]["algorithms"]]
+    assert "fit (most allocated)" in [
+        column["title"] for column in fetch_frame(admin_client, "demo")["cycle"]["algorithms"]
+    ]

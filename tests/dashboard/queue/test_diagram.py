@@ -10,6 +10,7 @@ from dashboard.queue.schemas import Diagram
 from scheduler import services, store
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.state.moves import Move
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import START_US, a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import Feed, failing
@@ -20,7 +21,7 @@ pytestmark = pytest.mark.django_db
 @pytest.fixture
 def load(admin_client):
     def load(name: str = "demo", **query: int) -> Diagram:
-        diagram = admin_client.get(f"/c/{name}/queue/diagram.json", query).json()["diagram"]
+        diagram = fetch_frame(admin_client, name, page="queue", **query)["queues"]["diagram"]
         assert faults(diagram, Diagram) == []
         return diagram
 
@@ -138,7 +139,7 @@ def test_coverage_tells_whether_the_batches_hold_every_move_since_an_event(load)
     cluster_id = create_cluster([a_pod(f"job-{n}") for n in range(5)])
     start = load()
     assert (start["coverage"], [one["count"] for one in start["batches"]]) == ("last", [5])
-    assert load(after=start["seq"])["batches"] == []
+    assert load(after=start["seq"]) == start, "another frame of the same event keeps its moves"
     coverages = []
     for _ in range(5):
         services.cycle_step(cluster_id)

@@ -12,6 +12,7 @@ from scheduler.engine.config.decode import API_VERSION, KIND
 from scheduler.engine.settings import PRESETS
 from scheduler.models import Cluster, Event
 from scheduler.selectors.rejections import get_last_rejections
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
@@ -67,25 +68,29 @@ def test_in_the_past_the_graph_shows_what_was_then(cluster):
     assert ("active", "in_flight") not in edges(cluster, first.seq - 1)
 
 
+def fetch_queues(client, **query):
+    return fetch_frame(client, "demo", page="queue", **query)["queues"]
+
+
 def test_the_places_count_the_pods_that_are_there(browser, cluster):
-    told = browser.get("/c/demo/flow.json").json()["flow"]
+    told = fetch_queues(browser)["flow"]
     counts = {place["name"]: place["count"] for place in told["places"]}
     expected = {"active": 2, "backoff": 1, "error_backoff": 0, "unschedulable": 0, "gated": 1, "in_flight": 0}
     assert counts == {**expected, "bound": 1}
 
 
-def test_the_json_says_who_is_next(browser, cluster):
+def test_the_frame_says_who_is_next(browser, cluster):
     page = browser.get("/c/demo/queue/").content.decode()
-    title = browser.get("/c/demo/flow.json").json()["title"]
+    title = fetch_queues(browser)["title"]
     assert title == "Scheduling queue: 2 active, 1 in backoff, 1 gated"
     assert f"{title}</h1>" in page
     assert re.search(
         r"`default/web-0`, because it is first in the queue",
-        browser.get("/c/demo/flow.json").json()["next"],
+        fetch_queues(browser)["next"],
     )
     for _ in range(2):
         services.cycle_step(cluster.pk)
-    sentence = browser.get("/c/demo/flow.json").json()["next"]
+    sentence = fetch_queues(browser)["next"]
     assert sentence == "Next in queue: `default/big`, popped early from BackoffQ because ActiveQ is empty."
 
 
@@ -97,17 +102,17 @@ def test_while_nothing_can_be_popped_the_page_says_which_timer_comes_first_and_w
     services.clock_advance(cluster.pk, cluster.now_us + 60_000_000)
     services.object_create(cluster.pk, more[2])
     services.cycle_step(cluster.pk)
-    told = browser.get("/c/demo/flow.json").json()["next"]
+    told = fetch_queues(browser)["next"]
     assert told == ("Next retry at 00:05:30 (periodic flush): `default/high` and 1 other.")
     services.clock_advance(cluster.pk)
     cluster.refresh_from_db()
     assert cluster.now_us - cluster.start_us == 330_000_000
-    assert browser.get("/c/demo/flow.json").json()["next"].startswith("Next in queue: `default/high`, because ")
+    assert fetch_queues(browser)["next"].startswith("Next in queue: `default/high`, because ")
 
 
-def test_in_the_past_the_json_says_who_was_next_then(browser, cluster):
+def test_in_the_past_the_frame_says_who_was_next_then(browser, cluster):
     first = Event.objects.get(cluster=cluster, kind="CycleStarted")
-    queues = browser.get(f"/c/demo/queue/diagram.json?at={first.seq - 1}").json()
+    queues = fetch_queues(browser, at=first.seq - 1)
     assert "`default/big`, because it has the highest priority" in queues["next"]
 
 
@@ -126,9 +131,8 @@ def test_the_decisive_plugin_is_named_first_with_its_reason(browser):
     a_cluster(nodes=3, pods=0, bound=0, name="mixed", more=[*away, wanted])
     made = Cluster.objects.get(name="mixed")
     services.cycle_step(made.pk)
-    for address in ("/c/mixed/lanes/unschedulable.json", "/c/mixed/state.json"):
-        told = browser.get(address).json()
-        cards = told["cards"] if "cards" in told else next(one for one in told["lanes"] if one["cards"])["cards"]
+    in_frame = next(lane["cards"] for lane in fetch_frame(browser, "mixed")["lanes"] if lane["cards"])
+    for cards in (browser.get("/c/mixed/lanes/unschedulable.json").json()["cards"], in_frame):
         assert cards[0]["plugins"] == ["NodeResourcesFit", "NodeUnschedulable"]
         assert cards[0]["reason"] == "Insufficient cpu (no node is large enough)"
         assert cards[0]["wakes"] == "Pod/Delete and 5 more"

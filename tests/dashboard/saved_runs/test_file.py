@@ -17,6 +17,7 @@ from scheduler.services.imports import DEMOS
 from scheduler.services.reruns import edit_at
 from scheduler.services.tokens import create_api_token
 from tests import sensitive
+from tests.dashboard.frames.fetching import fetch_late_frame
 from tests.dashboard.roles import create_user, log_in
 from tests.saved_runs import create_cluster, expand, play, save_run, unpack
 from tests.scheduler.builders import a_node, a_pod
@@ -133,7 +134,7 @@ def test_an_edit_keeps_its_marker_after_later_steps(client, file):
     play(cluster)
     services.objects_apply(cluster.pk, [a_pod("huge", cpu="64")])
     client.force_login(create_user("operator", "operator"))
-    client.get(f"/c/{cluster.name}/status/wait/")
+    fetch_late_frame(client, cluster.name)
     save_run(play(cluster), file)
     lines = read_lines(file)
     assert [line.startswith("Leaves 1 Pending") for line in lines] == [False, False, True, True]

@@ -8,6 +8,7 @@ from dashboard.uniteddeployments.presenters.summary import Moment, describe_repl
 from scheduler import services
 from scheduler.engine.settings import Settings
 from tests.autoscaler_inputs import a_pool
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.dashboard.uniteddeployments.united_page import ADDRESS, made
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import a_node
@@ -154,5 +155,5 @@ def test_a_subset_has_one_colour_in_the_flow_on_nodes_and_in_the_queue(browser):
     sections = browser.get(f"/c/{cluster.name}/nodes/").context["sections"]
     pods = [pod for section in sections for row in section["rows"] for pod in row["bar"]["pods"]]
     assert {pod["owner"].split("-")[1]: pod["colour"] for pod in pods} == flow
-    bound = browser.get(f"/c/{cluster.name}/queue/diagram.json").json()["diagram"]["bound"]["pods"]
+    bound = fetch_frame(browser, cluster.name, page="queue")["queues"]["diagram"]["bound"]["pods"]
     assert {pod["key"].split("-")[1]: pod["colour"] for pod in bound}.items() <= flow.items()

@@ -10,6 +10,8 @@ from scheduler.models import Cluster, Pod, UnitedDeployment
 from scheduler.services.commit import execute
 from scheduler.services.imports import rollout_create
 from scheduler.services.steps import take_step
+from tests.dashboard.frames.fetching import fetch_frame, fetch_status
+from tests.dashboard.status.status_line import read_note, read_text
 from tests.dashboard.uniteddeployments.united_page import ADDRESS, made, rows, told
 from tests.engine.united_builders import in_zone
 from tests.engine.workload_world import a_united_deployment
@@ -130,11 +132,15 @@ def test_pods_beyond_the_first_can_be_read_in_full(browser):
     assert all(f"{pod.name}</a> on <a" in page for pod in line["more_made"])
 
 
+def read_status_detail(browser, label):
+    return read_text(fetch_status(browser, "demo"), f">{label}</dt> <dd>(.*?)</dd>")
+
+
 def test_the_board_of_a_cluster_without_pods_tells_who_will_make_them(browser):
     cluster = made(replicas=8)
-    assert browser.get("/c/demo/step.json").json()["next"].startswith("UnitedDeployment `default/ud` creates")
+    assert read_status_detail(browser, "Next").startswith("UnitedDeployment default/ud creates")
     run(cluster.pk, 12)
-    assert browser.get("/c/demo/step.json").json()["is_done"]
+    assert fetch_frame(browser, "demo")["flags"]["is_done"]
 
 
 def read_lanes(browser):
@@ -144,7 +150,7 @@ def read_lanes(browser):
 
 def step(browser, cluster):
     take_step(cluster.pk)
-    return browser.get("/c/demo/step.json").json()["last"]
+    return read_status_detail(browser, "Last step")
 
 
 @pytest.mark.slow
@@ -152,7 +158,7 @@ def test_a_removed_subset_keeps_its_lane_until_its_pods_stop(browser):
     cluster = made(replicas=2)
     run(cluster.pk, 5)
     services.objects_apply(cluster.pk, [a_united_deployment(2, ("b",))])
-    assert "left by a removed subset. The garbage collector deletes `default/ud-a-" in step(browser, cluster)
+    assert "left by a removed subset. The garbage collector deletes default/ud-a-" in step(browser, cluster)
     assert read_lanes(browser) == {"b": [""], "a": ["terminating"]}
     assert "1 of 2 replicas ready; 1 deleted pod" in browser.get(ADDRESS, {"subset": "a"}).context["sentence"]
     run(cluster.pk, 40)
@@ -176,7 +182,7 @@ def test_a_step_names_only_the_subset_that_becomes_unschedulable(browser):
     strategy = {"type": "Adaptive", "adaptive": {"reserveUnschedulablePods": True}}
     cluster = made(in_zone("a", "nowhere"), "b", replicas=1, topology={"scheduleStrategy": strategy})
     sentences = " ".join(step(browser, cluster) for _ in range(4))
-    assert (sentences.count("marked"), sentences.endswith("Subset `a` is marked unschedulable.")) == (1, True)
+    assert (sentences.count("marked"), sentences.endswith("Subset a is marked unschedulable.")) == (1, True)
     assert read_lanes(browser) == {"a": ["reserved"], "b": []}
 
 
@@ -187,15 +193,6 @@ def test_pods_are_held_back_also_in_a_subset_that_is_still_updating(browser, adm
     admin_client.post(ADDRESS, {"image": "app:2", "partition.a": "4", "partition.b": "1"}, SERVER_NAME="localhost")
     run(cluster.pk, 1)
     assert "5 pods are held back" in browser.get(ADDRESS).context["sentence"]
-
-
-@pytest.mark.slow
-def test_the_overview_is_told_which_nodes_have_new_pods_and_which_only_old_ones(browser, rolled):
-    images = [(pod.node_name, pod.manifest["spec"]["containers"][0]["image"]) for pod in Pod.objects.all()]
-    new = {node for node, image in images if image == "app:2"}
-    workload = browser.get(f"/c/{rolled.name}/changing.json").json()["workload"]
-    assert (set(workload["new"]), set(workload["old"])) == (new, dict(images).keys() - new)
-    assert browser.get(f"/c/{rolled.name}/changing.json?at=1").json() == {"workload": None}
 
 
 STOREFRONT = "/c/rollout/uniteddeployments/shop/storefront/"
@@ -243,5 +240,5 @@ def test_fixed_drops_the_label_unschedulable_and_a_removed_subset_changes_no_col
     change_and_run(cluster, lambda spec: spec["topology"]["subsets"].pop(0))
     colours = {name: row["colour"] for name, row in rows(admin_client.get(STOREFRONT)).items()}
     assert colours == {name: before[name]["colour"] for name in ("spot-pool", "elastic-pool")}
-    line = admin_client.get("/c/rollout/status/wait/", {"page": "lanes", "next": STOREFRONT}).context["line"]
-    assert (line.state, line.note) == ("end", "")
+    line = fetch_status(admin_client, "rollout", page="lanes", path=STOREFRONT)
+    assert ('data-state="end"' in line, read_note(line)) == (True, "")

@@ -48,15 +48,15 @@ def test_a_job_has_a_task_per_profile_and_seed_and_agrees_with_the_command(admin
 
 
 @pytest.mark.slow
-def test_an_uploaded_trace_is_played_kept_and_replayed(operator):
+def test_an_uploaded_trace_is_played_kept_and_tried(operator):
     operator.post(START, FORM | {"seeds": 1, "scenario": SimpleUploadedFile("day.csv", TRACE.encode("utf-16"))})
     job = finish_job()
     assert "GPU shares are rounded up" in operator.get(f"/c/shop/what-if/{job.pk}/").text
     assert operator.get(f"/c/shop/what-if/?edit={job.pk}").context["profile_form"]["chosen"] == ["headroom"]
     operator.post(START, FORM | {"seeds": 1, "edit": job.pk, "keep": "scenario"})
     assert WhatIfJob.objects.exclude(pk=job.pk).get().question == job.question
-    operator.post(f"/c/shop/what-if/{job.pk}/replay/", {"profile": "headroom"})
-    with store.reading(Cluster.objects.get(name="shop-profile-headroom").pk) as state:
+    operator.post(f"/c/shop/what-if/{job.pk}/try/", {"profile": "headroom"})
+    with store.reading(Cluster.objects.get(name="shop").pk) as state:
         assert [step.name for _, step in state.agenda.steps()] == ["a", "b"]
         assert state.configuration == job.result["sides"][1]["configuration"]
 
@@ -69,8 +69,6 @@ def test_a_comparison_without_a_placement_recommends_and_plots_nothing(operator)
     page = operator.get(address).text
     assert "nothing to compare" in page
     assert "recommended" not in page
-    operator.post(f"{address}replay/")
-    assert Cluster.objects.filter(name="shop-profile-current").exists()
 
 
 @pytest.mark.slow
@@ -88,10 +86,10 @@ def test_a_scenarios_values_stay_private_and_its_edits_keep_unread_fields(admin_
     job = finish_job()
     reader = log_in(create_user("vera", "viewer"))
     assert "masked values" in reader.post(START, FORM | {"edit": job.pk, "keep": "scenario"}).context["form"]["error"]
-    admin_client.post(f"/c/shop/what-if/{job.pk}/replay/")
-    branch = Cluster.objects.latest("pk")
-    services.clock_advance(branch.pk, branch.now_us + 1_500_000)
-    manifest = Node.objects.get(cluster=branch, name="a1").manifest
+    admin_client.post(f"/c/shop/what-if/{job.pk}/try/", {"profile": job.result["sides"][1]["name"]})
+    cluster = Cluster.objects.get()
+    services.clock_advance(cluster.pk, cluster.now_us + 1_500_000)
+    manifest = Node.objects.get(cluster=cluster, name="a1").manifest
     assert (manifest["spec"]["unschedulable"], manifest["status"]["nodeInfo"]["osImage"]) == (True, "kept")
 
 

@@ -33,7 +33,7 @@ def crowded():
 
 
 @pytest.mark.slow
-def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crowded, operator):
+def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_tries_it(crowded, operator):
     viewer = log_in(create_user("vera", "viewer"))
     fixes = viewer.get(f"/c/shop/problems/{get_audit(crowded).findings[0].id}/fix/").text
     fix = next(
@@ -44,9 +44,9 @@ def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crow
         page = viewer.get(address)
         assert read_heading(page) == "Fixed default/big is scheduled."
         assert ("kubectl" in page.text, "hunter2" in page.text, ">Try<" in page.text) == (True, False, False)
-    replay = operator.get(address).context["try_url"].replace("/try/", "/replay/")
-    assert (viewer.post(replay).status_code, Cluster.objects.get().seq) == (403, crowded.seq)
-    assert operator.post(replay).url == operator.post(replay).url == crowded.branches.get().get_absolute_url()
+    try_url = operator.get(address).context["try_url"]
+    assert (viewer.post(try_url).status_code, Cluster.objects.get().seq) == (403, crowded.seq)
+    assert (operator.post(try_url).url, crowded.edits.count()) == ("/c/shop/", 1)
 
 
 @pytest.mark.slow
@@ -69,23 +69,11 @@ def test_the_result_of_a_fix_counts_victims_that_are_gone_at_the_end_of_both_run
 
 
 @pytest.mark.slow
-def test_a_fix_that_does_not_exist_has_no_result_and_no_replay(crowded, operator):
+def test_a_fix_that_does_not_exist_has_no_result_and_is_not_tried(crowded, operator):
     for query in ("", "finding=x&remedy=y", "pod=%00", "pod=default/big&fix=x", "event=999", "event=1&pod=default/big"):
         assert operator.get(f"{PAGE}fix/?{query}").status_code == 404, query
-        assert operator.post(f"{PAGE}fix/replay/?{query}").status_code in (302, 404), query
-    assert Cluster.objects.count() == 1
-
-
-@pytest.mark.slow
-def test_a_replay_keeps_what_was_done_in_it_until_it_is_deleted(cluster, operator):
-    address = f"{PAGE}{answer(operator, kind='outage', selector='a1', seeds='1').pk}/replay/"
-    operator.post(address)
-    cordon(branch := cluster.branches.get(), "c1")
-    assert "is as it was left" in operator.post(address, follow=True).text
-    assert cluster.branches.get().seq == branch.seq
-    services.cluster_delete(branch.pk)
-    operator.post(address)
-    assert cluster.branches.get().seq < branch.seq
+        assert operator.post(f"{PAGE}fix/try/?{query}").status_code in (404, 409), query
+    assert Cluster.objects.get().seq == crowded.seq
 
 
 @pytest.mark.database

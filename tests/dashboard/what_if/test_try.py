@@ -23,6 +23,7 @@ from scheduler.services.undo import undo
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from scheduler.what_if.question import Question
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.dashboard.frames.fetching import fetch_status
 from tests.dashboard.roles import create_user, log_in
 from tests.dashboard.status.status_line import read_sentence
 from tests.dashboard.what_if.pages import PAGE, answer, read_heading
@@ -311,5 +312,5 @@ def test_the_end_of_a_tried_drain_names_unready_pods_and_a_blocked_drain(operato
     cluster = create_shop(node("n1"), node("n2"), *web, *database, budget("db", minAvailable=1), controllers=True)
     try_question(operator, kind="drain", nodes="n1", node="n1")
     finish_run(cluster)
-    sentence = read_sentence(operator.get("/c/shop/status/?page=quiet").text)
+    sentence = read_sentence(fetch_status(operator, "shop", page="quiet"))
     assert sentence.endswith("The drain of n1 is blocked: budget db keeps db-0 there. default/web is short of pods.")

@@ -1,6 +1,5 @@
 """Deleting what-if jobs, their limits and turns, and what a mirror's jobs keep."""
 
-import json
 from datetime import timedelta
 
 import pytest
@@ -9,7 +8,6 @@ from django.utils import timezone
 from scheduler import services, store
 from scheduler.compat.replays import open_branch
 from scheduler.engine.errors import Refused
-from scheduler.engine.simulation.driver import Budget, Driver, wait_for_any_timer
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob, WhatIfTask
 from scheduler.services import retention, what_if, what_if_storage, what_if_tasks
@@ -17,46 +15,17 @@ from scheduler.services.branch import cluster_branch
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.tasks import run_what_if_task
 from tests.dashboard.roles import ApiClient, create_user, log_in
-from tests.what_if.custom_resources import CANARY, CNPG, resource, rollout, running_rollout
-from tests.what_if.manifests import ZONE, deployment, pod, running, zoned_nodes
+from tests.dashboard.what_if.jobs import DRAIN, RELEASE, build_web, cluster, dump_jobs, finish, mirror, start
+from tests.what_if.manifests import ZONE, running, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.database_specific]
-DRAIN = {"kind": "drain", "nodes": ["a1"], "seeds": 1}
+__all__ = ["cluster", "mirror"]
 EACH_ZONE = {"kind": "outage", "each": ZONE, "seeds": 1}
-
-
-def build_web(**value):
-    manifest = deployment("web", 2)
-    manifest["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "TOKEN", **value}]
-    return manifest
-
-
-RELEASE = {"kind": "apply", "manifest": json.dumps(build_web(value="canary")), "seeds": 2}
-
-
-@pytest.fixture
-def cluster():
-    return services.cluster_create("shop", [*zoned_nodes(), *running(build_web(), "a1", "b1")])
-
-
-@pytest.fixture
-def mirror(cluster):
-    Mirror.objects.create(cluster=cluster, synced=timezone.now())
-    return cluster
 
 
 @pytest.fixture
 def vera():
     return create_user("vera")
-
-
-def start(cluster, question=DRAIN, user=None):
-    return what_if.start_job(cluster, what_if.parse_question(question), user)
-
-
-def finish(job):
-    what_if_tasks.run_waiting_tasks(job.pk)
-    return WhatIfJob.objects.get(pk=job.pk)
 
 
 def cancel(job):
@@ -68,10 +37,6 @@ def make_old(job):
     """Return the job as the migration leaves those of earlier releases."""
     WhatIfJob.objects.filter(pk=job.pk).update(is_limited=False, drops_values=False)
     return job
-
-
-def dump_jobs():
-    return str([*WhatIfJob.objects.values(), *WhatIfTask.objects.values()])
 
 
 @pytest.mark.sweep
@@ -178,34 +143,6 @@ def test_other_jobs_keep_their_values(cluster):
     Mirror.objects.create(cluster=cluster)
     for job in (ordinary, finish(make_old(start(cluster, RELEASE))), cancel(make_old(start(cluster, RELEASE)))):
         assert "canary" in str(job.question)
-
-
-@pytest.mark.slow
-def test_a_branch_plays_the_rollout_that_a_dropped_value_caused(mirror):
-    job, operator = finish(start(mirror, RELEASE)), log_in(create_user("olga", "operator"))
-    assert job.result["workloads"][0]["status"] == "updated"
-    assert "values were dropped" in operator.get(f"/c/shop/what-if/{job.pk}/").text
-    assert "has placeholders" in operator.post(f"/c/shop/what-if/{job.pk}/branch/", follow=True).text
-    branch = mirror.branches.get()
-    state = store.state_at(branch.pk)
-    Driver(state, wait=wait_for_any_timer).run_until(budget=Budget(steps=100))
-    assert len(state.pods) == 2
-    assert state.pods.keys().isdisjoint(store.state_at(mirror.pk).pods)
-    with pytest.raises(Refused, match="dropped the sensitive values of Deployment default/web"):
-        open_branch(finish(start(branch, RELEASE)))
-
-
-def test_a_branch_plays_the_rollout_of_a_custom_resource():
-    live = running_rollout(rollout(1, CANARY), 1, "a1", "b1", "c1")
-    shop = services.cluster_create("shop", [*zoned_nodes(), *live, pod("db-1", "a1", owner=(CNPG, "Cluster", "db"))])
-    changed = [rollout(1, CANARY, "app:2"), resource(CNPG, "Cluster", "db", password="canary-secret")]
-    release = {"apiVersion": "v1", "kind": "List", "items": changed}
-    job = finish(start(shop, {"kind": "apply", "manifest": json.dumps(release), "seeds": 1}))
-    assert (job.verdict, "canary-secret" in dump_jobs()) == ("ok", False)
-    state = store.state_at(open_branch(job).pk)
-    Driver(state, wait=wait_for_any_timer).run_until(budget=Budget(steps=200))
-    images = [pod.spec.containers[0].image for pod in state.pods.values() if pod.name.startswith("web")]
-    assert images == ["app:2"] * 3
 
 
 def test_a_job_of_a_mirrors_branch_drops_its_values_too(mirror):

@@ -8,11 +8,9 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from django.utils import timezone
 
 from scheduler import services, store
-from scheduler.analysis.workloads import count_all_replicas
 from scheduler.compat.replays import open_branch
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.simulation.driver import Budget, Driver, wait_for_any_timer
-from scheduler.models import Cluster, Node
+from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if, what_if_tasks
@@ -47,42 +45,6 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
     branch = open_branch(what_if.get_job(cluster, job.pk), "c")
     assert [node.name for node in store.state_at(branch.pk).objects("Node") if node.taints] == ["c1"]
     assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("fields", "nodes", "web"),
-    [
-        ({"kind": "outage", "selector": f"{ZONE}=a"}, 3, 3),
-        ({"kind": "drain", "selector": "a1, c1", "surge": "1"}, 3, 3),
-        ({"kind": "apply", "manifest": json.dumps(deployment("web", 5, image="app:2"))}, 3, 5),
-        ({"kind": "scale-up", "like": "a1", "manifest": json.dumps(deployment("web", 11))}, 4, 11),
-        ({"kind": "scale-down", "selector": "a1"}, 2, 3),
-        ({"kind": "profile", "strategy": "MostAllocated"}, 3, 3),
-    ],
-)
-@pytest.mark.sqlite_only
-def test_a_branch_starts_paused_and_plays_out_as_the_analysis_did(cluster, operator, fields, nodes, web):
-    job = answer(operator, **fields)
-    assert job.verdict == "ok"
-    response = operator.post(f"{PAGE}{job.pk}/branch/")
-    branch = Cluster.objects.get(parent=cluster)
-    assert (response.url, branch.wanted) == (f"/c/{branch.name}/", "paused")
-    assert Node.objects.get(cluster=branch, name="a1").manifest["status"]["nodeInfo"] == {"osImage": "kept"}
-
-    def run(state):
-        steps = Driver(state, wait=wait_for_any_timer).iterate_steps(budget=Budget(steps=300))
-        return [event for events in steps for event in events]
-
-    assert services.write(branch.pk, run).events
-    store.forget()
-    state = store.state_at(branch.pk)
-    state.validate()
-    found = count_all_replicas(state)["Deployment", "default", "web"]
-    assert (len(list(state.objects("Node"))), found.ready, len(found.pods)) == (nodes, web, web)
-    assert fields["kind"] not in ("outage", "drain", "scale-down") or all(one.node_name != "a1" for one in found.pods)
-    compared = operator.get(f"/c/{branch.name}/what-if/compare/", {"base": "shop"}, follow=True).context["result"]
-    assert (compared.verdict, compared.nodes_removed) == ("ok", job.result["nodes_removed"])
 
 
 def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
@@ -140,8 +102,7 @@ def test_a_viewer_can_ask_a_mirror_but_sees_no_sensitive_value(cluster):
     assert (job.verdict, "TOKEN" in page, ">Try<" in page) == ("ok", True, False)
     assert "canary" not in page + json.dumps(what_if.describe_job(job))
     assert "private" not in json.dumps(job.question)
-    assert viewer.post(f"{PAGE}{job.pk}/branch/").status_code == 403
-    assert open_branch(job).parent == cluster
+    assert viewer.post(f"{PAGE}{job.pk}/try/").status_code == 403
 
 
 def test_a_cancelled_job_runs_no_further_task(cluster, operator):

@@ -5,6 +5,8 @@ import pytest
 from scheduler import services
 from scheduler.models import Cluster
 from tests.dashboard.dock.builders import send_edit, settle
+from tests.dashboard.frames.fetching import fetch_status
+from tests.dashboard.status.status_line import read_note
 from tests.dashboard.uniteddeployments.united_page import made
 from tests.scheduler.playing import run
 from tests.scheduler.run_stories import finish
@@ -97,4 +99,4 @@ def test_a_claim_that_the_dump_omits_is_not_taken_for_missing(admin_client):
     assert admin_client.get(f"{WEB}room/").context["text"] == ""
     assert send_edit(admin_client, "schedule-one-more", "workload:Deployment/default/web", "c")["ok"]
     settle(Cluster.objects.get())
-    assert admin_client.get("/c/c/status/").context["line"].note.endswith("`default/data`, which is not in the input.")
+    assert read_note(fetch_status(admin_client, "c")).endswith("default/data, which is not in the input.")

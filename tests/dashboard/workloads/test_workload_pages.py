@@ -9,13 +9,12 @@ from scheduler import services
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.services.objects import manifest_of
-from tests.dashboard.edits.forecasting import read_bar
+from tests.dashboard.frames.fetching import fetch_status_text
 from tests.dashboard.roles import create_user, log_in
 from tests.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 WEB, KEY = "/c/c/workloads/Deployment/default/web/", ("Deployment", "default", "web")
-FORM = {"name": "new", "namespace": "default", "image": "app:1", "replicas": "2", "cpu": "1", "memory": "1Gi"}
 
 
 @pytest.fixture
@@ -150,12 +149,10 @@ def test_the_bar_has_the_budget_and_the_range_of_the_autoscaler(browser):
 def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas, outcome):
     cluster = create(*build_web("a1", cpu="3"), nodes=zoned_nodes())
     response = operator.post(f"{WEB}scale/", {"replicas": replicas}, follow=True)
-    assert outcome in read_bar(operator, "c")
+    assert outcome in fetch_status_text(operator, "c")
     assert "Not checked" in operator.get("/c/c/edits/compare/").text
     assert f"**1 of {replicas}**" in response.context["heading"]
     assert 'data-state="forecast"' in response.text
-    assert operator.post("/c/c/workloads/controllers/", {"next": WEB}).url == WEB
-    assert 'data-state="forecast"' in operator.get(WEB).text
     past = operator.get(f"{WEB}?at={cluster.seq}&yaml=1")
     assert "replicas: 1" in past.context["manifest"]
     assert 'name="replicas" min="0" required value="1"' in past.text
@@ -172,7 +169,7 @@ def test_scaling_refuses_bad_numbers_and_those_that_the_autoscaler_would_undo(op
 def test_scaling_warns_of_an_autoscaler_and_is_refused_for_an_operator_or_a_mirror(operator):
     cluster = create(*build_web("a1", "b1"), build_autoscaler(2, 4), *build_operated("data", "b1"))
     assert "sets the replicas again" in operator.post(f"{WEB}scale/", {"replicas": 3}, follow=True).text
-    assert "would set the replicas again" in read_bar(operator, "c")
+    assert "would set the replicas again" in fetch_status_text(operator, "c")
     refused = operator.post("/c/c/workloads/Database/default/db/scale/", {"replicas": 3}, follow=True)
     assert "would undo the change" in read_messages(refused)
     Mirror.objects.create(cluster=cluster)
@@ -187,39 +184,6 @@ def test_the_yaml_is_masked(browser):
     page = browser.get(f"{WEB}?yaml=1").text
     assert "PASSWORD" in page
     assert "hunter2" not in page
-
-
-@pytest.mark.slow
-def test_a_deployment_is_added_without_yaml(operator):
-    cluster = create(nodes=[node("a1", "a", labels={"pool": "x"}), node("b1", "b")])
-    fields = FORM | {"replicas": "5", "node_selector": "pool=x", "zone_spread": "DoNotSchedule"}
-    response = operator.post("/c/c/workloads/new/", fields, follow=True)
-    assert response.redirect_chain == [("/c/c/workloads/Deployment/default/new/", 302)]
-    assert "4 of 5 replicas ready" in read_bar(operator, "c")
-    spec = manifest_of(cluster.pk, ("Deployment", "default", "new"))["spec"]["template"]["spec"]
-    assert spec["topologySpreadConstraints"][0]["whenUnsatisfiable"] == "DoNotSchedule"
-
-
-@pytest.mark.sweep
-@pytest.mark.parametrize(
-    ("field", "value"),
-    [
-        ("name", "Bad_Name"),
-        ("name", "web"),
-        ("namespace", "a/b"),
-        ("replicas", "-1"),
-        ("cpu", "lots"),
-        ("memory", "-1Gi"),
-        ("node_selector", "pool"),
-        ("node_selector", "pool=<b>"),
-    ],
-)
-def test_a_rejected_deployment_shows_the_error_at_its_field(operator, field, value):
-    cluster = create(deployment("web", 0))
-    response = operator.post("/c/c/workloads/new/", FORM | {field: value})
-    assert (response.status_code, list(response.context["form"].errors)) == (400, [field])
-    assert html.escape(value) in response.text
-    assert Cluster.objects.get(name="c").seq == cluster.seq
 
 
 def test_search_finds_workloads_and_pools(browser):

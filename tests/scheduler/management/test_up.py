@@ -219,7 +219,7 @@ class Browser:
         return json.load(self.opener.open(request, timeout=30))
 
     def cluster(self) -> dict:
-        return json.load(self.opener.open(f"{self.root}/c/demo/state.json", timeout=30))["cluster"]
+        return json.load(self.opener.open(f"{self.root}/c/demo/frame.json", timeout=30))["frame"]["cluster"]
 
 
 @pytest.mark.slow
@@ -300,8 +300,11 @@ class Developer:
 def check_the_whole_product_is_served(developer):
     browser = developer.browser
     assert " on Django 5." in developer.server.text
-    with connect(f"{browser.root.replace('http', 'ws')}/ws/c/demo/", origin=browser.root, proxy=None) as websocket:
-        assert json.loads(websocket.recv(PATIENCE_SECONDS))
+    with connect(
+        f"{browser.root.replace('http', 'ws')}/ws/c/demo/frames/", origin=browser.root, proxy=None
+    ) as websocket:
+        websocket.send(json.dumps({"type": "view", "id": 1, "query": ""}))
+        assert [json.loads(websocket.recv(PATIENCE_SECONDS))["type"] for _ in range(2)] == ["hello", "frame"]
     wait_until(lambda: browser.cluster()["executor"] == "celery")
 
 

@@ -5,7 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from dashboard.board.presenters.state import board_state
+from dashboard.frames.presenters import FramePresenter
+from dashboard.frames.schemas import Rights, View
 from scheduler import services, store
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.workloads.deployment_conditions import is_past_deadline
@@ -81,12 +82,16 @@ def test_a_few_pods_are_bound_in_one_commit_that_is_announced_after_the_pause(cl
     assert announced == {(cluster.seq, "paused")}
 
 
+def describe_cluster(cluster):
+    return FramePresenter(Cluster.objects.get(pk=cluster.pk), View("board"), Rights()).describe_cluster()
+
+
 def test_a_pod_stops_within_a_second_and_the_board_knows_the_rate(clock):
     cluster = create_cluster(clock, a_pod("web"))
     before_us = cluster.now_us
     services.object_delete(cluster.pk, "Pod", "default", "web", grace_period_seconds=30)
     run_live(cluster.pk)
-    assert board_state(Cluster.objects.get(pk=cluster.pk))["cluster"]["rate"] == 30
+    assert describe_cluster(cluster)["rate"] == 30
     assert play_live(cluster, clock) == pytest.approx(1, abs=0.2)
     assert (read_pods(cluster), cluster.now_us - before_us) == ({}, 30 * SECOND_US)
 
@@ -131,7 +136,7 @@ def test_a_write_just_before_the_pause_is_run_unless_a_stop_condition_is_met(clo
 
 
 def read_pace(cluster):
-    shown = board_state(Cluster.objects.get(pk=cluster.pk))["cluster"]
+    shown = describe_cluster(cluster)
     return shown["speed"], shown["steps_per_second"]
 
 

@@ -7,7 +7,7 @@ import pytest
 from django.db import OperationalError
 from django.utils import timezone
 
-from dashboard.board.presenters.state import build_snapshot, cluster_state
+from dashboard.board.presenters.state import cluster_state, load_frame_snapshot
 from scheduler import store
 from scheduler.engine.commands import Schedule
 from scheduler.engine.settings import Settings
@@ -66,7 +66,7 @@ def test_the_log_is_the_same_with_a_task_per_node_with_ranges_and_in_process(run
         run_start(cluster.pk, speed=speed, until="cycle=2")
         turns(runner, cluster, limit=10_000)
         logs.append(list(store.events_between(cluster.pk, 1, cluster.seq)))
-        executors.append(cluster_state(cluster, build_snapshot(cluster, cluster.seq))["executor"])
+        executors.append(cluster_state(cluster, load_frame_snapshot(cluster, cluster.seq))["executor"])
         report = load_report(cluster.pk, 2)
         maps.append(report and sum(task["kind"] == "map" for task in report["tasks"]))
     assert executors == ["celery", "celery", "in_process"]

@@ -14,10 +14,11 @@ from scheduler.models import Cluster, Event
 from scheduler.services.commit import write
 from scheduler.services.imports import DEMOS
 from scheduler.services.log_faults import find_first_contradiction
+from tests.dashboard.frames.fetching import fetch_late_frame
 from tests.scheduler.builders import a_node, a_pod
 
 pytestmark = pytest.mark.django_db
-PAGES = ("", "run.json", "step.json", "queue/", "pods/default/web/", "nodes/small/lately/", "problems/")
+PAGES = ("", "late-frame.json?lanes=1", "queue/", "pods/default/web/", "nodes/small/lately/", "problems/")
 
 
 @pytest.fixture
@@ -108,10 +109,8 @@ def test_no_demo_contradicts_itself(name):
 def test_an_edit_that_contradicts_the_log_has_no_forecast(cluster, admin_client, plain_static):
     services.node_delete(cluster.pk, "replaced")
     rename_in_log("replaced", "other")
-    pages = {page: admin_client.get(f"/c/test/{page}") for page in ("status/wait/", "edits/compare/")}
-    assert [page.status_code for page in pages.values()] == [200, 404]
-    for page in pages.values():
-        assert re.search(
-            "No forecast: .* deletes Node replaced, which does not exist.*rebuild --check", strip_tags(page.text)
-        )
-    assert admin_client.get("/c/test/edits/forecast/rows.json").status_code == 404
+    frame, comparison = fetch_late_frame(admin_client, "test"), admin_client.get("/c/test/edits/compare/")
+    assert comparison.status_code == 404
+    for text in map(strip_tags, (frame["status"], comparison.text)):
+        assert re.search("No forecast: .* deletes Node replaced, which does not exist.*rebuild --check", text)
+    assert "forecast" not in frame["stage"]

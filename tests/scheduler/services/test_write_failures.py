@@ -4,7 +4,6 @@ import errno
 import os
 import resource
 from contextlib import contextmanager, nullcontext, redirect_stdout
-from itertools import count
 from pathlib import Path
 from unittest.mock import Mock, patch
 
@@ -12,7 +11,6 @@ import pytest
 from django.contrib.admin.models import LogEntry
 from django.contrib.auth.models import Group
 from django.db import DatabaseError, OperationalError, connection, transaction
-from django.urls import reverse
 
 from config import cli
 from config.write_tracking import SavedWrites, track_writes
@@ -24,9 +22,11 @@ from scheduler.services import run_start
 from scheduler.services.fixes import branch_with_remedy, find_pod_remedy
 from scheduler.services.sql import insert_values
 from scheduler.services.write_failures import STOP_REASON, has_recent_failure, record_success
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.scheduler.admin.admin_page import edited, opened, page, run_action
 from tests.scheduler.builders import a_cluster, a_pod
 from tests.scheduler.runner.running import runner, seqs, turns
+from tests.scheduler.services.full_disk import fill_disk
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.usefixtures("redis_url", "plain_static")]
 __all__ = ["runner"]
@@ -52,13 +52,13 @@ def test_a_run_stops_visibly_and_can_be_resumed(runner, admin_client, monkeypatc
     with reject_writes(*statements):
         for _ in range(loop.DATABASE_ATTEMPTS + 1):
             runner.turn()
-        state = admin_client.get("/c/full/state.json").json()["cluster"]
+        state = fetch_frame(admin_client, "full")["cluster"]
         assert (state["wanted"], state["wanted_reason"]) == ("paused", STOP_REASON)
         assert admin_client.get("/healthz").status_code == 503
     assert turns(runner, cluster).wanted_reason == STOP_REASON
 
     run_start(cluster.pk)
-    assert admin_client.get("/c/full/state.json").json()["cluster"]["wanted"] == "running"
+    assert fetch_frame(admin_client, "full")["cluster"]["wanted"] == "running"
     turns(runner, cluster)
     assert not Pod.objects.filter(node_name="").exists()
     assert seqs(cluster) == list(range(1, cluster.seq + 1))
@@ -76,24 +76,6 @@ def test_a_command_answers_in_json(admin_client, command):
     assert Event.objects.count() == cluster.seq
 
 
-@contextmanager
-def fill_disk(after=0):
-    """Let `after` commits succeed and fail the rest, counting each write outside a transaction as one."""
-    commits, commit = count(), connection._commit
-
-    def use_space():
-        if next(commits) >= after:
-            raise OperationalError("database or disk is full")
-
-    def wrapper(execute, sql, *arguments):
-        if sql.startswith(("INSERT", "UPDATE", "DELETE")) and not connection.in_atomic_block:
-            use_space()
-        return execute(sql, *arguments)
-
-    with connection.execute_wrapper(wrapper), patch.object(connection, "_commit", lambda: use_space() or commit()):
-        yield
-
-
 @pytest.fixture
 def cluster(admin_client):
     admin_client.raise_request_exception = False
@@ -108,17 +90,6 @@ def test_a_reset_is_saved_whole_or_not_at_all(cluster, admin_client):
     with fill_disk(after=1):
         assert admin_client.post("/c/full/edits/restore/", fields).status_code == 302
     assert (Node.objects.count(), has_recent_failure()) == (3, False)
-
-
-@pytest.mark.slow
-def test_an_edit_whose_run_cannot_be_stored_is_called_saved(cluster, admin_client):
-    with fill_disk(after=1):
-        response = admin_client.post("/c/full/nodes/node-0/?settle=1", {"form": "cordon"}, follow=True)
-        assert admin_client.get("/healthz").status_code == 503
-        address = reverse("edit-run", args=("full", cluster.edits.get().last_seq))
-        again = admin_client.post(address, headers={"accept": "application/json"})
-    assert all("The edit is saved, but was not simulated." in answer.text for answer in (response, again))
-    assert Node.objects.get(name="node-0").unschedulable
 
 
 def test_half_a_step_is_named(cluster, admin_client):

@@ -10,7 +10,8 @@ from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Event
 from scheduler.services import clock_advance, cycle_step, object_create, scenario_cancel, scenario_load
 from tests.dashboard.shapes import faults
-from tests.scheduler.builders import a_cluster
+from tests.scheduler.builders import a_cluster, a_node
+from tests.scheduler.mirror.feed import Feed
 
 pytestmark = pytest.mark.django_db
 
@@ -99,3 +100,8 @@ def test_a_warning_of_a_controller_has_a_mark_with_its_text():
     assert first.startswith("ReplicaSet default/web-")
     assert ": FailedCreate: Error creating: Pod " in first
     assert "nobody" in first
+
+
+def test_a_gap_in_a_mirror_has_a_mark(admin_client):
+    Feed().relist("Node", [a_node("big", cpu="8")])
+    assert "gap" in [mark["sign"] for mark in admin_client.get("/c/prod/marks.json").json()["marks"]]
