@@ -1,4 +1,7 @@
-"""Plays one change through Step, Run, `simulate`, an edit's run, what-if and its replay."""
+"""Plays one change through Step, Run, `simulate`, a forecast and what-if.
+
+Run is the reference. A settled edit and a replay, which only released routes offer, must end as it does.
+"""
 
 import json
 from collections import Counter
@@ -23,6 +26,7 @@ from scheduler.services.projection import differences
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Question
+from tests.dashboard.edits.forecasting import forecast_last
 from tests.scheduler.commands import written
 from tests.scheduler.runner.running import turns
 from tests.what_if.asking import ask_command, read
@@ -133,7 +137,9 @@ def play_everywhere(objects, change, folder, *, grace_periods=False, controllers
             result, states["what-if"], branch = ask_and_branch(cluster, change.question)
             states["replay"] = run_to_end(branch)
             verdicts.add(result.verdict)
-        settle_edit(cluster.pk, change.edit(cluster).last_seq)
+        head = change.edit(cluster).last_seq
+        verdicts.add(forecast_last(cluster).outcome.verdict)
+        settle_edit(cluster.pk, head)
         states["edit"] = store.state_at(cluster.pk)
         verdicts.add(cluster.edits.last().outcome["verdict"])
     counts = {way: count_pods(state) for way, state in states.items()}

@@ -10,6 +10,8 @@ from scheduler.diagnosis.problems import ProblemFinder
 from scheduler.engine.commands import Schedule
 from scheduler.what_if.baseline import Baseline
 from tests.agreement.what_if_entry_points import ask_everywhere
+from tests.dashboard.dock.builders import ShownDock
+from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run, written
@@ -91,15 +93,16 @@ def test_pending_pods_that_affect_each_other_get_one_answer(pods, outcomes, alon
     assert table == reasons
     for name, outcome in outcomes.items():
         explanation = api.get(f"/clusters/c/pods/default/{name}/explanation").json()
-        page = client.get(f"/c/c/pods/default/{name}.json").json()
-        assert (explanation["diagnosis"]["outcome"], page["reason"]) == (outcome, reasons[name])
+        page = read_pod_page(client, "c", name)
+        assert (explanation["diagnosis"]["outcome"], page.diagnosis.reason) == (outcome, reasons[name])
         assert (
-            ("other pending pods" in page["sentence"])
+            ("other pending pods" in page.sentence)
             is ("other pending pods" in explanation["summary"])
             is (name == changed)
         )
-        board = client.get(f"/c/c/pods/default/{name}/answers.json").json()
-        assert board["diagnosis"].replace("`", "") == (page["sentence"].replace("`", "") if name == changed else "")
+        dock = ShownDock(client, f"pod:default/{name}", "c", wait=1).text
+        assert page.sentence.replace("`", "") in dock
+        assert ("other pending pods" in dock) is (name == changed)
         single = json.loads(run(capsys, "explain", *files, "--pod", name, "-o", "json").out)
         for report in (single, together[f"default/{name}"]):
             assert report.get("diagnosis", {}).get("outcome") == (outcome if name == changed else None)

@@ -25,9 +25,9 @@ from tests.agreement.count_cases import (
     run_pods,
 )
 from tests.dashboard.edits.forecasting import finish_run, forecast_last, get_last_edit
+from tests.dashboard.frames.fetching import fetch_status_text
 from tests.dashboard.kube.client import KubeClient
 from tests.dashboard.roles import create_user, log_in
-from tests.dashboard.status.status_line import read_text
 from tests.dashboard.what_if.pages import PAGE, answer
 from tests.sampling import IS_FULL
 from tests.scheduler.commands import run
@@ -69,8 +69,7 @@ class Doors:
         self.short = {key for key, (_, health) in self.counts.items() if health.is_short}
 
     def read_status(self):
-        line = self.client.get("/c/shop/status/wait/", {"page": "lanes", "next": "/c/shop/"}).text
-        return read_text(line, "(.*)")
+        return fetch_status_text(self.client, "shop")
 
     def list_disputes(self):
         for row in self.foreseen:

@@ -1,15 +1,19 @@
 """A node has the same amounts and facts wherever it is shown."""
 
+from unittest.mock import patch
+
 import pytest
 from django.utils.html import strip_tags
 
 from dashboard.rows.step import load_step_rows
 from dashboard.saved_runs import document
+from dashboard.stage.presenters import StagePresenter
 from scheduler import store
 from scheduler.analysis import node_bricks
 from scheduler.reports.picture.cluster import draw_cluster
 from scheduler.services.profiles import change_version
 from tests.dashboard.dock.builders import ShownDock
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.saved_runs import create_cluster, expand, play, save_run, unpack
 from tests.scheduler.builders import a_node, a_pod
 
@@ -21,7 +25,8 @@ def read_text(html):
 
 
 def read_picture(client):
-    return " ".join(line for (line,) in client.get("/c/demo/bricks.json").json()["nodes"])
+    with patch.object(StagePresenter, "_rows_start", None):  # as if the cluster were large
+        return " ".join(line for (line,) in fetch_frame(client, "demo")["picture"]["nodes"])
 
 
 @pytest.mark.slow
@@ -39,7 +44,7 @@ def test_an_amount_has_one_spelling(admin_client, memory, size, free):
         return read_text(admin_client.get(path).text)
 
     for shown, phrases in [
-        (read_picture(admin_client), ["15.89 cpu", f"14.64 cpu, {free} free", "1.25 cpu, ≈1.4Gi memory"]),
+        (read_picture(admin_client), ["15.89 cpu", "1.25 cpu, ≈1.4Gi memory"]),
         (ShownDock(admin_client, "node:n").text, ["14.64 cpu free", f"{free} memory free", "1.25 cpu", "≈1.4Gi"]),
         (read_page("/c/demo/nodes/?node=n"), [f"14.64 cpu / {free}", "1.25 of 15.89", "≈1.4Gi of"]),
         (read_page("/c/demo/nodes/?view=table"), ["1.25 (", "≈1.4Gi ("]),
@@ -69,7 +74,7 @@ def test_one_added_line_shows_a_fact_in_every_view(admin_client, monkeypatch, tm
         assert "spot · 4 cpu · rack-7" in draw_cluster(node_bricks.read_nodes(state)).html
 
     cluster = play(cluster, 1)
-    assert admin_client.get("/c/demo/state.json").json()["cycle"]["node_rows"]["nodes"][0]["facts"] == in_cycle
+    assert fetch_frame(admin_client, "demo")["cycle"]["node_rows"]["nodes"][0]["facts"] == in_cycle
     save_run(cluster, tmp_path / "run.html")
     parts, _ = unpack((tmp_path / "run.html").read_text())
     assert in_cycle in [expand(parts, number) for number in range(len(parts))]

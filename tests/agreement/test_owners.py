@@ -10,6 +10,7 @@ from scheduler.engine.simulation.dispatch import _CONTROLLERS
 from scheduler.models import Pod
 from scheduler.what_if.comparison import compare_states
 from tests.agreement.what_if_entry_points import ask_everywhere
+from tests.dashboard.pods.pod_page import read_pod_page
 from tests.dashboard.roles import ApiClient, create_user, log_in
 from tests.scheduler.commands import run, written
 from tests.what_if.asking import ask, load
@@ -55,7 +56,7 @@ def test_a_workload_is_named_after_its_top_owner_everywhere(owner, stored, capsy
     assert list_names(problems) == list_names(api.get("/clusters/c/problems").json()["items"]) == expected
     assert (problems[0]["ready"], problems[0]["desired"]) == (3, 4)
     assert [summary.key[::2] for summary, _ in client.get("/c/c/workloads/").context["rows"]] == expected
-    assert client.get("/c/c/pods/default/web-def-1.json").json()["owner"] == "/".join(owner[1:])
+    assert read_pod_page(client, "c", "web-def-1").owner == "/".join(owner[1:])
     assert api.get("/clusters/c/pods/default/web-def-1/explanation").json()["owner"] == "/".join(owner[1:])
     body = {"kind": "outage", "selector": f"{HOSTNAME}=n2", "seeds": 1}
     arguments = ["outage", "-l", body["selector"], "--seeds", "1"]
@@ -93,7 +94,7 @@ def test_exactly_the_simulated_kinds_have_a_controller():
 @pytest.mark.sqlite_only
 def test_the_admin_names_the_top_owner_of_a_pod(admin_client, plain_static):
     cluster = services.cluster_create("c", [node("n1"), *build_owned(ROLLOUT, "ReplicaSet", "web-abc", "n1")])
-    owner = admin_client.get("/c/c/pods/default/web-abc-0.json").json()["owner"]
+    owner = read_pod_page(admin_client, "c", "web-abc-0").owner
     listing = admin_client.get("/admin/scheduler/pod/")
     assert owner == "Rollout/web"
     assert f'<td class="field-top_owner">{owner}</td>' in listing.text

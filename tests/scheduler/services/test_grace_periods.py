@@ -6,14 +6,12 @@ import pytest
 from django.test import Client
 from msgspec.structs import replace
 
-from dashboard.board.presenters.state import board_state
 from dashboard.clusters.forms import build_fields, parse_settings
 from dashboard.learn.lesson import load_library
 from dashboard.learn.play import simulate_lesson
 from scheduler import services, store
 from scheduler.analysis.dry_run import dry_run
 from scheduler.analysis.placement.pods import describe_newer_nodes
-from scheduler.compat.settled_edits import settle_edit
 from scheduler.compat.what_if_branch import start_branch
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.objects import decode, key_of, merge_patch
@@ -34,6 +32,8 @@ from scheduler.services.undo import undoables
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.question import Question
+from tests.dashboard.edits.forecasting import forecast_last
+from tests.dashboard.frames.fetching import fetch_frame
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import START_US, a_claim, a_deployment, a_node, a_pod, a_volume
 from tests.scheduler.commands import run, written
@@ -266,15 +266,15 @@ def test_imports_of_the_same_files_give_the_same_run_with_their_configuration_an
 
 
 @stored
-def test_the_board_of_a_new_cluster_shows_whom_a_preemptor_waits_for(capsys):
+def test_the_board_of_a_new_cluster_shows_whom_a_preemptor_waits_for(capsys, admin_client, plain_static):
     cluster = preempt()
-    board = board_state(Cluster.objects.get())
+    board = fetch_frame(admin_client, cluster.name)
     (card,) = (card for lane in board["lanes"] for card in lane["cards"])
     assert (card["nominated_node"], card["waits_for"]) == ("n1", ["default/low"])
     assert board["cluster"]["terminating"]["pods"] == [
         {"pod": "default/low", "node": "n1", "due_us": START_US + 30_010_001}
     ]
-    assert board["map"]["groups"][0]["tiles"][0]["terminating"] == 1
+    assert [pod["state"] for pod in board["stage"]["nodes"][0]["bar"]["pods"]] == ["terminating"]
     assert (list_statuses(cluster), play(capsys, cluster)) == (WAITING, DONE)
 
 
@@ -405,8 +405,8 @@ def test_neither_a_fix_nor_an_edit_gets_the_credit_for_a_pod_that_is_stopping_an
     results = [search.try_candidate(place).result for place in range(len(search.candidates))]
     assert [result.preempted for result in results if result.preempted] == []
     assert len({result.node for result in results}) == 2  # the new node is really needed
-    settle_edit(cluster.pk, patch_node(cluster, {"metadata": {"labels": {"a": "b"}}}).last_seq)
-    assert Edit.objects.get().outcome["heading"] == "No running pod moves."
+    patch_node(cluster, {"metadata": {"labels": {"a": "b"}}})
+    assert forecast_last(cluster).outcome.heading == "No pod would be affected."
 
 
 @stored
@@ -421,20 +421,6 @@ def test_the_branch_of_a_fix_goes_on_as_its_trial_did():
     cluster = create(*FULL, a_pod("big", cpu="3"))
     fix = Search(read_state(cluster), "default/big").try_candidate(0).fix
     assert read_state(fix_branch(cluster.pk, cluster.seq, "default/big", fix.id)).settings.grace_periods is False
-
-
-@stored
-@pytest.mark.parametrize(("fields", "seconds"), [(NO_EXECUTE, 1), (NOT_READY, 301)])
-def test_the_run_of_an_edit_stops_pods_at_once_and_keeps_the_setting(capsys, fields, seconds):
-    cluster = create(a_node("n1"), a_deployment(), settings=Settings(controllers=True))
-    play(capsys, cluster)
-    services.object_create(cluster.pk, a_node("n2"))
-    began_us = read_state(cluster).now_us
-    settle_edit(cluster.pk, patch_node(cluster, fields).last_seq)
-    state = read_state(cluster)
-    assert [pod.node_name for pod in state.pods.values()] == ["n2"]
-    assert ((state.now_us - began_us) // 1_000_000, state.has_grace_periods) == (seconds, True)
-    assert Edit.objects.latest("last_seq").outcome["heading"] == "1 pod is rescheduled."
 
 
 @stored
