@@ -168,7 +168,8 @@ def kill_each(team: Team, client: Client, cluster_id: int) -> None:
         writer.join()
         connections.close_all()
         wait_for(f"a step is acknowledged after {name} was killed", client.step, lambda: client.last_response)
-        is_running = client.session.get(f"{team.url}/c/{CLUSTER}/state.json").json()["cluster"]["wanted"] == "running"
+        frame = client.session.get(f"{team.url}/c/{CLUSTER}/frame.json").json()["frame"]
+        is_running = frame["cluster"]["wanted"] == "running"
         if not is_running:
             client.post(f"/c/{CLUSTER}/commands/", json={"command": "run", "speed": 5})
         head = kill_test.head(cluster_id)

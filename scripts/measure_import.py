@@ -154,9 +154,9 @@ class Visitor:
         return str(answer["url"])
 
     def first_look(self) -> dict[str, float]:
-        """Load the board and then its state twice, and return the seconds that each request took."""
+        """Load the board and then its frame twice, and return the seconds that each request took."""
         taken = {}
-        for name, path in (("board", "/"), ("state", "/state.json"), ("state_again", "/state.json")):
+        for name, path in (("board", "/"), ("state", "/frame.json"), ("state_again", "/frame.json")):
             began = time.monotonic()
             self.get(f"/c/{NAME}{path}")
             taken[name] = round(time.monotonic() - began, 2)

@@ -197,7 +197,7 @@ def report_steps(playwright: Any, servers: list[Server], nodes: int) -> list[str
     pages = [open_board(browser, server, nodes) for server in servers]
     rounds = [measure_round(*pages) for _ in range(WARM_UP + STEPS)][WARM_UP:]
     for page in pages:
-        executor = page.evaluate("fetch('state.json').then(r => r.json()).then(s => s.cluster.executor)")
+        executor = page.evaluate("fetch('frame.json').then(r => r.json()).then(s => s.frame.cluster.executor)")
         assert executor == "celery", f"map and reduce ran {executor}"
     runs = [[_measure_frame(page) for page in pages] for _ in range(_RUNS)]
     frames = [median(series) for series in zip(*runs, strict=True)]
