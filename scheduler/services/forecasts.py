@@ -141,7 +141,7 @@ def play_edits(
     With `shares_later`, both runs play the later edits that the first has carried from an old run.
     """
     first, stuck = edits[0], load_unsimulated(cluster.pk, progress)
-    _, before = store.borrow(cluster.pk, first.first_seq - 1)  # not given back, as the copies depend on it
+    _, before = store.borrow(cluster.pk, first.first_seq - 1)  # not given back, as the forecast goes on reading it
     ranges = store.clip_ranges(store.lineage(cluster.pk, edits[-1].recorded_seq), first.first_seq - 1)
     history = list(store.events_in(cluster.pk, ranges))
     shared = _list_shared_events(first, history[0], before, shares_later=shares_later) if first.replaced_seq else []

@@ -140,7 +140,7 @@ def restore(identity: Identity, simulation: Simulation) -> None:
 
 @contextmanager
 def reading(cluster_id: int, seq: int | None = None) -> Iterator[Simulation]:
-    """Lend this thread the state at event `seq` (None for the latest) for reading.
+    """Lend this thread the state at event `seq` (None for the latest) for reading. Fork it to keep it after the block.
 
     If the current request may not see sensitive values, the state has placeholders for them, so write nothing back
     from it. Raises `LookupError` if there is no such event.

@@ -321,7 +321,7 @@ class Columns:
     # --- copies -------------------------------------------------------------------------------------------------------
 
     def fork(self, keep: bool = True) -> Columns:
-        """Return a copy-on-write copy; the original must not be modified afterwards.
+        """Return a copy-on-write copy. Call `disown_vectors` on the original before modifying that.
 
         `keep` gives the copy a result cache.
         """
@@ -343,6 +343,10 @@ class Columns:
         copy._start_logs(keep)
         copy._census = self._census.fork()
         return copy
+
+    def disown_vectors(self) -> None:
+        """Copy each column before its next write, because a fork shares it."""
+        self._owned = set()
 
     def detach(self) -> None:
         """Give a new fork vocabularies and counters of its own."""

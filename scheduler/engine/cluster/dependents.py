@@ -55,7 +55,8 @@ class DependentIndex:
                 self._get_for_writing(owner).add(identify(kind, new))
 
     def fork(self) -> DependentIndex:
-        """Return a copy-on-write copy. The original must not change while the copy is in use."""
+        """Return a copy-on-write copy. Writes to either one leave the other as it is."""
+        self._unshared = set()
         copy = DependentIndex({})
         copy._by_kind = {kind: dict(by_name) for kind, by_name in self._by_kind.items()}
         return copy

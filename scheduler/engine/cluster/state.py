@@ -97,7 +97,7 @@ class _FirstColumns:
 class ClusterState:
     """The mutable cache of all objects that plugins may read.
 
-    It allows one writer, and writes never affect existing snapshots.
+    It allows one writer, and writes never affect existing snapshots or forks.
     """
 
     def __init__(self) -> None:
@@ -385,6 +385,12 @@ class ClusterState:
             self._cloned_position = 0
         self._shared.clear()
 
+    def _disown_data(self) -> None:
+        """Copy each part before its next write. No content changes, so other threads may be reading."""
+        self.columns.disown_vectors()
+        self._own_kinds, self._owns_images, self._shared_budgets = set(), False, set(self._budgets)
+        self._epoch += 1
+
     def _info_for_writing(self, name: str) -> NodeInfo:
         self._prepare_write()
         info = self.infos.get(name)
@@ -457,7 +463,7 @@ class ClusterState:
         return snapshot
 
     def fork(self) -> ClusterState:
-        """Return a writable copy-on-write copy. The original must not be modified while the copy is in use."""
+        """Return a writable copy-on-write copy. Writes to either one leave the other as it is."""
         other = copy(self)
         other.columns, other._rows = self.columns.fork(), list(self._rows)
         other.tree, other.infos, other.pods = self.tree.copy(), dict(self.infos), dict(self.pods)
@@ -470,6 +476,7 @@ class ClusterState:
         other._owns_images, other._epoch, other._cloned_position = False, self._epoch + 1, 0
         changed = self.columns.pod_log.since(self._cloned_position)
         other.columns.pod_log.extend(range(self.columns.size) if changed is None else changed)
+        self._disown_data()
         return other
 
     def renew_order(self) -> None:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Hashable
+from threading import Lock
 from typing import Generic, TypeVar
 
 T = TypeVar("T", bound=Hashable)
+_adding = Lock()  # a fork and its original may be written by different threads
 
 
 class Vocabulary(Generic[T]):
@@ -27,8 +29,11 @@ class Vocabulary(Generic[T]):
         """Return a value's ID, assigning the next one if the value is new."""
         number = self._ids.get(value)
         if number is None:
-            number = self._ids[value] = len(self.values)
-            self.values.append(value)
+            with _adding:
+                if value not in self._ids:
+                    self.values.append(value)
+                    self._ids[value] = len(self.values) - 1
+            return self._ids[value]
         return number
 
     def copy(self) -> Vocabulary[T]:

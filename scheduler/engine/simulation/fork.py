@@ -24,7 +24,7 @@ _ALL_AUTOSCALERS = NODE_REMOVERS | {KARPENTER, CLUSTER_AUTOSCALER}
 
 
 def fork(of: _State, *, autoscalers: bool = False) -> _State:
-    """Return a copy of the simulation that can run independently. `of` must not change while the copy is in use.
+    """Return a copy of the simulation that can run independently. Later changes of `of` do not reach it.
 
     The cost grows with the number of nodes and pending pods, but not with the number of bound pods. Node
     autoscalers are paused unless `autoscalers` is set, because most dry runs ask about the nodes that exist.

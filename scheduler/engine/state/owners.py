@@ -61,7 +61,7 @@ class Owners:
         self.first_pass_us: int | None = None
         self._orphans: dict[str, dict[ObjectKey, None]] = {kind: {} for kind in sorted(_ADOPTABLE)}
         self._crews: dict[ObjectKey, dict[str, OwnedPodCache]] = {}
-        self._inherited: dict[ObjectKey, dict[str, OwnedPodCache]] = {}  # the original's, copied on first use
+        self._inherited: dict[ObjectKey, dict[str, OwnedPodCache]] = {}  # shared with others, copied on first use
         self._subsets: dict[ObjectKey, ExistingSubset] = {}
         self._makers: dict[ObjectKey, ObjectKey] = {}
         self.eligible: dict[ObjectKey, tuple[dict[str, Any], list[str]]] = {}
@@ -142,9 +142,11 @@ class Owners:
         self._inherited[owner] = pod_caches
 
     def copy(self) -> Owners:
-        """Return a copy of the index. The original must not change while the copy is in use."""
-        copied = Owners({})
-        copied._inherited = {key: one for key, one in (self._inherited | self._crews).items() if key[0] == "ReplicaSet"}
+        """Return a copy of the index. From now on, both copy a ReplicaSet's pod caches before using them."""
+        copied, crews = Owners({}), dict(self._crews)
+        copied._inherited = {key: one for key, one in (self._inherited | crews).items() if key[0] == "ReplicaSet"}
+        self._inherited |= copied._inherited
+        self._crews = {key: one for key, one in crews.items() if key not in copied._inherited}
         copied._owned = {
             owner: {kind: dict(keys) for kind, keys in owned.items()} for owner, owned in self._owned.items()
         }
@@ -159,7 +161,7 @@ class Owners:
 
     def list_pod_caches(self) -> list[tuple[ObjectKey, str]]:
         """Return the owner and revision label of every pod cache."""
-        return [(owner, label) for owner, pod_caches in self._crews.items() for label in pod_caches]
+        return [(owner, label) for owner, pod_caches in (self._inherited | self._crews).items() for label in pod_caches]
 
     def changed(self, pod: Pod, owner: ObjectKey | None = None) -> None:
         """Mark the pod as changed, so that the next reconcile of its controller, `owner` if known, reads it again."""
