@@ -37,7 +37,7 @@ from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
-from scheduler.services.access import has_permission, may_create, may_write
+from scheduler.services.access import may_create, may_write
 from scheduler.services.new_pods import step_to_new_pod
 from scheduler.services.notifications import is_silent
 from scheduler.services.profiles import set_early_pop
@@ -100,7 +100,7 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
         return refuse(PAST.format(order.at), 409)
     if order.command == "branch" and not may_create(request.user):
         return refuse("Creating a branch requires permission to add clusters.", 403)
-    if (permission := _PERMISSIONS.get(order.command)) and not has_permission(request.user, permission):
+    if (permission := _PERMISSIONS.get(order.command)) and not request.user.has_perm(permission):
         return refuse(f"This requires the permission {permission}.", 403)
     try:
         row = getattr(request, "viewed_cluster", None) or Cluster.objects.get(name=cluster)
@@ -265,7 +265,7 @@ def _schedule_one_more(request: HttpRequest, cluster_id: int, order: CommandRequ
     cluster = Cluster.objects.get(pk=cluster_id)
     moment, key = _read_moment(cluster, order), parse_selection(order.selected).key
     with store.reading(cluster_id, order.at or cluster.seq) as state:
-        change, copy = build_one_more(state, key, may_add_pods=has_permission(request.user, "scheduler.add_pod"))
+        change, copy = build_one_more(state, key, may_add_pods=request.user.has_perm("scheduler.add_pod"))
     edited = try_and_announce(request, cluster, change, moment)
     answer: dict[str, Any] = {"address": edited.get_absolute_url()}
     try:

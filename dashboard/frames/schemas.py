@@ -10,7 +10,7 @@ from dashboard.queue.schemas import Lane
 from dashboard.stage.schemas import Stage
 from scheduler import store
 from scheduler.models import Cluster
-from scheduler.services.access import has_permission, may_create, may_view_sensitive, may_write
+from scheduler.services.access import may_create, may_view_sensitive, may_write
 
 PageName = Literal["board", "queue", "lanes", "quiet", "admin"]
 """Other pages that have the timeline are `lanes`, and the rest are `quiet`."""
@@ -51,7 +51,7 @@ class Rights(NamedTuple):
 
     @classmethod
     def of(cls, user: AbstractUser | AnonymousUser, cluster_id: int) -> Self:
-        may_delete_pods = has_permission(user, "scheduler.delete_pod")
+        may_delete_pods = user.has_perm("scheduler.delete_pod")
         return cls(may_write(user), may_create(user), may_delete_pods, may_view_sensitive(user, cluster_id))
 
 

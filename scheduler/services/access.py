@@ -1,47 +1,35 @@
 """Permission checks: which users may change clusters, see sensitive values or use the admin site."""
 
-from django.conf import settings
-from django.contrib.auth.models import AbstractUser, AnonymousUser, User
+from django.contrib.auth.models import AbstractUser, AnonymousUser
 
 from scheduler.engine.objects.placeholders import VIEW_SENSITIVE
 from scheduler.manifests.sensitive import Data, mask_values
-from scheduler.store.accounts import load_granted_permissions, load_owned_copies
+from scheduler.store.accounts import load_owned_copies
 
 WRITE = "scheduler.change_cluster"
 IMPORT = "scheduler.add_cluster"
 REPLACE = "scheduler.delete_cluster"
 RESTRICT = "scheduler.change_restriction"
 USE_ADMIN = "scheduler.use_admin_site"
-_DEFAULT_BACKENDS = ["django.contrib.auth.backends.ModelBackend"]
-
-
-def has_permission(user: AbstractUser | AnonymousUser, permission: str) -> bool:
-    """Answer as `user.has_perm` does, but with one plain query if only Django's own rules apply."""
-    has_default_rules = user.__class__ is User and list(settings.AUTHENTICATION_BACKENDS) == _DEFAULT_BACKENDS
-    if not has_default_rules or user.is_superuser or not user.is_active:
-        return user.has_perm(permission)
-    if "podium_permissions" not in vars(user):
-        vars(user)["podium_permissions"] = load_granted_permissions(user.pk or 0)
-    return permission in vars(user)["podium_permissions"]
 
 
 def may_write(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_authenticated and user.is_active and has_permission(user, WRITE))
+    return bool(user.is_authenticated and user.is_active and user.has_perm(WRITE))
 
 
 def may_delete(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_authenticated and user.is_active and has_permission(user, REPLACE))
+    return bool(user.is_authenticated and user.is_active and user.has_perm(REPLACE))
 
 
 def may_create(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_authenticated and user.is_active and has_permission(user, IMPORT))
+    return bool(user.is_authenticated and user.is_active and user.has_perm(IMPORT))
 
 
 def may_view_sensitive(user: AbstractUser | AnonymousUser, cluster_id: int | None = None) -> bool:
     """Return whether the user may see the sensitive values of this cluster or, without one, of any."""
     if not (user.is_authenticated and user.is_active):
         return False
-    if has_permission(user, VIEW_SENSITIVE):
+    if user.has_perm(VIEW_SENSITIVE):
         return True
     return cluster_id is not None and _load_copies(user).get(cluster_id, False)
 
@@ -60,11 +48,11 @@ def _load_copies(user: AbstractUser | AnonymousUser) -> dict[int, bool]:
 
 def may_restrict(user: AbstractUser | AnonymousUser) -> bool:
     """Return whether the user may edit access restrictions. Such a user could lift them, and so sees every cluster."""
-    return bool(user.is_authenticated and user.is_active and has_permission(user, RESTRICT))
+    return bool(user.is_authenticated and user.is_active and user.has_perm(RESTRICT))
 
 
 def may_use_admin(user: AbstractUser | AnonymousUser) -> bool:
-    return bool(user.is_active and (user.is_staff or has_permission(user, USE_ADMIN)))
+    return bool(user.is_active and (user.is_staff or user.has_perm(USE_ADMIN)))
 
 
 def mask_for_user(user: AbstractUser | AnonymousUser, data: Data, cluster_id: int | None = None) -> Data:

@@ -2,8 +2,7 @@
 
 from collections.abc import Collection
 
-from django.contrib.auth.models import Group, Permission, User
-from django.contrib.contenttypes.models import ContentType
+from django.contrib.auth.models import User
 
 from scheduler.models import Cluster
 from scheduler.models.access import ApiToken, Ownership
@@ -13,15 +12,6 @@ _TOKEN, _USER = Columns(ApiToken), Columns(User)
 _TOKEN_BY_DIGEST = f"""
     SELECT {_TOKEN.sql}, {_USER.sql} FROM {_TOKEN.table} JOIN {_USER.table} ON {_USER.table}.id = user_id
     WHERE digest = %s
-"""
-_PERMISSIONS = f"""
-    SELECT app_label, codename FROM {Permission._meta.db_table} AS permission
-    JOIN {ContentType._meta.db_table} AS content_type ON content_type.id = content_type_id
-    WHERE permission.id IN (
-        SELECT permission_id FROM {User.user_permissions.through._meta.db_table} WHERE user_id = %s
-        UNION ALL SELECT permission_id FROM {Group.permissions.through._meta.db_table}
-        JOIN {User.groups.through._meta.db_table} USING (group_id) WHERE user_id = %s
-    )
 """
 
 
@@ -47,11 +37,6 @@ def load_active_users(ids: Collection[int]) -> dict[int, User]:
         f"SELECT {_USER.sql} FROM {_USER.table} WHERE is_active AND id IN {format_placeholders(ids)}", *ids
     )
     return {user.pk: user for user in map(_USER.build_instance, rows)}
-
-
-def load_granted_permissions(user_id: int) -> set[str]:
-    """Return those of the user and of the user's groups."""
-    return {f"{app}.{codename}" for app, codename in read_rows(_PERMISSIONS, user_id, user_id)}
 
 
 def load_owned_copies(user_id: int) -> dict[int, bool]:

@@ -8,9 +8,10 @@ from django.contrib.sessions.models import Session
 from django.utils import timezone
 
 from scheduler import services
+from scheduler.compat.permissions import has_permission, load_granted_permissions
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
-from scheduler.services.access import IMPORT, REPLACE, WRITE, has_permission
+from scheduler.services.access import IMPORT, REPLACE, WRITE, may_create, may_delete, may_write
 from scheduler.store.accounts import load_active_users
 from scheduler.store.clusters import find_cluster, load_edit_rows
 from scheduler.store.sessions import load_unexpired_sessions
@@ -38,6 +39,18 @@ def test_permissions_are_those_of_the_configured_backend(settings, flags, backen
         holder.user_permissions.add(Permission.objects.get(codename=f"{own}_cluster"))
     asked = WRITE, IMPORT, REPLACE
     assert [has_permission(user, name) for name in asked] == list(map(user.has_perm, asked)) == expected
+    assert [may_write(user), may_create(user), may_delete(user)] == expected
+    assert load_granted_permissions(user.pk) == {WRITE, IMPORT}
+
+
+def test_permissions_follow_has_perm_and_its_cache(monkeypatch):
+    user = User.objects.create(username="ada")
+    assert not may_write(user)
+    user.user_permissions.add(Permission.objects.get(codename="change_cluster"))
+    del user._perm_cache, user._user_perm_cache
+    assert may_write(user)
+    monkeypatch.setattr(User, "has_perm", lambda *args: False)
+    assert not may_write(user)
 
 
 def test_every_column_of_a_cluster_and_an_edit_is_converted():
