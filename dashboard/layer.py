@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import uuid
+from contextlib import suppress
 from typing import Any
 
 from channels_redis.pubsub import RedisPubSubChannelLayer
@@ -10,7 +11,7 @@ from redis import RedisError
 
 TIMEOUT_SECONDS = 2.0
 CONNECTION_ERRORS = (RedisError, OSError, TimeoutError)
-_FALLBACK = "deaf."  # marks a channel that was named while Redis was away
+_REJOIN_SECONDS = 1.0
 log = logging.getLogger(__name__)
 
 
@@ -22,16 +23,18 @@ class HintLayer:
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         self._layer = RedisPubSubChannelLayer(*args, **kwargs)
+        self._rejoins: dict[tuple[str, str], asyncio.Task[None]] = {}
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._layer, name)
 
     async def new_channel(self, prefix: str = "specific.") -> str:
+        prefix += uuid.uuid4().hex  # the layer registers the channel even if it then fails to return its name
         try:
             return await asyncio.wait_for(self._layer.new_channel(prefix), TIMEOUT_SECONDS)
         except CONNECTION_ERRORS as error:
             log.info("A socket opens without the broker: %s", error)
-            return f"{prefix}{_FALLBACK}{uuid.uuid4().hex}"
+            return next(str(channel) for channel in reversed(self._layer.channels) if prefix in channel)
 
     async def receive(self, channel: str) -> Any:
         while True:
@@ -42,17 +45,39 @@ class HintLayer:
                 await asyncio.sleep(TIMEOUT_SECONDS)
 
     async def group_add(self, group: str, channel: str) -> None:
-        errors: tuple[type[Exception], ...] = CONNECTION_ERRORS
-        if _FALLBACK in channel:
-            errors += (RuntimeError,)  # the layer refuses this channel until `receive` has registered it
-            await asyncio.sleep(0)  # lets a task that is about to receive do so
+        """Join the group now, or else as soon as Redis is back."""
         try:
             await asyncio.wait_for(self._layer.group_add(group, channel), TIMEOUT_SECONDS)
-        except errors as error:
+        except CONNECTION_ERRORS as error:
             log.info("A socket cannot join %s: %s", group, error)
+            if (group, channel) not in self._rejoins:
+                self._rejoins[group, channel] = asyncio.create_task(self._rejoin_group(group, channel))
+
+    async def _rejoin_group(self, group: str, channel: str) -> None:
+        while True:
+            await asyncio.sleep(_REJOIN_SECONDS)
+            with suppress(*CONNECTION_ERRORS):
+                if channel in self._layer.channels:
+                    async with asyncio.timeout(TIMEOUT_SECONDS):
+                        await self._layer.group_add(group, channel)
+                self._rejoins.pop((group, channel), None)
+                return
 
     async def group_discard(self, group: str, channel: str) -> None:
+        if rejoin := self._rejoins.pop((group, channel), None):
+            rejoin.cancel()
         try:
             await asyncio.wait_for(self._layer.group_discard(group, channel), TIMEOUT_SECONDS)
         except CONNECTION_ERRORS as error:
             log.info("A socket cannot leave %s: %s", group, error)
+
+
+async def close_channel(layer: Any, channel: str, group: str) -> None:
+    """Leave the group, if one is named, and free the channel. channels_redis does so only in a cancelled `receive`."""
+    if group:
+        await layer.group_discard(group, channel)
+    if isinstance(layer, HintLayer):
+        with suppress(TimeoutError):
+            async with asyncio.timeout(TIMEOUT_SECONDS), asyncio.timeout(0):  # the first one limits the unsubscribing
+                while channel in layer.channels:
+                    await layer.receive(channel)

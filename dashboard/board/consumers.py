@@ -14,8 +14,9 @@ from django.db import OperationalError
 
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
-from dashboard.board.poller import Status, Viewer, get_poller, read_on_thread
+from dashboard.board.poller import Status, Viewer, get_poller, is_logged_in, read_on_thread
 from dashboard.board.presenters.delta import load_unscored_view
+from dashboard.layer import close_channel
 from scheduler.models import Cluster
 from scheduler.services.restrictions import DemoVisitor
 
@@ -32,7 +33,8 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
 
     feed: Feed | None = None
     viewer: Viewer | None = None
-    group = ""
+    group = channel_name = ""
+    _ends_with_login = False  # even where a visitor may read
 
     def __init__(self) -> None:
         super().__init__()
@@ -48,6 +50,8 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
                 task.cancel()
             if self.viewer:
                 get_poller().remove(self.viewer)
+            if self.channel_name:
+                await close_channel(self.channel_layer, self.channel_name, self.group)
 
     async def connect(self) -> None:
         self.viewer = await self._identify_viewer()
@@ -69,10 +73,6 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         self.tasks = [
             asyncio.create_task(self._run_task(work, self.feed)) for work in (self._send_turns, self._poll_changes)
         ]
-
-    async def disconnect(self, code: int) -> None:
-        if self.group:
-            await self.channel_layer.group_discard(self.group, self.channel_name)
 
     async def news(self, message: dict[str, Any]) -> None:
         self.changed_at = monotonic()
@@ -126,7 +126,7 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             await self.send_turn(feed, await self._read_status(self.changed_at, self.cluster_id))
 
     async def _poll_changes(self, feed: Feed) -> None:
-        """Poll for new events and run state changes, in case their notification was lost."""
+        """Poll for changes whose notification was lost, or that have none."""
         while True:
             await asyncio.sleep(POLL_SECONDS)
             status = await self._read_status(max(self.joined_at, monotonic() - POLL_SECONDS / 2))
@@ -136,10 +136,15 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             if status.read_at <= self.changed_at:  # the last update has read a later one
                 continue
             seen = status.heads[self.cluster_id]
-            if self.seen[0] > feed.newest or seen[1:] != self.seen[1:]:
+            is_outdated_at_rest = seen == self.seen and self._is_outdated(status)
+            if self.seen[0] > feed.newest or seen[1:] != self.seen[1:] or is_outdated_at_rest:
                 self.changed_at = monotonic()
                 feed.news(seen[0])
             self.seen = seen
+
+    def _is_outdated(self, status: Status) -> bool:
+        """Return whether the client needs an update although the cluster's head is the same."""
+        return False
 
     async def send_turn(self, feed: Feed, status: Status) -> None:
         raise NotImplementedError
@@ -171,6 +176,8 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         may_be_anonymous = access.anonymous_may_read(host, client, headers, self.scope.get("http_version", "1.1"))
         is_demo_visitor = may_be_anonymous and isinstance(access.identify_anonymous(self.scope), DemoVisitor)
         session_key = self.scope["session"].session_key or ""
+        if may_be_anonymous and self._ends_with_login and is_logged_in(session_key):
+            may_be_anonymous = is_demo_visitor = False
         return Viewer(cluster.pk, session_key, may_be_anonymous, is_demo_visitor) if cluster else None
 
 

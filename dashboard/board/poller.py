@@ -16,7 +16,7 @@ from django.utils.crypto import constant_time_compare
 
 from config.database_threads import read_database
 from dashboard.board.presenters.delta import encode_update
-from dashboard.frames.schemas import Rights, describe_head, read_revision
+from dashboard.frames.schemas import Rights, build_stamp, describe_head, read_revision
 from scheduler.models import Cluster
 from scheduler.models.access import Ownership
 from scheduler.services.restrictions import DemoVisitor, is_cluster_hidden
@@ -48,7 +48,7 @@ class Status:
 
     `heads` holds each cluster's latest event and run state. `allowed` holds the viewers that
     may still see their cluster, and `live` the clusters that are in a live run.
-    A poll of one cluster also has what its frames need: its `revision`, and the viewers' `rights`.
+    `rights` and `stamps` are those of the viewers' frames. A poll of one cluster also has its `revision`.
     """
 
     heads: dict[int, tuple[Any, ...]]
@@ -59,6 +59,7 @@ class Status:
     clusters: dict[int, Cluster] = field(default_factory=dict)
     revision: str = ""
     rights: dict[Viewer, Rights] = field(default_factory=dict)
+    stamps: dict[Viewer, str] = field(default_factory=dict)
 
     async def build_news(self, cluster_id: int, from_seq: int, seq: int, with_marks: bool = True) -> str:
         key = (cluster_id, from_seq, seq, with_marks)
@@ -125,11 +126,24 @@ def read_status(viewers: Collection[Viewer], cluster_id: int | None = None) -> S
         if not hidden[key]:
             allowed.add(viewer)
     status = Status(heads, allowed, {pk for pk, row in clusters.items() if row.is_running_live}, clusters=clusters)
-    readers = {viewer: users.get(viewer.session_key) for viewer in allowed}
-    if readers and cluster_id in clusters:
-        status.revision = read_revision(clusters[cluster_id])
-        status.rights = _read_rights(cluster_id, readers, rights)
+    _add_stamps(status, users, rights, cluster_id)
     return status
+
+
+def is_logged_in(session_key: str) -> bool:
+    return bool(session_key and _load_users({session_key}))
+
+
+def _add_stamps(status: Status, users: dict[str, User], keys: dict[int, Hashable], cluster_id: int | None) -> None:
+    readers: defaultdict[int, dict[Viewer, User | None]] = defaultdict(dict)
+    for viewer in status.allowed:
+        readers[viewer.cluster_id][viewer] = users.get(viewer.session_key)
+    for pk in readers.keys() & status.clusters.keys():
+        revision, rights = read_revision(status.clusters[pk]), _read_rights(pk, readers[pk], keys)
+        status.rights |= rights
+        status.stamps |= {viewer: build_stamp(revision, granted) for viewer, granted in rights.items()}
+        if pk == cluster_id:
+            status.revision = revision
 
 
 def _read_rights(cluster_id: int, users: dict[Viewer, User | None], keys: dict[int, Hashable]) -> dict[Viewer, Rights]:

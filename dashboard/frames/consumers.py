@@ -14,7 +14,7 @@ from dashboard.board.poller import Status
 from dashboard.frames.changes import diff_frames
 from dashboard.frames.forms import parse_view
 from dashboard.frames.presenters import Occasion
-from dashboard.frames.schemas import View, build_stamp
+from dashboard.frames.schemas import View
 from dashboard.frames.sharing import get_shared_frames
 from scheduler.models import Cluster
 
@@ -43,12 +43,15 @@ class FrameConsumer(ClusterConsumer):
     Until then, `sent` repeats its number, by which the page finds a gap. `absent` says that its event is gone.
     """
 
+    _ends_with_login = True  # frames carry rights, so the page must connect again with its present cookie
+
     def __init__(self) -> None:
         super().__init__()
         self._view: View | None = None
         self._view_id = self._number = self._acknowledged_number = 0
         self._subscribed_at = float("-inf")
         self._shown: Mapping[str, Any] = {}
+        self._checked_stamp = ""  # of the last turn, whether or not that had a frame
 
     async def receive(self, text_data: str | None = None, bytes_data: bytes | None = None) -> None:
         try:
@@ -80,6 +83,10 @@ class FrameConsumer(ClusterConsumer):
         if self._number > self._acknowledged_number:
             await self.send_json({"type": "sent", "view": self._view_id, "number": self._number})
 
+    def _is_outdated(self, status: Status) -> bool:
+        assert self.viewer is not None
+        return self._view is not None and status.stamps[self.viewer] != self._checked_stamp
+
     async def send_turn(self, feed: Feed, status: Status) -> None:
         if not await self._send_update(feed, status):
             feed.skip()
@@ -110,7 +117,8 @@ class FrameConsumer(ClusterConsumer):
     async def _send_frame(self, feed: Feed, status: Status, view: View, progress: dict[str, Any] | None = None) -> bool:
         assert self.viewer is not None
         cluster, rights = status.clusters[self.cluster_id], status.rights[self.viewer]
-        if not progress and build_stamp(status.revision, rights) == self._shown["stamp"]:
+        self._checked_stamp = status.stamps[self.viewer]
+        if not progress and self._checked_stamp == self._shown["stamp"]:
             return False
         occasion = Occasion.SCORING if progress else Occasion.USUAL
         frame, seconds = await self._shared.build(cluster, status.revision, view, rights, occasion)

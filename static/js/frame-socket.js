@@ -5,6 +5,7 @@ import { ROOT } from './site.js';
 
 const FIRST_WAIT_MS = 500;
 const LONGEST_WAIT_MS = 15_000;
+const STABLE_MS = 10_000; // a socket that closes sooner has failed, even if it said hello
 
 /**
  * @typedef {object} Listener
@@ -21,6 +22,7 @@ export class FrameSocket {
   #view = 0;
   #number = 0;
   #failures = 0;
+  #openedAt = 0;
   #timer = 0;
   isOpen = false;
 
@@ -48,6 +50,7 @@ export class FrameSocket {
 
   /** Waits grow and are spread, so that a restarted server is not met by all browsers at once. */
   #reconnect() {
+    if (this.isOpen && Date.now() - this.#openedAt >= STABLE_MS) this.#failures = 0;
     this.#socket = null;
     this.isOpen = false;
     const wait = Math.min(LONGEST_WAIT_MS, FIRST_WAIT_MS * 2 ** this.#failures) * (0.5 + Math.random() / 2);
@@ -60,7 +63,7 @@ export class FrameSocket {
   async #receive(message) {
     if (message.type === 'hello') {
       this.isOpen = true;
-      this.#failures = 0;
+      this.#openedAt = Date.now();
       return this.listener.handleOpen();
     }
     if (message.type === 'absent') return this.listener.handleAbsence();

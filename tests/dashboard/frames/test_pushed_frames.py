@@ -1,13 +1,17 @@
 """Frames on the websocket: changes, sharing, rights, and lost messages."""
 
+import asyncio
 import json
+from contextlib import nullcontext
 from unittest.mock import AsyncMock
 
 import pytest
+import redis
 from asgiref.sync import sync_to_async
 from channels.layers import get_channel_layer
 from django.conf import settings
 from django.contrib.auth.models import Permission, User
+from django.contrib.sessions.models import Session
 from django.test import Client
 
 from config.asgi import application
@@ -24,6 +28,7 @@ from scheduler.services.notifications import group_of
 from scheduler.store.visibility import are_values_hidden
 from tests.dashboard.sockets import Socket
 from tests.scheduler.builders import a_cluster
+from tests.services import run_redis
 
 pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.database_specific]
 ACK = '{"type": "ack"}'
@@ -98,13 +103,96 @@ async def test_a_shared_frame_crosses_no_rights_masking_or_hidden_answers(cluste
     assert len(built) == 4
 
     await second.user_permissions.aclear()
+    assert (await take(browsers[1]))["parts"]["edits"] == [0, 1, 0]
     await sync_to_async(services.nodes_cordon)(cluster.pk, ["node-1"])
-    assert [(await take(browser))["parts"].get("edits") for browser in browsers] == [None, [0, 1, 0], None, None, None]
-    await User.objects.filter(pk=owner.pk).aupdate(is_active=False)
-    await sync_to_async(services.nodes_cordon)(cluster.pk, ["node-2"])
-    assert (await take(browsers[2]))["parts"]["edits"] == [0, 1, 0]
+    assert [(await take(browser))["parts"].get("edits") for browser in browsers] == [None] * 5
+    await Ownership.objects.aupdate(shows_values=False)
+    assert (await take(browsers[2]))["parts"]["edits"] == [1, 1, 0]
     for browser in browsers:
         await browser.leave()
+
+
+@pytest.mark.parametrize(
+    "end_login",
+    [
+        lambda: Session.objects.update(session_key="another"),
+        lambda: Session.objects.update(expire_date="2000-01-01T00:00Z"),
+        lambda: User.objects.update(password="another"),
+        lambda: User.objects.update(is_active=False),
+    ],
+)
+async def test_a_socket_ends_with_its_login_although_visitors_may_read(cluster, end_login):
+    browser = await subscribe(user=await create_user("ada"), query="at=999")
+    await browser.hear()
+    await sync_to_async(end_login)()
+    assert await browser.closed() == consumers.FORBIDDEN
+    await browser.leave()
+    headers = {name.decode(): value.decode() for name, value in browser.scope["headers"]}
+    visitor = Socket(application, "/ws/c/demo/frames/", headers, "127.0.0.1")
+    assert await visitor.connect()
+    await visitor.leave()
+
+
+async def test_a_resting_page_hears_of_a_saved_forecast_without_a_notification(cluster, monkeypatch):
+    browser = await subscribe()
+    first = await take(browser)
+    monkeypatch.setattr("scheduler.store.count_saved_forecasts", lambda cluster_id: 7)
+    second = await take(browser)
+    assert second["number"] == 2
+    assert second["parts"]["stamp"] != first["parts"]["stamp"]
+    await browser.leave()
+
+
+@pytest.fixture(scope="module")
+def redis_socket(tmp_path_factory):
+    with run_redis(tmp_path_factory.mktemp("redis")) as path:
+        yield path
+
+
+@pytest.fixture
+async def broker(settings, tmp_path_factory):
+    """The path at which the channel layer looks for Redis. It is away until that is a link to a server's socket."""
+    path = tmp_path_factory.mktemp("broker") / "s"
+    config = {"hosts": [f"unix://{path}"], "prefix": "pushed"}
+    settings.CHANNEL_LAYERS = {"default": {"BACKEND": "dashboard.layer.HintLayer", "CONFIG": config}}
+    yield path
+    await get_channel_layer().flush()
+
+
+async def await_subscriptions(path, pattern, count):
+    with redis.Redis(unix_socket_path=str(path)) as client:
+        async with asyncio.timeout(5):
+            while len(client.pubsub_channels(pattern)) != count:
+                await asyncio.sleep(0.01)
+
+
+async def test_a_socket_that_opens_without_redis_hears_once_it_is_back(cluster, broker, redis_socket, monkeypatch):
+    monkeypatch.setattr(consumers, "POLL_SECONDS", 60)
+    monkeypatch.setattr("dashboard.layer._REJOIN_SECONDS", 0.01)
+    browser = await subscribe()
+    await take(browser)
+    broker.symlink_to(redis_socket)
+    await await_subscriptions(broker, f"pushed*{group_of(cluster.pk)}", 1)
+    seq = await sync_to_async(services.take_step)(cluster.pk)
+    await get_channel_layer().group_send(group_of(cluster.pk), {"type": "news", "seq": seq})
+    assert (await take(browser))["type"] == "frame"
+    await browser.leave()
+    assert not get_channel_layer().channels
+
+
+@pytest.mark.parametrize("has_error", [False, True])
+async def test_a_socket_that_ends_amid_news_leaves_no_subscription(cluster, broker, redis_socket, has_error):
+    broker.symlink_to(redis_socket)
+    browser, layer = await subscribe(), get_channel_layer()
+    await take(browser)
+    await await_subscriptions(broker, "pushed*", 2)
+    (queue,) = layer.channels.values()
+    for _ in range(50):
+        queue.put_nowait(layer.serialize({"type": "unknown" if has_error else "news", "seq": 0}))
+    with pytest.raises(ValueError, match="No handler") if has_error else nullcontext():
+        await (browser.wait(5) if has_error else browser.leave())
+    await await_subscriptions(broker, "pushed*", 0)
+    assert not layer.channels
 
 
 async def test_scores_come_with_the_frame_of_their_cycle(cluster, monkeypatch):
