@@ -13,7 +13,7 @@ from scheduler.admin.filters import CLUSTER
 from scheduler.admin.navigation import KIND_GROUPS
 from scheduler.admin.past_tables import read_shown_state
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.kinds import build_key
+from scheduler.engine.objects.kinds import api_kind, build_key, kind_of
 from scheduler.engine.state.owner_chains import list_owners
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
@@ -107,6 +107,8 @@ class WorkloadFilter(OwnerFilter):
 
     def _build_condition(self, name: str) -> Q:
         key = _parse_key(name)
+        if group := key[0].partition(".")[2]:  # chains of owners name a custom kind without its group
+            key = kind_of(f"{group}/", api_kind(key[0])), key[1], key[2]
         condition = Q(pk__in=())
         for (cluster_id, namespace), controllers in self._index_namespace(key[1]).get(key, {}).items():
             condition |= Q(cluster=cluster_id, namespace=namespace, owner__in=controllers)

@@ -13,13 +13,14 @@ from scheduler.engine.commands import AddObject, LoadScenario
 from scheduler.engine.controllers.pod_reports import find_waiting_reason
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.events import ObjectAdded, PodMoved, PodUnqueued
-from scheduler.engine.objects import key_of
+from scheduler.engine.objects import KINDS, key_of
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.spool import Place, Spool
 from scheduler.models import Event, KubeObject, Node, Pod, QueueEntry, UnitedDeployment
 from scheduler.services import log
 from scheduler.services.projection import rows
+from scheduler.services.projection.custom_owners import find_owner_kind
 from scheduler.services.projection.prepare import build_status_columns, usage_of
 from scheduler.services.sql import insert, insert_values, values
 
@@ -115,6 +116,10 @@ class Staging:
 
     def _row(self, cluster_id: int, record: _Record) -> Columns:
         row: Columns = {**(record.row or {}), "cluster_id": cluster_id, "manifest": record.text}
+        if "owner_kind" in row and row["owner_kind"] not in KINDS:
+            row["owner_kind"] = find_owner_kind(
+                self.simulation, (row.get("kind", "Pod"), row["namespace"], row["name"])
+            )
         if TABLES[record.table] is Pod:
             return row | self._build_scheduling_columns(f"{row['namespace']}/{row['name']}", row["changed_seq"])
         if TABLES[record.table] is Node:

@@ -7,11 +7,12 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.controllers.pod_reports import report_pod
-from scheduler.engine.objects import ObjectKey, merge_patch
+from scheduler.engine.objects import KINDS, ObjectKey, merge_patch
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Node, Pod
+from scheduler.models import KubeObject, Node, Pod
 from scheduler.services.projection import columns, rows
 from scheduler.services.projection.changes import Changes, PodKey, pod_key
+from scheduler.services.projection.custom_owners import find_dependents_owner_kinds, find_owner_kind
 from scheduler.services.projection.tables import Rows, by_namespace, table_of
 from scheduler.services.sql import chunks
 from scheduler.store.objects import load_object_rows
@@ -34,7 +35,9 @@ def prepare(
         (written.inserted if everything or key in changes.added else written.replaced).append(row)
     written.replaced += _merged_rows(cluster_id, changes)
     _update_pod_status(written, simulation, changes)
+    _resolve_custom_owners(written, simulation)
     if not everything:
+        written.owner_kinds = find_dependents_owner_kinds(simulation, changes.objects.keys() | changes.deleted)
         update_starting_pods(written, simulation, changes)
     _sum_nodes(written, simulation, set(nodes))
     written.patched = dict(_patched_manifests(cluster_id, changes))
@@ -49,6 +52,12 @@ def build_manifest(changes: Changes, key: ObjectKey) -> dict[str, Any]:
     if key[0] == "Pod" and (patch := changes.patches.get(key[1:])):
         return rows.apply_scheduling_patch(manifest, patch)
     return manifest
+
+
+def _resolve_custom_owners(written: Rows, simulation: Simulation) -> None:
+    for row in (*written.inserted, *written.replaced):
+        if isinstance(row, Pod | KubeObject) and row.owner_kind and row.owner_kind not in KINDS:
+            row.owner_kind = find_owner_kind(simulation, row.object_key)
 
 
 def _update_pod_status(written: Rows, simulation: Simulation, changes: Changes) -> None:

@@ -46,6 +46,7 @@ class Rows:
     unqueued: list[str] = field(default_factory=list)
     profiles: list[Profile] | None = None
     restores: bool = False
+    owner_kinds: dict[ObjectKey, str] = field(default_factory=dict)
 
     def write(self, ids: RowIds | None = None) -> None:
         """Write the changes to the database. Call this in the transaction that appends the events."""
@@ -60,6 +61,7 @@ class Rows:
         for table, rows in by_table(self.replaced):
             upsert(table, rows, kept=PRESERVED_ON_UPDATE)
         self._write_pods()
+        self._write_owner_kinds()
         self._write_sums()
         self._write_queue(ids)
         self._write_profiles(ids)
@@ -92,6 +94,16 @@ class Rows:
         execute_many(
             f"UPDATE {table} SET manifest = %s {where}",
             [(manifest, self.cluster_id, *key) for key, manifest in self.patched.items()],
+        )
+
+    def _write_owner_kinds(self) -> None:
+        if not self.owner_kinds:
+            return
+        update = "SET owner_kind = %s WHERE owner_kind <> %s AND cluster_id = %s AND namespace = %s AND name = %s"
+        rows = [(owner, owner, self.cluster_id, *key[1:], key[0]) for key, owner in self.owner_kinds.items()]
+        execute_many(f"UPDATE {Pod._meta.db_table} {update}", [row[:-1] for row in rows if row[-1] == "Pod"])
+        execute_many(
+            f"UPDATE {KubeObject._meta.db_table} {update} AND kind = %s", [row for row in rows if row[-1] != "Pod"]
         )
 
     def _write_sums(self) -> None:

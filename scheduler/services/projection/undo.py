@@ -9,6 +9,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Node
 from scheduler.services.projection.changes import Changes
+from scheduler.services.projection.custom_owners import find_dependents_owner_kinds
 from scheduler.services.projection.prepare import prepare, update_starting_pods, usage_of
 from scheduler.services.projection.rebuild import build_all_rows, read_object_events
 from scheduler.services.projection.tables import SUM_COLUMNS, Rows
@@ -34,6 +35,7 @@ def prepare_undo_rows(
         changes.pods.setdefault(key, {})
     rows = prepare(cluster_id, simulation, changes, _find_stale_nodes(cluster_id, simulation), everything=True)
     rows.wipe, rows.deleted = False, keys
+    rows.owner_kinds = find_dependents_owner_kinds(simulation, keys)
     update_starting_pods(rows, simulation, touched)
     return rows
 
