@@ -3,12 +3,13 @@
 # django-stubs does not declare the methods for select masks.
 # mypy: disable-error-code="misc"
 
+from functools import cache
 from typing import Any, Self, TypeVar, cast
 
 from django.db import models
 from django.db.models.sql import Query
 
-from scheduler.models.relations import add_relation_columns, list_relations
+from scheduler.models.relations import NameRelation, add_relation_columns, list_relations
 
 _Row = TypeVar("_Row", bound=models.Model)
 
@@ -36,6 +37,13 @@ class _RelationQuery(Query):
         return selected
 
 
+@cache
+def _list_relation_names(model: Any) -> frozenset[str]:
+    """Return the names of both sides of the model's relations by name."""
+    fields = model._meta.get_fields()
+    return frozenset(field.name for field in fields if isinstance(getattr(field, "field", field), NameRelation))
+
+
 class RelationQuerySet(models.QuerySet[_Row]):
     """The queryset of a model with a `NameRelation`. For `prefetch_related()`, it also acts as the related manager."""
 
@@ -50,6 +58,13 @@ class RelationQuerySet(models.QuerySet[_Row]):
 
     def all(self) -> Self:
         return self if self._is_prefetched and self._result_cache is not None else super().all()
+
+    def values(self, *fields: Any, **expressions: Any) -> Any:
+        """Let an expression take a relation's name, which Django allows only after an earlier `values()`."""
+        has_values = self._fields is not None  # type: ignore[attr-defined]
+        if has_values or _list_relation_names(self.model).isdisjoint(expressions):
+            return super().values(*fields, **expressions)
+        return super().values().annotate(**expressions).values(*fields, *expressions)
 
     def _select_members(self, key: dict[str, Any]) -> Self:
         return self.filter(**key)._as_members(key)

@@ -213,3 +213,32 @@ def test_cleaning_writes_nothing(cluster, pod):
             row.full_clean()
     assert {query["sql"].split()[0] for query in queries} == {"SELECT"}
     assert (len(list(store.state_at(cluster.pk).objects("Node"))), differences(cluster.pk)) == (2, [])
+
+
+def test_values_may_take_the_name_of_a_relation(cluster):
+    pods = cluster.pods.order_by("name")
+    assert list(pods.values("name", node=F("node_name"))) == [
+        {"name": "bound", "node": "a"},
+        {"name": "waiting", "node": ""},
+    ]
+    counted = pods.values(node=F("node_name")).filter(node="a").annotate(count=Count("pk")).order_by("node")
+    assert list(counted) == [{"node": "a", "count": 1}]
+    assert list(cluster.nodes.values(pods=F("max_pods"))) == [{"pods": 110}] * 2
+    assert list(QueueEntry.objects.values(queued_pod=F("pod"))) == [{"queued_pod": "default/waiting"}]
+    assert list(pods.values("namespace").values(node=Count("pk")).order_by()) == [{"node": 2}]
+    with pytest.raises(ValueError, match="conflicts with a field"):
+        pods.values(cluster=F("uid"))
+
+
+@pytest.mark.parametrize("typed", ["My Node", "a"])
+def test_a_view_that_finishes_an_instance_can_leave_the_check_to_save(cluster, typed):
+    assert not bind_form(Node, {"name": typed}, Node(cluster=cluster)).is_valid()
+    form = bind_form(Node, {"name": typed}, Node(cluster=cluster))
+    form.instance.is_checked_by_form = True
+    assert form.is_valid()
+    node = form.save(commit=False)
+    with pytest.raises((Invalid, Refused)):
+        node.save()
+    node.name = "my-node"
+    node.save()
+    assert cluster.nodes.filter(name="my-node").exists()
