@@ -255,8 +255,7 @@ class EditAssessment(Assessment):
             if eviction.pod.key in stuck:
                 self.stuck_pods.append(eviction.pod)
                 why = self.staying[key] = f"its node is {describe_node_failure(state, eviction.pod)}"
-                code = "unreachable-node" if is_cut_off(state, eviction.pod) else "stuck-deletion"
-                yield Caveat.blocker(code, key, f"{key[2]} stays Terminating, because {why}.", node=name)
+                yield Caveat.blocker("stuck-deletion", key, f"{key[2]} stays Terminating, because {why}.", node=name)
                 continue
             self.staying[key] = why
             may_be_deleted = not explain_staying(state, eviction.pod, is_eviction=False)

@@ -23,7 +23,7 @@ OPERATOR = pod("web-0", "a", owner=("db.example.com/v1", "Database", "web"))
 CASES = {  # objects; the verdict and the pod's outcome for a drain, and for a deletion
     "room elsewhere": ([*NODES, *WEB], ("ok", "is rescheduled"), ("ok", "is rescheduled")),
     "no room": ([node("a"), *WEB], ("fails", "would stay Pending"), ("fails", "would stay Pending")),
-    "unreachable": ([UNREACHABLE, node("b"), *WEB], ("fails", "cannot be evicted"), ("ok", "is rescheduled")),
+    "unreachable": ([UNREACHABLE, node("b"), *WEB], ("fails", "would stay Terminating"), ("ok", "is rescheduled")),
     "Job": ([*NODES, *JOB], ("fails", "would not run again"), ("fails", "would not run again")),
     "operator": ([*NODES, OPERATOR], ("unknown", "has an unknown outcome"), ("unknown", "has an unknown outcome")),
     "budget": (
