@@ -10,7 +10,7 @@ const listOtherPages = (base) => [
   { icon: 'learn', text: 'Save as lesson: create a question from this state', note: '', href: `${base}case/` },
 ];
 
-// `known`: {base, state (a BoardState or null), found (what the server found for this text, or null), actions: [{key, text,
+// `known`: {base, state (the board's frame or null), found (what the server found for this text, or null), actions: [{key, text,
 // run}], pages (the navigation's links, as items)}. Gives [{title, items: [{icon, text, note, href | run}]}].
 export function itemsFor(text, { base, state, found = null, actions, verbs = [], pages = [] }) {
   const needle = text.trim().toLowerCase();

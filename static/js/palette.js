@@ -56,8 +56,8 @@ class Palette {
     this.dialog.showModal();
     this.list();
     if (!base) return;
-    const answer = await fetch(`${base}state.json`).catch(() => null);
-    if (answer?.ok) this.state = await answer.json();
+    const answer = await fetch(`${base}frame.json`).catch(() => null);
+    if (answer?.ok) this.state = (await answer.json()).frame;
     this.list();
   }
 
