@@ -8,5 +8,5 @@ from dashboard.frames.consumers import FrameConsumer
 websocket_urlpatterns = [
     path("ws/c/<slug:cluster>/frames/", FrameConsumer.as_asgi()),
     path("ws/c/<slug:cluster>/", BoardConsumer.as_asgi()),
-    re_path("", BoardConsumer.as_asgi()),  # every other address is refused as a cluster that is not there
+    re_path("", FrameConsumer.as_asgi()),  # every other address is refused as a cluster that is not there
 ]

@@ -53,12 +53,18 @@ def _resolve_name(module: str, name: str) -> Any:
 
 
 class _RenamedMember:
-    """Forwards an old name of a method or property to the new one, also where a subclass overrides that."""
+    """Forwards an old name of a method or property to the new one, also where a subclass overrides that.
+
+    A name of the form `module:function` is that of a method which has left its class.
+    """
 
     def __init__(self, name: str) -> None:
         self.name = name
 
     def __get__(self, instance: object, owner: type) -> Any:
+        module, _, function = self.name.partition(":")
+        if function:
+            return getattr(import_module(module), function).__get__(instance, owner)
         return getattr(owner if instance is None else instance, self.name)
 
 

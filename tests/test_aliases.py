@@ -78,3 +78,8 @@ def test_unknown_names_and_modules_still_fail():
         from scheduler.engine.cycle.attempt import nothing  # noqa: F401
     with pytest.raises(ModuleNotFoundError):
         import_module("scheduler.engine.fixes.nothing")
+
+
+def test_a_method_that_left_its_class_is_still_bound_to_the_instance():
+    status = import_module("dashboard.board.poller").Status({}, set())
+    assert (status.build_news.__self__, status.build_news.__name__) == (status, "build_news")

@@ -15,7 +15,7 @@ from django.db import OperationalError
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
 from dashboard.board.poller import Status, Viewer, get_poller, is_logged_in, read_on_thread
-from dashboard.board.presenters.delta import load_unscored_view
+from dashboard.board.presenters.delta import encode_update, load_unscored_view
 from dashboard.layer import close_channel
 from scheduler.models import Cluster
 from scheduler.services.restrictions import DemoVisitor
@@ -181,6 +181,13 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         return Viewer(cluster.pk, session_key, may_be_anonymous, is_demo_visitor) if cluster else None
 
 
+async def build_news(status: Status, cluster_id: int, from_seq: int, seq: int, with_marks: bool = True) -> str:
+    key = (cluster_id, from_seq, seq, with_marks)
+    if key not in status.messages:
+        status.messages[key] = asyncio.create_task(read_on_thread(encode_update, *key))
+    return await asyncio.shield(status.messages[key])
+
+
 class BoardConsumer(ClusterConsumer):
     """Sends `hello`, `news` (changes to `state.json`) and `progress` messages, for a user's own programs.
 
@@ -208,7 +215,7 @@ class BoardConsumer(ClusterConsumer):
             self._introduced, self.seen = 0, status.heads[self.cluster_id]
             feed.rest(LIVE_REST_SECONDS if self.cluster_id in status.live else 0)
             with_marks = self.scope.get("query_string") != b"marks=0"
-            await self.send(await status.build_news(self.cluster_id, *span, with_marks))
+            await self.send(await build_news(status, self.cluster_id, *span, with_marks))
         elif progress := feed.take_progress():
             if progress["cycle"] != self._introduced:
                 self._introduced = progress["cycle"]

@@ -15,7 +15,6 @@ from django.contrib.auth.models import AnonymousUser, User
 from django.utils.crypto import constant_time_compare
 
 from config.database_threads import read_database
-from dashboard.board.presenters.delta import encode_update
 from dashboard.frames.schemas import Rights, build_stamp, describe_head, read_revision
 from scheduler.models import Cluster
 from scheduler.models.access import Ownership
@@ -55,17 +54,11 @@ class Status:
     allowed: set[Viewer]
     live: set[int] = field(default_factory=set)
     read_at: float = float("-inf")  # when the poll began, by `monotonic()`
-    _news: dict[tuple[int, int, int, bool], "asyncio.Task[str]"] = field(default_factory=dict)
+    messages: dict[Hashable, "asyncio.Task[str]"] = field(default_factory=dict)  # that the poll's sockets share
     clusters: dict[int, Cluster] = field(default_factory=dict)
     revision: str = ""
     rights: dict[Viewer, Rights] = field(default_factory=dict)
     stamps: dict[Viewer, str] = field(default_factory=dict)
-
-    async def build_news(self, cluster_id: int, from_seq: int, seq: int, with_marks: bool = True) -> str:
-        key = (cluster_id, from_seq, seq, with_marks)
-        if key not in self._news:
-            self._news[key] = asyncio.create_task(read_on_thread(encode_update, *key))
-        return await asyncio.shield(self._news[key])
 
 
 class Poller:

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from dashboard.board.presenters.state import build_snapshot, cluster_state, get_cached_snapshot
+from dashboard.board.presenters.state import build_snapshot, describe_cluster, get_cached_snapshot
 from dashboard.board.schemas import GroupUpdate, MapUpdate, StateUpdate
 from dashboard.clusters.presenters.timeline import list_marks
 from dashboard.cycles.presenters.loading import load_cycle_view
@@ -61,7 +61,7 @@ def load_unscored_view(cluster_id: int, number: int) -> CycleView | None:
 def diff_state(cluster: Cluster, from_seq: int, seq: int, with_marks: bool = True) -> StateUpdate:
     """Return the parts of the board that changed between two events, or all parts if the old state is not cached."""
     old, new = get_cached_snapshot(cluster, from_seq), build_snapshot(cluster, seq)
-    news: StateUpdate = {"cluster": cluster_state(cluster, new)}
+    news: StateUpdate = {"cluster": describe_cluster(cluster, new)}
     if from_seq == seq:
         return news
     if with_marks and (fresh := list_marks(cluster.pk, seq, after=from_seq)):

@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 
 from dashboard.board.schemas import LeavingPod, LeavingPods
-from dashboard.nodes.schemas import ClusterView
 from scheduler.analysis.lost_nodes import list_lost_nodes
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.pods import is_stopping
@@ -14,7 +13,7 @@ from scheduler.engine.volumes.zones import get_zone
 _LISTED = 2
 
 
-def list_terminating_pods(simulation: Simulation, view: ClusterView | None = None) -> LeavingPods:
+def list_terminating_pods(simulation: Simulation, view: object = None) -> LeavingPods:
     """Return the pods that the simulation has made Terminating. `view` is deprecated, and has no effect."""
     zones = {name: get_zone(simulation.cluster.infos[name].node or Node()) for name in list_lost_nodes(simulation)}
     nodes = sorted(zones, key=lambda name: (not zones[name], zones[name], name))

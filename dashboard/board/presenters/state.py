@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from dataclasses import dataclass, replace
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, cast
 
 from dashboard.board.presenters.cluster import build_cluster_view, list_incoming_nodes
 from dashboard.board.presenters.leaving import list_terminating_pods, list_tolerating_pods
@@ -69,7 +69,7 @@ class BoardSnapshot(NamedTuple):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FrameSnapshot:
-    """What a frame needs of one event. A `BoardSnapshot` adds the costly tiles. Shared, so do not modify it."""
+    """What a frame needs of one event. Shared, so do not modify it."""
 
     seq: int
     now_us: int
@@ -105,16 +105,22 @@ class FrameSnapshot:
         return self.presented_cycle.marks if self.presented_cycle else Marks()
 
 
-_Snapshot = BoardSnapshot | FrameSnapshot
-
-
-def _measure_snapshot(snapshot: _Snapshot) -> int:
+def _measure_snapshot(snapshot: FrameSnapshot) -> int:
     return snapshot.node_count + snapshot.pod_count
 
 
+def _count_objects(snapshot: BoardSnapshot) -> int:
+    return snapshot.node_count + snapshot.pod_count
+
+
+def describe_cluster(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = False) -> ClusterState:
+    """Return `cluster_state`, which reads only the fields that both kinds of snapshot have."""
+    return cluster_state(cluster, cast(FrameSnapshot, seen), can_write=can_write)
+
+
 # The past is kept apart, so that history cannot evict the present.
-_cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
-_past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
+_cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _count_objects)
+_past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _count_objects)
 _frames: LRUCache[tuple[Any, ...], FrameSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
 _past_frames: LRUCache[tuple[Any, ...], FrameSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
 
@@ -126,9 +132,9 @@ def load_frame_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, ph
     """
     # All users and sockets share it. It has queues, nodes and scores, none of which reads a sensitive value.
     with reveal_values():
-        key = _build_key(cluster, seq)
+        key = build_snapshot_key(cluster, seq)
         if not phase and (found := _frames.get(key) or _past_frames.get(key)):
-            cycle = _reload_own_cycle(cluster, found) if is_past else None
+            cycle = reload_own_cycle(cluster, seq, found.cycle) if is_past else None
             return replace(found, presented_cycle=cycle) if cycle else found
         cycle = load_latest_cycle(cluster, seq, phase)  # first: replaying forward is cheap, going back is not
         step_rows = None if phase and cycle else load_changed_rows(cluster, seq, cycle.view if cycle else None)
@@ -141,28 +147,28 @@ def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: 
     """Do `load_frame_snapshot`, and add what only `state.json` has."""
     with reveal_values():
         if not phase and (found := get_cached_snapshot(cluster, seq)):
-            cycle = _reload_own_cycle(cluster, found) if is_past else None
+            cycle = reload_own_cycle(cluster, seq, found.cycle) if is_past else None
             return found._replace(cycle=cycle.view) if cycle else found
         seen = load_frame_snapshot(cluster, seq, is_past=is_past, phase=phase)
         fields = {name: getattr(seen, name) for name in BoardSnapshot._fields if name != "map"}
         with store.reading(cluster.pk, seq) as simulation:
             fields["step_rows"] = mark_ending(seen.step_rows, cluster.pk, simulation, seen.cycle)
             found = BoardSnapshot(map=build_cluster_view(simulation, cluster.pk, seen.marks), **fields)
-        return found if phase else (_past if is_past else _cache).put(_build_key(cluster, seq), found)
+        return found if phase else (_past if is_past else _cache).put(build_snapshot_key(cluster, seq), found)
 
 
-def _reload_own_cycle(cluster: Cluster, snapshot: _Snapshot) -> PresentedCycle | None:
-    """The user's scheduler may have reported its scores since."""
-    return load_latest_cycle(cluster, snapshot.seq) if snapshot.cycle and snapshot.cycle.get("is_own") else None
+def reload_own_cycle(cluster: Cluster, seq: int, cycle: CycleView | None) -> PresentedCycle | None:
+    """Return the cycle anew if the user's scheduler made it, because that may have reported its scores since."""
+    return load_latest_cycle(cluster, seq) if cycle and cycle.get("is_own") else None
 
 
 def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:
     """Return the cached board snapshot at event `seq`, or None."""
-    key = _build_key(cluster, seq)
+    key = build_snapshot_key(cluster, seq)
     return _cache.get(key) or _past.get(key)
 
 
-def _build_key(cluster: Cluster, seq: int) -> tuple[Any, ...]:
+def build_snapshot_key(cluster: Cluster, seq: int) -> tuple[Any, ...]:
     return cluster.pk, cluster.created, store.pruned_seq(cluster.pk), seq
 
 
@@ -200,7 +206,7 @@ def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = Fa
     """Return the full state of the board at the cluster's latest event, or at the earlier event `at`."""
     seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None, phase=phase)
     return {
-        "cluster": cluster_state(cluster, seen, can_write=can_write and at is None),
+        "cluster": describe_cluster(cluster, seen, can_write=can_write and at is None),
         "lanes": seen.lanes,
         "cycle": seen.cycle,
         "step_rows": seen.step_rows,
@@ -209,7 +215,7 @@ def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = Fa
     }
 
 
-def cluster_state(cluster: Cluster, seen: _Snapshot, *, can_write: bool = False) -> ClusterState:
+def cluster_state(cluster: Cluster, seen: FrameSnapshot, *, can_write: bool = False) -> ClusterState:
     """Return the cluster's clock, run state and counts. The run state is the current one even for a past snapshot."""
     until = describe_run_target(cluster) if seen.seq == cluster.seq else []
     head_seq = getattr(cluster, "head_seq", cluster.seq)
@@ -246,7 +252,7 @@ def cluster_state(cluster: Cluster, seen: _Snapshot, *, can_write: bool = False)
     }
 
 
-def _compute_clock_rate(cluster: Cluster, seen: _Snapshot, until: list[Until]) -> float:
+def _compute_clock_rate(cluster: Cluster, seen: FrameSnapshot, until: list[Until]) -> float:
     """Return the virtual seconds that pass per real second, calculated as the runner does.
 
     It depends only on the stored state, so it is known before the runner picks up a request to run.
@@ -259,7 +265,7 @@ def _compute_clock_rate(cluster: Cluster, seen: _Snapshot, until: list[Until]) -
     return waiting_rate(speed, seen.now_us, due_us) if seen.waits else speed
 
 
-def _find_executor(cluster: Cluster, seen: _Snapshot) -> Literal["celery", "in_process"]:
+def _find_executor(cluster: Cluster, seen: FrameSnapshot) -> Literal["celery", "in_process"]:
     """Return whether the last cycle was scored by Celery or in-process or, if unknown, how the next would be."""
     if seen.cycle and (report := execution.find_report(cluster.pk, seen.cycle["number"])):
         return report["executor"]
