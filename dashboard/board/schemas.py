@@ -2,6 +2,7 @@
 
 from typing import Any, Literal, NotRequired, TypedDict
 
+from dashboard.clusters.schemas import Mark
 from dashboard.cycles.schemas import CycleView, Phase, PluginState, RowsView, Task
 from dashboard.nodes.schemas import ClusterView, Tile
 from dashboard.queue.schemas import Lane
@@ -105,33 +106,6 @@ class PodFit(TypedDict):
     because: str  # the cause shown on the pod's page if no node is feasible, or ""
     refused: list[RejectionGroup]
     diagnosis: str  # the headline of the pod's page if this single attempt alone would mislead, or ""
-
-
-class Mark(TypedDict):
-    """A marker for one logged event on the board's timeline."""
-
-    seq: int
-    at_us: int
-    track: Literal["events", "cycles", "moves"]
-    sign: Literal[
-        "placed",
-        "refused",
-        "preemption",
-        "node",
-        "object",
-        "move",
-        "profile",
-        "error",
-        "scenario",
-        "controller",
-        "held",  # a controller found that a subset takes no more pods
-        "back",  # or that it takes pods again
-        "undo",
-        "gap",
-    ]
-    title: str
-    cycle: NotRequired[int]
-    to_seq: NotRequired[int]  # for an undo: the event that the cluster was reverted to
 
 
 class BoardState(TypedDict):

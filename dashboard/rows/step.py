@@ -3,9 +3,9 @@
 from collections.abc import Iterable
 
 from dashboard.cycles.presenters.pod_needs import list_pod_needs
+from dashboard.cycles.presenters.rows import node_rows
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
-from dashboard.nodes.presenters.rows import node_rows
 from dashboard.rows.bars import build_pod_bar, list_free, pair_requested, pair_resources, present_pod
 from dashboard.rows.changes import Objects, Subject, describe_changes, find_deleted_pods
 from dashboard.rows.ending import ends_with_cycle

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dashboard.board.schemas import Mark
+from dashboard.clusters.schemas import Mark
 from dashboard.cycles.schemas import RejectionSummary
 from dashboard.queue.schemas import Card
 from tests.dashboard.shapes import faults

@@ -4,7 +4,7 @@ import pytest
 from django.db import transaction
 from django.test import Client
 
-from dashboard.nodes.presenters import rows as node_rows
+from dashboard.cycles.presenters import rows as node_rows
 from dashboard.nodes.presenters import tiles
 from scheduler import store
 from scheduler.engine.settings import Settings

@@ -4,11 +4,12 @@ from typing import Any
 
 from dashboard.board.schemas import IncomingNode, IncomingNodes
 from dashboard.common.formatting import format_cores
+from dashboard.cycles.presenters.filters import Marks
+from dashboard.cycles.presenters.rows import NodeRows, node_rows
 from dashboard.nodes.presenters.columns import assemble_fleet
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
-from dashboard.nodes.presenters.rows import NodeRows, node_rows
 from dashboard.nodes.presenters.summary import find_largest_free
-from dashboard.nodes.presenters.tiles import Marks, build_tiles
+from dashboard.nodes.presenters.tiles import build_tiles
 from dashboard.nodes.schemas import ClusterView, Tile, TileGroup
 from scheduler.engine.formatting import format_cpu, format_memory
 from scheduler.engine.objects import Node

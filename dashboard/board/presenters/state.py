@@ -8,12 +8,12 @@ from dashboard.board.presenters.cluster import build_cluster_view, list_incoming
 from dashboard.board.presenters.leaving import list_terminating_pods, list_tolerating_pods
 from dashboard.board.schemas import BoardState, ClusterState, IncomingNodes, LeavingPods, OtherSchedulerPods, Until
 from dashboard.clusters.presenters.timeline import list_marks
+from dashboard.cycles.presenters.filters import Marks
 from dashboard.cycles.presenters.loading import PresentedCycle, load_latest_cycle
+from dashboard.cycles.presenters.rows import node_rows
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.frames.schemas import ZoneNodes
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
-from dashboard.nodes.presenters.rows import node_rows
-from dashboard.nodes.presenters.tiles import Marks
 from dashboard.nodes.schemas import ClusterView
 from dashboard.profiles.weights import get_weights, load_latest_weights
 from dashboard.queue.presenters.cards import present_queues

@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from django.db.models import Q, QuerySet
 
-from dashboard.board.schemas import Mark
+from dashboard.clusters.schemas import Mark
 from dashboard.common.formatting import age, format_clock
 from dashboard.uniteddeployments.presenters.status import (
     HistoryMessage,

@@ -1,7 +1,9 @@
 """Filter results of a cycle: nodes remaining after each plugin, rejections by reason, and node tile labels."""
 
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
 from dashboard.cycles.schemas import FunnelStep, RejectionSummary
-from dashboard.nodes.presenters.tiles import Marks
 from scheduler.engine.formatting import count
 from scheduler.engine.framework.reasons import decode_reason
 from scheduler.engine.runtime.diagnosis import merge_rejections
@@ -20,6 +22,21 @@ _PREDICATES = {
     "VolumeZone": "NoVolumeZoneConflict",
     "InterPodAffinity": "MatchInterPodAffinity",
 }
+
+
+@dataclass(frozen=True, slots=True)
+class Marks:
+    """The displayed cycle's annotations for node tiles. `reasons` maps node names to a
+    rejection label, "" if feasible.
+    """
+
+    reasons: Mapping[str, str] = field(default_factory=dict)
+    lead: str = ""
+    ties: frozenset[str] = frozenset()
+
+    def of(self, name: str) -> str:
+        """Return "lead" if the node has the best score, "tie" if it is tied for best, and "" otherwise."""
+        return "lead" if name == self.lead else "tie" if name in self.ties else ""
 
 
 def name_filter(attempt: Attempt, plugin: str) -> str:

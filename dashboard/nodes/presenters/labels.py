@@ -4,7 +4,7 @@ from collections import Counter
 from functools import lru_cache
 from typing import NamedTuple
 
-from dashboard.nodes.presenters.rows import NodeRows
+from dashboard.cycles.presenters.rows import NodeRows
 
 MAX_VALUES = 60
 DEPTH = 2

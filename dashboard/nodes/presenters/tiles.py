@@ -1,6 +1,6 @@
 """Builds the board's node tiles. Tiles are cached, and only those that changed are rebuilt."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from operator import is_not, ne
 from typing import Any
@@ -9,28 +9,14 @@ import numpy as np
 from numpy.typing import NDArray
 
 from dashboard.common.colours import Squares
-from dashboard.nodes.presenters.rows import CACHED_CLUSTERS, NodeRows
+from dashboard.cycles.presenters.filters import Marks
+from dashboard.cycles.presenters.rows import CACHED_CLUSTERS, NodeRows
 from dashboard.nodes.schemas import Tile
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.selectors.usage import CPU, MEMORY, Usage
 from scheduler.store.cache import LRUCache
 
 NONE = -1.0  # the share of a node that offers nothing of the extended resource
-
-
-@dataclass(frozen=True, slots=True)
-class Marks:
-    """The displayed cycle's annotations for node tiles. `reasons` maps node names to a
-    rejection label, "" if feasible.
-    """
-
-    reasons: Mapping[str, str] = field(default_factory=dict)
-    lead: str = ""
-    ties: frozenset[str] = frozenset()
-
-    def of(self, name: str) -> str:
-        """Return "lead" if the node has the best score, "tie" if it is tied for best, and "" otherwise."""
-        return "lead" if name == self.lead else "tie" if name in self.ties else ""
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -3,8 +3,8 @@
 import pytest
 
 from dashboard.board.presenters.state import board_state
-from dashboard.board.schemas import Mark
 from dashboard.clusters.presenters.timeline import list_marks
+from dashboard.clusters.schemas import Mark
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Event
