@@ -2,7 +2,7 @@
 
 from django.urls import path, re_path
 
-from dashboard.board.consumers import BoardConsumer
+from dashboard.compat.consumers import BoardConsumer
 from dashboard.frames.consumers import FrameConsumer
 
 websocket_urlpatterns = [

@@ -62,7 +62,7 @@ def united() -> dict[str, Any]:
 
 def sample() -> dict[str, Any]:
     """Step a small cluster, and return the sample payloads of its board, queue, cycles and score details."""
-    from dashboard.board.presenters.state import board_state
+    from dashboard.compat.board_state import board_state
     from scheduler import services
     from scheduler.engine.settings import Settings
     from scheduler.models import Cluster
@@ -80,7 +80,7 @@ def sample() -> dict[str, Any]:
 
 
 def _record_classic() -> Any:
-    from dashboard.board.presenters.state import board_state
+    from dashboard.compat.board_state import board_state
     from scheduler import services
     from scheduler.services.imports import DEMOS
 

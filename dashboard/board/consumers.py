@@ -1,4 +1,4 @@
-"""WebSocket consumers that follow a cluster. Pages use the one in `dashboard/frames/`."""
+"""The base of the WebSocket consumers that follow a cluster. Pages use the one in `dashboard/frames/`."""
 
 import asyncio
 import json
@@ -14,15 +14,13 @@ from django.db import OperationalError
 
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
-from dashboard.board.poller import Status, Viewer, get_poller, is_logged_in, read_on_thread
-from dashboard.board.presenters.delta import encode_update, load_unscored_view
+from dashboard.board.poller import Status, Viewer, get_poller, is_logged_in
 from dashboard.layer import close_channel
 from scheduler.models import Cluster
 from scheduler.services.restrictions import DemoVisitor
 
 POLL_SECONDS = 2.0  # polling interval, in case a notification is lost or there is no broker
 LIVE_REST_SECONDS = 0.5  # between the updates of a run that a kubectl write has started
-MESSAGE_LIMIT = 1_000  # bytes; a browser only ever sends acknowledgements
 BAD_MESSAGE, GONE, STALLED = 4400, 4404, 4408
 FORBIDDEN, FAILED = 4403, 4500
 log = logging.getLogger(__name__)
@@ -179,48 +177,3 @@ class ClusterConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         if may_be_anonymous and self._ends_with_login and is_logged_in(session_key):
             may_be_anonymous = is_demo_visitor = False
         return Viewer(cluster.pk, session_key, may_be_anonymous, is_demo_visitor) if cluster else None
-
-
-async def build_news(status: Status, cluster_id: int, from_seq: int, seq: int, with_marks: bool = True) -> str:
-    key = (cluster_id, from_seq, seq, with_marks)
-    if key not in status.messages:
-        status.messages[key] = asyncio.create_task(read_on_thread(encode_update, *key))
-    return await asyncio.shield(status.messages[key])
-
-
-class BoardConsumer(ClusterConsumer):
-    """Sends `hello`, `news` (changes to `state.json`) and `progress` messages, for a user's own programs.
-
-    The client replies with `{"type": "ack"}`, adding `seq` after it has fetched the state over HTTP.
-    `?marks=0` leaves out the timeline's marks.
-    """
-
-    _introduced = 0  # the cycle whose view has gone out with a progress message since the last news
-
-    async def receive(self, text_data: str | None = None, bytes_data: bytes | None = None) -> None:
-        try:
-            if text_data is None or len(text_data) > MESSAGE_LIMIT:
-                raise ValueError
-            message = json.loads(text_data)
-            if message["type"] != "ack" or not isinstance(message.get("seq"), int | None):
-                raise ValueError
-        except (ValueError, LookupError, TypeError, RecursionError):
-            await self.close(BAD_MESSAGE)
-            return
-        if self.feed:
-            self.feed.acknowledge(message.get("seq"))
-
-    async def send_turn(self, feed: Feed, status: Status) -> None:
-        if span := feed.take_news():
-            self._introduced, self.seen = 0, status.heads[self.cluster_id]
-            feed.rest(LIVE_REST_SECONDS if self.cluster_id in status.live else 0)
-            with_marks = self.scope.get("query_string") != b"marks=0"
-            await self.send(await build_news(status, self.cluster_id, *span, with_marks))
-        elif progress := feed.take_progress():
-            if progress["cycle"] != self._introduced:
-                self._introduced = progress["cycle"]
-                if view := await read_on_thread(load_unscored_view, self.cluster_id, self._introduced):
-                    progress = {**progress, "view": view}
-            await self.send_json(progress)
-        else:
-            feed.skip()

@@ -2,10 +2,7 @@
 
 from typing import Any, Literal, NotRequired, TypedDict
 
-from dashboard.clusters.schemas import Mark
-from dashboard.cycles.schemas import CycleView, Phase, PluginState, RowsView, Task
-from dashboard.nodes.schemas import ClusterView, Tile
-from dashboard.queue.schemas import Lane
+from dashboard.cycles.schemas import CycleView, Phase, PluginState, Task
 
 
 class Until(TypedDict):
@@ -108,76 +105,8 @@ class PodFit(TypedDict):
     diagnosis: str  # the headline of the pod's page if this single attempt alone would mislead, or ""
 
 
-class BoardState(TypedDict):
-    cluster: ClusterState
-    lanes: list[Lane]
-    cycle: CycleView | None  # the open cycle, else the last one
-    step_rows: NotRequired[RowsView | None]  # None if the last step belongs to the cycle, which has its own
-    map: ClusterView
-    marks: list[Mark]  # the newest `MARK_LIMIT`
-
-
-class GroupUpdate(TypedDict):
-    """Updated totals of a zone's node tiles.
-
-    `tiles` is present if nodes were added or removed, and the message's groups then replace all existing groups.
-    """
-
-    name: str
-    count: int
-    cpu: float
-    memory: float
-    tiles: NotRequired[list[Tile]]
-
-
-class MapUpdate(TypedDict):
-    """An incremental update to the board's node map. `tiles` holds the full tiles of the nodes that changed.
-
-    `verdicts` lists nodes where only the cycle's result changed, as [name, verdict or None, "lead" | "tie" | ""].
-    """
-
-    node_count: int
-    pods_bound: int
-    pods_waiting: int
-    cpu: float
-    memory: float
-    extra: float | None
-    extra_name: str
-    largest_free: dict[str, Any]
-    groups: list[GroupUpdate]
-    tiles: list[Tile]
-    verdicts: list[list[str | None]]
-
-
-class StateUpdate(TypedDict):
-    """An incremental update to a `BoardState`. Absent keys are unchanged."""
-
-    cluster: ClusterState  # `can_write` is always False here; the page keeps its own value
-    lanes: NotRequired[list[Lane]]  # the lanes that changed, each whole
-    cycle: NotRequired[CycleView | None]
-    step_rows: NotRequired[RowsView | None]
-    map: NotRequired[MapUpdate]
-    marks: NotRequired[list[Mark]]  # new ones, oldest first; keep the newest MARK_LIMIT (400)
-
-
-class UpdateMessage(TypedDict):
-    """A WebSocket message with state changes.
-
-    The browser applies it only if `from_seq` is the event that the page shows. Otherwise it fetches `state.json`.
-    """
-
-    type: Literal["news"]
-    from_seq: int
-    seq: int
-    state: StateUpdate
-
-
 class Hello(TypedDict):
-    """The server's first WebSocket message. The browser fetches `state.json` if its page is not at event `seq`.
-
-    The browser sends {"type": "ack"} after rendering each frame, and {"type": "ack", "seq":
-    n} after fetching the state.
-    """
+    """The server's first WebSocket message. `seq` is the cluster's latest event."""
 
     type: Literal["hello"]
     seq: int

@@ -1,6 +1,6 @@
-"""The JSON endpoints behind Restart, Back and Step that only read.
+"""Finds where Restart, Back and Step lead in the history.
 
-Both take a position: `?at=SEQ` (default: the latest event) and `?upto=PHASE`. `?by=phase` makes each phase a step.
+A request has a position: `?at=SEQ` (default: the latest event) and `?upto=PHASE`. `?by=phase` makes each phase a step.
 """
 
 from itertools import islice
@@ -11,7 +11,6 @@ from dashboard.common.views import cluster_view, json_response, read_at_seq, rea
 from dashboard.frames.forms import parse_phase
 from scheduler.models import Cluster
 from scheduler.selectors.history import History, Position
-from scheduler.selectors.steps import summarize_step
 
 _MAX_SKIPPED = 1_000  # steps
 
@@ -22,17 +21,8 @@ def read_phase(request: HttpRequest) -> str:
     return phase if request.GET.get("at") else ""
 
 
-def _read_position(request: HttpRequest, cluster: Cluster) -> Position:
+def read_position(request: HttpRequest, cluster: Cluster) -> Position:
     return Position(read_at_seq(request, cluster) or cluster.seq, read_phase(request))
-
-
-@cluster_view
-def get_step(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Describe the last step and the next one. See `summarize_step` for `?quick=1`."""
-    by_phase = request.GET.get("by") == "phase"
-    position = _read_position(request, cluster)
-    is_quick = "quick" in request.GET
-    return json_response(summarize_step(cluster, position, by_phase=by_phase, with_progress=True, is_quick=is_quick))
 
 
 @cluster_view
@@ -47,7 +37,7 @@ def find_position(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 
 
 def find_target(request: HttpRequest, cluster: Cluster) -> tuple[int | None, str, bool]:
-    history = History(cluster, _read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
+    history = History(cluster, read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
     direction = request.GET.get("to", "end")
     if direction == "start":
         target = history.start

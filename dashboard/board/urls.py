@@ -7,9 +7,7 @@ from dashboard.rows.views import get_rows
 
 cluster_patterns = [
     path("", views.board, name="board"),
-    path("state.json", views.state_json, name="state"),
     path("node-rows.json", get_rows, name="node-rows"),
-    path("step.json", steps.get_step, name="step"),
     path("position.json", steps.find_position, name="position"),
     path("lanes/<slug:lane>.json", views.lane_json, name="lane"),
     path("commands/", commands.commands, name="commands"),

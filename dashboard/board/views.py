@@ -3,9 +3,7 @@
 from typing import cast, get_args
 
 from django.http import Http404, HttpRequest, HttpResponse
-from django.utils.http import quote_etag
 
-from dashboard.board.presenters.state import board_state
 from dashboard.board.steps import read_phase
 from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, show
@@ -14,9 +12,7 @@ from dashboard.frames.schemas import View
 from dashboard.queue.presenters import cards as building
 from dashboard.queue.schemas import LaneName
 from scheduler import store
-from scheduler.execution import live_clock
 from scheduler.models import Cluster
-from scheduler.services.access import may_write
 
 
 @cluster_view
@@ -28,22 +24,6 @@ def show_board(request: HttpRequest, cluster: Cluster, at: int | None, **context
     frame = present_first_frame(request, cluster, View("board", cluster.get_absolute_url(), at, read_phase(request)))
     clock = format_clock(frame["cluster"]["now_us"], cluster.start_us)
     return show(request, "board/board.html", "board", cluster, first_frame=frame, at=at, clock=clock, **context)
-
-
-@cluster_view
-def state_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Return the board's state as JSON, at event `?at=SEQ` if given. Respond with 304 if the ETag matches."""
-    at, writes = read_at_seq(request, cluster), may_write(request.user)
-    passing = live_clock.present_us(cluster.pk)  # the clock advances between events during a run
-    etag = quote_etag(
-        f"{cluster.pk}.{cluster.created.timestamp()}.{cluster.seq}.{at}.{writes}.{cluster.wanted}.{cluster.speed}"
-        f".{cluster.until}.{cluster.wanted_reason}.{passing}.{cluster.steps_per_second}.{cluster.is_live}"
-    )
-    if request.headers.get("If-None-Match") == etag:
-        return HttpResponse(status=304, headers={"ETag": etag})
-    response = json_response(board_state(cluster, at, can_write=writes, phase=read_phase(request)))
-    response["ETag"] = etag
-    return response
 
 
 @cluster_view

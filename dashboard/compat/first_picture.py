@@ -3,7 +3,7 @@
 import msgspec
 from django.utils.html import json_script
 
-from dashboard.board.schemas import BoardState
+from dashboard.compat.board_schemas import BoardState
 from dashboard.compat.picture_bricks import load_picture
 from dashboard.picture.moments import has_moment
 from scheduler.analysis.node_bricks import MAX_CARDS

@@ -3,10 +3,10 @@
 from typing import TypedDict
 
 from dashboard.compat.node_map import Block, _build_block
+from dashboard.compat.tile_schemas import Tile
+from dashboard.compat.tiles import build_uncached_tiles
 from dashboard.nodes.presenters.columns import Fleet
 from dashboard.nodes.presenters.groups import Group, flatten_rows
-from dashboard.nodes.presenters.tiles import build_uncached_tiles
-from dashboard.nodes.schemas import Tile
 from scheduler.selectors.usage import extra_resource
 
 TILES = 600

@@ -11,7 +11,7 @@ from django.test import Client
 from django.urls import URLResolver, reverse
 
 from dashboard import urls
-from dashboard.board.presenters.delta import encode_update
+from dashboard.compat.delta import encode_update
 from dashboard.pods.presenters import fixes
 from scheduler import services
 from scheduler.admin.packing import unpacked

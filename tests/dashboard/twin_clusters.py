@@ -4,8 +4,8 @@ import pytest
 from django.db import transaction
 from django.test import Client
 
+from dashboard.compat import tiles
 from dashboard.cycles.presenters import rows as node_rows
-from dashboard.nodes.presenters import tiles
 from scheduler import store
 from scheduler.engine.settings import Settings
 from scheduler.services.tokens import create_api_token

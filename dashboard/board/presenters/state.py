@@ -2,24 +2,22 @@
 
 from collections import defaultdict
 from dataclasses import dataclass, replace
-from typing import Any, Literal, NamedTuple, cast
+from typing import Any, Literal
 
-from dashboard.board.presenters.cluster import build_cluster_view, list_incoming_nodes
+from dashboard.board.presenters.cluster import list_incoming_nodes
 from dashboard.board.presenters.leaving import list_terminating_pods, list_tolerating_pods
-from dashboard.board.schemas import BoardState, ClusterState, IncomingNodes, LeavingPods, OtherSchedulerPods, Until
-from dashboard.clusters.presenters.timeline import list_marks
+from dashboard.board.schemas import ClusterState, IncomingNodes, LeavingPods, OtherSchedulerPods, Until
 from dashboard.cycles.presenters.filters import Marks
 from dashboard.cycles.presenters.loading import PresentedCycle, load_latest_cycle
 from dashboard.cycles.presenters.rows import node_rows
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.frames.schemas import ZoneNodes
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
-from dashboard.nodes.schemas import ClusterView
 from dashboard.profiles.weights import get_weights, load_latest_weights
 from dashboard.queue.presenters.cards import present_queues
 from dashboard.queue.schemas import Lane
 from dashboard.rows.ending import is_at_rest
-from dashboard.rows.step import load_changed_rows, mark_ending
+from dashboard.rows.step import load_changed_rows
 from scheduler import execution, store
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import until
@@ -36,35 +34,6 @@ SCHEDULERS = 5  # limit on the schedulers listed, and on the pods listed for eac
 
 
 CACHE_SIZE = 6
-
-
-class BoardSnapshot(NamedTuple):
-    """The part of the board's state that depends only on the event log. Shared between requests, so do not
-    modify it.
-    """
-
-    seq: int
-    now_us: int
-    next_timer_us: int | None
-    waits: bool
-    settings: Settings
-    profiles: list[str]
-    pod_count: int
-    foreign: list[OtherSchedulerPods]
-    incoming: IncomingNodes
-    lanes: list[Lane]
-    cycle: CycleView | None
-    map: ClusterView
-    terminating: LeavingPods = LeavingPods(count=0, pods=[])
-    tolerating: LeavingPods = LeavingPods(count=0, pods=[])
-    weights: dict[str, dict[str, int]] | None = None
-    step_rows: RowsView | None = None
-    hurry_end_us: int | None = None
-    is_at_rest: bool = False
-
-    @property
-    def node_count(self) -> int:
-        return self.map["node_count"]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -109,18 +78,7 @@ def _measure_snapshot(snapshot: FrameSnapshot) -> int:
     return snapshot.node_count + snapshot.pod_count
 
 
-def _count_objects(snapshot: BoardSnapshot) -> int:
-    return snapshot.node_count + snapshot.pod_count
-
-
-def describe_cluster(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = False) -> ClusterState:
-    """Return `cluster_state`, which reads only the fields that both kinds of snapshot have."""
-    return cluster_state(cluster, cast(FrameSnapshot, seen), can_write=can_write)
-
-
 # The past is kept apart, so that history cannot evict the present.
-_cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _count_objects)
-_past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE, _count_objects)
 _frames: LRUCache[tuple[Any, ...], FrameSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
 _past_frames: LRUCache[tuple[Any, ...], FrameSnapshot] = LRUCache(CACHE_SIZE, _measure_snapshot)
 
@@ -143,29 +101,9 @@ def load_frame_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, ph
         return found if phase else (_past_frames if is_past else _frames).put(key, found)
 
 
-def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: str = "") -> BoardSnapshot:
-    """Do `load_frame_snapshot`, and add what only `state.json` has."""
-    with reveal_values():
-        if not phase and (found := get_cached_snapshot(cluster, seq)):
-            cycle = reload_own_cycle(cluster, seq, found.cycle) if is_past else None
-            return found._replace(cycle=cycle.view) if cycle else found
-        seen = load_frame_snapshot(cluster, seq, is_past=is_past, phase=phase)
-        fields = {name: getattr(seen, name) for name in BoardSnapshot._fields if name != "map"}
-        with store.reading(cluster.pk, seq) as simulation:
-            fields["step_rows"] = mark_ending(seen.step_rows, cluster.pk, simulation, seen.cycle)
-            found = BoardSnapshot(map=build_cluster_view(simulation, cluster.pk, seen.marks), **fields)
-        return found if phase else (_past if is_past else _cache).put(build_snapshot_key(cluster, seq), found)
-
-
 def reload_own_cycle(cluster: Cluster, seq: int, cycle: CycleView | None) -> PresentedCycle | None:
     """Return the cycle anew if the user's scheduler made it, because that may have reported its scores since."""
     return load_latest_cycle(cluster, seq) if cycle and cycle.get("is_own") else None
-
-
-def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:
-    """Return the cached board snapshot at event `seq`, or None."""
-    key = build_snapshot_key(cluster, seq)
-    return _cache.get(key) or _past.get(key)
 
 
 def build_snapshot_key(cluster: Cluster, seq: int) -> tuple[Any, ...]:
@@ -200,19 +138,6 @@ def _assemble_snapshot(
         zones=[{"name": zone, "nodes": [info.name for info in members]} for zone, members in zones.items()],
         pod_counts=[len(info.pods) for members in zones.values() for info in members],
     )
-
-
-def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = False, phase: str = "") -> BoardState:
-    """Return the full state of the board at the cluster's latest event, or at the earlier event `at`."""
-    seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None, phase=phase)
-    return {
-        "cluster": describe_cluster(cluster, seen, can_write=can_write and at is None),
-        "lanes": seen.lanes,
-        "cycle": seen.cycle,
-        "step_rows": seen.step_rows,
-        "map": seen.map,
-        "marks": list_marks(cluster.pk, cluster.seq),
-    }
 
 
 def cluster_state(cluster: Cluster, seen: FrameSnapshot, *, can_write: bool = False) -> ClusterState:

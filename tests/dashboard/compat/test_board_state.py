@@ -2,8 +2,8 @@
 
 import pytest
 
-from dashboard.board.presenters.state import board_state
-from dashboard.board.schemas import BoardState
+from dashboard.compat.board_schemas import BoardState
+from dashboard.compat.board_state import board_state
 from scheduler import services
 from scheduler.selectors import steps
 from scheduler.services.imports import autoscaled_create, rollout_create

@@ -5,9 +5,10 @@ import json
 import pytest
 
 from dashboard.board.presenters import state as building
-from dashboard.board.presenters.delta import encode_update
-from dashboard.board.presenters.state import board_state
-from dashboard.board.schemas import UpdateMessage
+from dashboard.compat import board_state as old_board
+from dashboard.compat.board_schemas import UpdateMessage
+from dashboard.compat.board_state import board_state
+from dashboard.compat.delta import encode_update
 from scheduler import services
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -77,7 +78,7 @@ def test_news_make_of_the_old_state_exactly_the_new_one(change, forgotten):
     old = board_state(cluster)
     change(cluster)
     if forgotten:
-        building._cache.clear()
+        old_board._cache.clear()
         building._frames.clear()
     cluster.refresh_from_db()
     news = json.loads(encode_update(cluster.pk, old["cluster"]["seq"], cluster.seq))
@@ -107,7 +108,7 @@ def test_a_wish_without_an_event_is_news_too():
 
 
 def test_the_same_news_is_built_once(monkeypatch):
-    from dashboard.board.presenters import delta
+    from dashboard.compat import delta
 
     cluster = a_cluster()
     first = cluster.seq

@@ -7,7 +7,7 @@ from asgiref.sync import sync_to_async
 from django.contrib.auth.models import User
 from django.test import Client
 
-from dashboard.board.schemas import UpdateMessage
+from dashboard.compat.board_schemas import UpdateMessage
 from scheduler import services
 from tests.dashboard.board.listening import create_silent_cluster, opened, say, socket, step
 from tests.dashboard.shapes import faults

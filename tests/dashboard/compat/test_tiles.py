@@ -2,10 +2,10 @@
 
 import pytest
 
-from dashboard.board.presenters.cluster import build_cluster_view
+from dashboard.compat import tiles as tile_rows
+from dashboard.compat.cluster_view import build_cluster_view
 from dashboard.cycles.presenters import rows as node_rows
 from dashboard.cycles.presenters.filters import Marks
-from dashboard.nodes.presenters import tiles as tile_rows
 from scheduler import services, store
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

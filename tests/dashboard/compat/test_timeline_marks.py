@@ -2,9 +2,9 @@
 
 import pytest
 
-from dashboard.board.presenters.state import board_state
-from dashboard.clusters.presenters.timeline import list_marks
 from dashboard.clusters.schemas import Mark
+from dashboard.compat.board_state import board_state
+from dashboard.compat.timeline_marks import list_marks
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Event

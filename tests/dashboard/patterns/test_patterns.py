@@ -2,7 +2,7 @@
 
 import pytest
 
-from dashboard.board.schemas import BoardState
+from dashboard.compat.board_schemas import BoardState
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.patterns.views import load_samples
 from dashboard.queue.schemas import Diagram, Flow, QueueRules

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dashboard.clusters.presenters.timeline import list_marks
+from dashboard.compat.timeline_marks import list_marks
 from scheduler import services
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event

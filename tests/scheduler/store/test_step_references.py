@@ -9,7 +9,7 @@ import msgspec
 import pytest
 from django.db.migrations.loader import MigrationLoader
 
-from dashboard.clusters.presenters.timeline import list_marks
+from dashboard.compat.timeline_marks import list_marks
 from scheduler import services, store
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Cluster, Event

@@ -9,9 +9,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from dashboard.common.colours import Squares
+from dashboard.compat.tile_schemas import Tile
 from dashboard.cycles.presenters.filters import Marks
 from dashboard.cycles.presenters.rows import CACHED_CLUSTERS, NodeRows
-from dashboard.nodes.schemas import Tile
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.selectors.usage import CPU, MEMORY, Usage
 from scheduler.store.cache import LRUCache

@@ -6,12 +6,12 @@ from typing import Any
 
 import msgspec
 
-from dashboard.board.presenters.state import build_snapshot, describe_cluster, get_cached_snapshot
-from dashboard.board.schemas import GroupUpdate, MapUpdate, StateUpdate
-from dashboard.clusters.presenters.timeline import list_marks
+from dashboard.compat.board_schemas import GroupUpdate, MapUpdate, StateUpdate
+from dashboard.compat.board_state import build_snapshot, describe_cluster, get_cached_snapshot
+from dashboard.compat.tile_schemas import ClusterView, Tile
+from dashboard.compat.timeline_marks import list_marks
 from dashboard.cycles.presenters.loading import load_cycle_view
 from dashboard.cycles.schemas import CycleView
-from dashboard.nodes.schemas import ClusterView, Tile
 from scheduler.models import Cluster
 from scheduler.selectors.cycles import cycle_record
 from scheduler.services.write_failures import correct_run_state
