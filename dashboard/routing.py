@@ -2,8 +2,8 @@
 
 from django.urls import path, re_path
 
+from dashboard.board.frames.consumers import FrameConsumer
 from dashboard.compat.consumers import BoardConsumer
-from dashboard.frames.consumers import FrameConsumer
 
 websocket_urlpatterns = [
     path("ws/c/<slug:cluster>/frames/", FrameConsumer.as_asgi()),

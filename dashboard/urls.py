@@ -4,12 +4,12 @@ from django.urls import include, path
 
 from dashboard.accounts import urls as accounts
 from dashboard.board import urls as board
+from dashboard.board.dock import urls as dock
+from dashboard.board.edits import urls as edits
+from dashboard.board.frames import urls as frames
 from dashboard.clusters import urls as clusters
 from dashboard.compat import urls as compat
 from dashboard.cycles import urls as cycles
-from dashboard.dock import urls as dock
-from dashboard.edits import urls as edits
-from dashboard.frames import urls as frames
 from dashboard.imports import urls as imports
 from dashboard.kube import urls as kube
 from dashboard.learn import urls as learn

@@ -25,12 +25,12 @@ from django.http import HttpRequest, JsonResponse
 from django.views.decorators.http import require_POST
 
 from config.installation import PROGRAM
+from dashboard.board.dock.node_edits import build_drain, build_loss
+from dashboard.board.dock.selections import parse_selection
+from dashboard.board.dock.workload_edits import build_one_more, build_pod_deletion, build_restart, build_scaling
 from dashboard.common.branches import announce_branch
 from dashboard.common.tries import try_and_announce
 from dashboard.common.views import refuse
-from dashboard.dock.node_edits import build_drain, build_loss
-from dashboard.dock.selections import parse_selection
-from dashboard.dock.workload_edits import build_one_more, build_pod_deletion, build_restart, build_scaling
 from dashboard.profiles.weights import build_weights_change, rerun_with_weights, save_weights
 from dashboard.workloads.views.edit import MAX_REPLICAS
 from scheduler import execution, services, store

@@ -1,4 +1,4 @@
-"""The base of the WebSocket consumers that follow a cluster. Pages use the one in `dashboard/frames/`."""
+"""The base of the WebSocket consumers that follow a cluster. Pages use the one in `dashboard/board/frames/`."""
 
 import asyncio
 import json

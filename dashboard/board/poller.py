@@ -15,7 +15,7 @@ from django.contrib.auth.models import AnonymousUser, User
 from django.utils.crypto import constant_time_compare
 
 from config.database_threads import read_database
-from dashboard.frames.schemas import Rights, build_stamp, describe_head, read_revision
+from dashboard.board.frames.schemas import Rights, build_stamp, describe_head, read_revision
 from scheduler.models import Cluster
 from scheduler.models.access import Ownership
 from scheduler.services.restrictions import DemoVisitor, is_cluster_hidden

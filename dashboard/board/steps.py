@@ -7,8 +7,8 @@ from itertools import islice
 
 from django.http import Http404, HttpRequest, HttpResponse
 
+from dashboard.board.frames.forms import parse_phase
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
-from dashboard.frames.forms import parse_phase
 from scheduler.models import Cluster
 from scheduler.selectors.history import History, Position
 

@@ -3,7 +3,7 @@
 from django.urls import path
 
 from dashboard.board import commands, steps, views
-from dashboard.rows.views import get_rows
+from dashboard.cycles.rows.views import get_rows
 
 cluster_patterns = [
     path("", views.board, name="board"),

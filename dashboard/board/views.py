@@ -4,11 +4,11 @@ from typing import cast, get_args
 
 from django.http import Http404, HttpRequest, HttpResponse
 
+from dashboard.board.frames.embedding import present_first_frame
+from dashboard.board.frames.schemas import View
 from dashboard.board.steps import read_phase
 from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, show
-from dashboard.frames.embedding import present_first_frame
-from dashboard.frames.schemas import View
 from dashboard.queue.presenters import cards as building
 from dashboard.queue.schemas import LaneName
 from scheduler import store

@@ -15,9 +15,9 @@ from dashboard.compat.board_schemas import BoardState
 from dashboard.compat.cluster_view import build_cluster_view
 from dashboard.compat.tile_schemas import ClusterView
 from dashboard.compat.timeline_marks import list_marks
+from dashboard.cycles.rows.step import mark_ending
 from dashboard.cycles.schemas import CycleView, RowsView
 from dashboard.queue.schemas import Lane
-from dashboard.rows.step import mark_ending
 from scheduler import store
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster

@@ -7,9 +7,9 @@ from heapq import nlargest
 from django.template.loader import render_to_string
 from msgspec import Struct
 
+from dashboard.board.picture.harm import load_harm
 from dashboard.compat.zones import LineBuilder, NodeChange, NodeColumns, compare_nodes, measure_change
-from dashboard.picture.harm import load_harm
-from dashboard.rows.nodes import MAX_UNGROUPED, describe_nodes
+from dashboard.cycles.rows.nodes import MAX_UNGROUPED, describe_nodes
 from scheduler import store
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count

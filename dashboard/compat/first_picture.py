@@ -3,9 +3,9 @@
 import msgspec
 from django.utils.html import json_script
 
+from dashboard.board.picture.moments import has_moment
 from dashboard.compat.board_schemas import BoardState
 from dashboard.compat.picture_bricks import load_picture
-from dashboard.picture.moments import has_moment
 from scheduler.analysis.node_bricks import MAX_CARDS
 from scheduler.models import Cluster
 from scheduler.store.cache import LRUCache

@@ -4,12 +4,20 @@ from collections import Counter
 from functools import partial
 
 from dashboard.compat.picture_notes import ChanceJudge, describe_difference
+from dashboard.cycles.rows.bars import build_pod_bar, pair_resources
+from dashboard.cycles.rows.nodes import (
+    Group,
+    RowQuery,
+    Selection,
+    assemble_view,
+    present_node,
+    select_rows,
+    sort_by_zone,
+)
+from dashboard.cycles.rows.scale import measure_scale
+from dashboard.cycles.rows.schemas import NodeRow
 from dashboard.cycles.schemas import RowsView
 from dashboard.nodes.presenters.owner_styles import load_owner_styles
-from dashboard.rows.bars import build_pod_bar, pair_resources
-from dashboard.rows.nodes import Group, RowQuery, Selection, assemble_view, present_node, select_rows, sort_by_zone
-from dashboard.rows.scale import measure_scale
-from dashboard.rows.schemas import NodeRow
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 from dashboard.common.colours import OwnerStyles, get_owner_key
 from dashboard.common.formatting import format_cores, quantity
+from dashboard.cycles.rows.bars import get_request
 from dashboard.nodes.presenters.bars import UsageFigures, list_usage
-from dashboard.rows.bars import get_request
 from scheduler.compat.text import format_readable
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo

@@ -3,13 +3,13 @@
 from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.board.changing import find_changing_nodes
+from dashboard.board.edits.views import get_next_url
+from dashboard.board.frames.forms import MAX_OPENED
+from dashboard.board.frames.presenters import FramePresenter
+from dashboard.board.frames.schemas import Rights, View
 from dashboard.common.forecasts import build_forecast_bar
 from dashboard.common.views import cluster_view, get_edit_log, json_response, past_view, read_at_seq, read_number, show
 from dashboard.compat.picture_bricks import load_picture, present_forecast
-from dashboard.edits.views import get_next_url
-from dashboard.frames.forms import MAX_OPENED
-from dashboard.frames.presenters import FramePresenter
-from dashboard.frames.schemas import Rights, View
 from dashboard.lanes.presenters.forecast import present_edit_lanes
 from dashboard.lanes.presenters.picture import load_timeline
 from dashboard.load import GivingWay

@@ -4,11 +4,11 @@ from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
+from dashboard.board.picture.harm import Harm, load_harm
+from dashboard.board.picture.moments import load_moment, read_coloured_nodes
+from dashboard.board.picture.presenters import PLAYED_MEANINGS, BoardPicture, present_lists, render_workloads
+from dashboard.board.picture.workloads import build_workload_index
 from dashboard.compat.picture_notes import Notes, compare_runs, describe_room, judge_pending_pod
-from dashboard.picture.harm import Harm, load_harm
-from dashboard.picture.moments import load_moment, read_coloured_nodes
-from dashboard.picture.presenters import PLAYED_MEANINGS, BoardPicture, present_lists, render_workloads
-from dashboard.picture.workloads import build_workload_index
 from scheduler import store
 from scheduler.analysis.node_bricks import PictureNode, mark_changes
 from scheduler.engine.simulation.fork import fork

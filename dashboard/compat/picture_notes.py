@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from dashboard.rows.bars import describe_amount
-from dashboard.rows.verdicts import has_verdicts, judge_node
+from dashboard.cycles.rows.bars import describe_amount
+from dashboard.cycles.rows.verdicts import has_verdicts, judge_node
 from scheduler.analysis.node_bricks import PictureNode
 from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.formatting import count, format_free, strip_markup

@@ -6,7 +6,7 @@ from dashboard.common.views import cluster_view, json_response, past_view, read_
 from dashboard.compat.edit_picture import load_edit_picture, present_forecast_picture
 from dashboard.compat.forecast_rows import present_forecast_rows
 from dashboard.compat.panel_views import get_drawn_pair
-from dashboard.rows.views import read_row_query
+from dashboard.cycles.rows.views import read_row_query
 from scheduler import store
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of

@@ -7,8 +7,8 @@ from typing import cast
 from django.http import Http404, HttpRequest, HttpResponse, QueryDict
 from django.urls import resolve
 
+from dashboard.board.status.schemas import StatusLine
 from dashboard.common.forecasts import ForecastBar
-from dashboard.status.schemas import StatusLine
 from scheduler.models import Cluster
 from scheduler.services.forecasts import has_pair
 

@@ -1,9 +1,9 @@
-"""Deprecated: `dashboard.status.ties` returns a tie's words, and changes no line."""
+"""Deprecated: `dashboard.board.status.ties` returns a tie's words, and changes no line."""
 
 from django.urls import reverse
 
-from dashboard.status.schemas import StatusLine, Words
-from dashboard.status.ties import describe_tie_choice
+from dashboard.board.status.schemas import StatusLine, Words
+from dashboard.board.status.ties import describe_tie_choice
 from scheduler.models import Cluster
 
 

@@ -9,8 +9,8 @@ from typing import Literal, NamedTuple
 from msgspec import Struct
 
 from dashboard.common.colours import get_owner_key
-from dashboard.rows.bars import describe_oversize, get_request, pair_resources
-from dashboard.rows.scale import measure_scale
+from dashboard.cycles.rows.bars import describe_oversize, get_request, pair_resources
+from dashboard.cycles.rows.scale import measure_scale
 from scheduler.analysis.pod_traits import identify_variant
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo

@@ -2,7 +2,7 @@
 
 from typing import Any, Literal, NotRequired, TypedDict
 
-from dashboard.rows.schemas import BarPod, Change, NodeRow, RowGroup, RowsPreemption
+from dashboard.cycles.rows.schemas import BarPod, Change, NodeRow, RowGroup, RowsPreemption
 from scheduler.selectors.cycles import Eviction, Outcome
 
 PhaseState = Literal["idle", "run", "done", "skip", "fail"]

@@ -7,12 +7,12 @@ from functools import partial
 from typing import NamedTuple
 
 from dashboard.common.colours import OwnerStyles
+from dashboard.cycles.rows.bars import build_pod_bar, pair_resources
+from dashboard.cycles.rows.scale import measure_scale
+from dashboard.cycles.rows.schemas import PodBar
 from dashboard.learn.lesson import Lesson
 from dashboard.pods.presenters.constraints import list_constraints
 from dashboard.pods.presenters.requests import break_down_requests
-from dashboard.rows.bars import build_pod_bar, pair_resources
-from dashboard.rows.scale import measure_scale
-from dashboard.rows.schemas import PodBar
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.formatting import format_compared, format_resource

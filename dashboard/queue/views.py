@@ -6,13 +6,13 @@ from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import render
 from django.urls import reverse
 
+from dashboard.board.frames.embedding import present_first_frame
+from dashboard.board.frames.schemas import View
 from dashboard.board.steps import read_phase
 from dashboard.common.downloads import download_table, file_stem
 from dashboard.common.formatting import count, format_clock
 from dashboard.common.tables import MoveRow, move_rows
 from dashboard.common.views import cluster_view, json_response, past_view, read_at_seq, read_number, show
-from dashboard.frames.embedding import present_first_frame
-from dashboard.frames.schemas import View
 from dashboard.queue.presenters.chart import build_queue_chart
 from scheduler.engine.explain.causes import describe_cause, describe_cause_for_plugin
 from scheduler.engine.formatting import capitalize

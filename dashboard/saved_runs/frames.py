@@ -4,14 +4,14 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from dashboard.board.frames.presenters import FramePresenter
+from dashboard.board.frames.schemas import Rights, View
 from dashboard.board.presenters.state import FrameSnapshot
+from dashboard.board.stage.presenters import StagePresenter
+from dashboard.board.status.presenters import present_saved_status
+from dashboard.board.status.schemas import StatusLine
 from dashboard.cycles.presenters.loading import load_latest_cycle
-from dashboard.frames.presenters import FramePresenter
-from dashboard.frames.schemas import Rights, View
 from dashboard.saved_runs.extent import Extent
-from dashboard.stage.presenters import StagePresenter
-from dashboard.status.presenters import present_saved_status
-from dashboard.status.schemas import StatusLine
 from scheduler.selectors.edits import EditLog, load_edits
 from scheduler.selectors.history import History, HistoryCursor, Position
 from scheduler.selectors.steps import describe_steps

@@ -5,20 +5,20 @@ from collections.abc import Iterator
 from functools import lru_cache, partial
 from typing import Any
 
+from dashboard.board.frames.schemas import View
 from dashboard.board.presenters.state import FrameSnapshot
+from dashboard.board.stage.cycles import find_pod_deletion
+from dashboard.cycles.rows.nodes import RowQuery
+from dashboard.cycles.rows.views import load_cycle_rows
 from dashboard.cycles.schemas import CycleView
-from dashboard.frames.schemas import View
 from dashboard.queue.presenters.diagram import add_moves, list_drawn_pods
 from dashboard.queue.presenters.page import build_queues
 from dashboard.queue.views import present_move
-from dashboard.rows.nodes import RowQuery
-from dashboard.rows.views import load_cycle_rows
 from dashboard.saved_runs.arithmetic import ShownCycle
 from dashboard.saved_runs.extent import Extent
 from dashboard.saved_runs.frames import SavedFrames
 from dashboard.saved_runs.lanes import SavedLanes
 from dashboard.saved_runs.parts import PartPool
-from dashboard.stage.cycles import find_pod_deletion
 from scheduler import store
 from scheduler.selectors.history import Position
 from scheduler.selectors.moves import MoveFilter, list_moves

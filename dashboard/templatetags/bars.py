@@ -7,7 +7,7 @@ from django import template
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
-from dashboard.rows.schemas import BarPod, PodBar
+from dashboard.cycles.rows.schemas import BarPod, PodBar
 from scheduler.engine.formatting import count
 
 register = template.Library()
@@ -19,7 +19,7 @@ def node_bar(
 ) -> SafeString:
     """Write a bar that fills the width of its parent: `{% load bars %}{% node_bar bar %}`.
 
-    With `info`, a NodeInfo of `state.cluster`, and the functions of dashboard/rows/bars.py:
+    With `info`, a NodeInfo of `state.cluster`, and the functions of dashboard/cycles/rows/bars.py:
 
         bar = build_pod_bar(info, pair_resources(), load_owner_styles(cluster.pk, state))
 

@@ -2,8 +2,8 @@
 
 from django import template
 
-from dashboard.dock.node_edits import list_blocked_nodes
-from dashboard.status.schemas import StatusLine
+from dashboard.board.dock.node_edits import list_blocked_nodes
+from dashboard.board.status.schemas import StatusLine
 from scheduler.models import Cluster
 
 register = template.Library()

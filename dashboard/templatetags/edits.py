@@ -2,7 +2,7 @@
 
 from django import template
 
-from dashboard.edits.menu import EditMenu, build_edit_menu, build_past_menu
+from dashboard.board.edits.menu import EditMenu, build_edit_menu, build_past_menu
 from scheduler.selectors.edits import load_edits
 
 register = template.Library()

@@ -9,9 +9,9 @@ from django import template
 from django.utils.html import format_html, format_html_join, json_script
 from django.utils.safestring import SafeString
 
-from dashboard.frames.embedding import present_first_frame
-from dashboard.frames.schemas import Frame, View
-from dashboard.status.admin_line import present_admin_moment
+from dashboard.board.frames.embedding import present_first_frame
+from dashboard.board.frames.schemas import Frame, View
+from dashboard.board.status.admin_line import present_admin_moment
 from dashboard.templatetags.podium import ticked
 from scheduler.analysis.settling import omit_repeating
 

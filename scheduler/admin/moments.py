@@ -1,4 +1,4 @@
-"""The past moment that an admin page shares with the board. `dashboard/edits/rewinding.py` sets it."""
+"""The past moment that an admin page shares with the board. `dashboard/board/edits/rewinding.py` sets it."""
 
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar

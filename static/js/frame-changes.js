@@ -1,5 +1,5 @@
 // @ts-check
-// Puts a pushed frame together from its changes and the frame before. See dashboard/frames/changes.py. Pure.
+// Puts a pushed frame together from its changes and the frame before. See dashboard/board/frames/changes.py. Pure.
 
 /** What has not changed stays the same object. @param {any} before @param {{parts: any}} changes */
 export function applyChanges(before, { parts }) {

@@ -1,5 +1,5 @@
 // @ts-check
-// The websocket on which frames are pushed. See dashboard/frames/consumers.py.
+// The websocket on which frames are pushed. See dashboard/board/frames/consumers.py.
 import { applyChanges } from './frame-changes.js';
 import { ROOT } from './site.js';
 

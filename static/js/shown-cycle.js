@@ -1,5 +1,5 @@
 // @ts-check
-// What the stage shows of its frame. dashboard/stage/presenters.py has chosen the layout and the cycle.
+// What the stage shows of its frame. dashboard/board/stage/presenters.py has chosen the layout and the cycle.
 import { getAskingRows } from './guess.js';
 import { isPlaying, isStreaming } from './swap.js';
 

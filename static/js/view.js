@@ -1,5 +1,5 @@
 // @ts-check
-// What a dashboard page asks its frames to have. See dashboard/frames/forms.py.
+// What a dashboard page asks its frames to have. See dashboard/board/frames/forms.py.
 import { getAddress } from './address.js';
 
 const { dataset } = document.documentElement;

@@ -5,9 +5,9 @@ from unittest.mock import patch
 import pytest
 from django.utils.html import strip_tags
 
-from dashboard.rows.step import load_step_rows
+from dashboard.board.stage.presenters import StagePresenter
+from dashboard.cycles.rows.step import load_step_rows
 from dashboard.saved_runs import document
-from dashboard.stage.presenters import StagePresenter
 from scheduler import store
 from scheduler.analysis import node_bricks
 from scheduler.reports.picture.cluster import draw_cluster

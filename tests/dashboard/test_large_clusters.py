@@ -2,7 +2,7 @@
 
 import pytest
 
-from dashboard.edits import forecast_progress
+from dashboard.board.edits import forecast_progress
 from scheduler import services
 from scheduler.engine.errors import Refused
 from scheduler.selectors import problems

@@ -73,7 +73,9 @@ def export_settled_cluster():
 @pytest.mark.sqlite_only
 def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, administrator, monkeypatch):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600)
-    monkeypatch.setattr("dashboard.edits.forecast_progress._CHECK_SECONDS", 600)  # only a slow forecast counts steps
+    monkeypatch.setattr(
+        "dashboard.board.edits.forecast_progress._CHECK_SECONDS", 600
+    )  # only a slow forecast counts steps
     exported = export_settled_cluster()
     lesson = read_lesson_text(next(iter(load_library())))
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from dashboard.status.troubles import list_troubles
+from dashboard.board.status.troubles import list_troubles
 from scheduler import store
 from scheduler.analysis.settling import Failures
 from scheduler.analysis.workloads import summarize_workloads

@@ -4,8 +4,8 @@ from collections import defaultdict
 from typing import TypedDict
 
 from dashboard.cycles.presenters.filters import get_winner, label_first_reason
-from dashboard.rows.preemption import find_preemption
-from dashboard.rows.verdicts import has_verdicts
+from dashboard.cycles.rows.preemption import find_preemption
+from dashboard.cycles.rows.verdicts import has_verdicts
 from scheduler.analysis.scheduler_results import Results
 from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.framework import Status

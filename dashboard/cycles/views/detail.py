@@ -9,7 +9,9 @@ from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.urls import reverse
 
+from dashboard.board.frames.schemas import View
 from dashboard.board.presenters.state import load_frame_snapshot
+from dashboard.board.stage.presenters import StagePresenter
 from dashboard.board.views import show_board
 from dashboard.common.downloads import write_csv
 from dashboard.common.views import PageNotFound, cluster_view, json_response, past_view, read_at_seq, read_number
@@ -21,8 +23,6 @@ from dashboard.cycles.presenters.scores import pick_rows, score_table
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.presenters.topology import build_topology
 from dashboard.cycles.schemas import RefusedNodes
-from dashboard.frames.schemas import View
-from dashboard.stage.presenters import StagePresenter
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt

@@ -18,6 +18,9 @@ from dashboard.common.colours import OwnerStyles
 from dashboard.common.views import PageNotFound, json_response, show
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.today import recompute_today
+from dashboard.cycles.rows.cycle import build_cycle_rows
+from dashboard.cycles.rows.nodes import RowQuery
+from dashboard.cycles.rows.views import read_row_query
 from dashboard.cycles.schemas import RowsView
 from dashboard.learn.journey import load_journey
 from dashboard.learn.lesson import THEMES, Lesson, load_library
@@ -25,9 +28,6 @@ from dashboard.learn.lookup import CaseError, Found, find_lesson, find_neighbour
 from dashboard.learn.page import explain_score, load_outcome
 from dashboard.learn.picture import build_initial_state
 from dashboard.learn.reconcile import load_reconcile
-from dashboard.rows.cycle import build_cycle_rows
-from dashboard.rows.nodes import RowQuery
-from dashboard.rows.views import read_row_query
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario

@@ -4,9 +4,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from dashboard.common.colours import OwnerStyles
+from dashboard.cycles.rows.bars import build_pod_bar, get_request, pair_resources
+from dashboard.cycles.rows.schemas import PodBar
 from dashboard.nodes.presenters.bars import ResourceUsage, list_usage
-from dashboard.rows.bars import build_pod_bar, get_request, pair_resources
-from dashboard.rows.schemas import PodBar
 from scheduler.analysis.node_bricks import shorten_key
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import format_resource

@@ -5,6 +5,8 @@ from functools import partial
 from typing import Any
 
 from dashboard.common.formatting import count, format_percent
+from dashboard.cycles.rows.bars import build_pod_bar, pair_resources
+from dashboard.cycles.rows.scale import compute_scale
 from dashboard.nodes.presenters import capacity
 from dashboard.nodes.presenters import labels as keys
 from dashboard.nodes.presenters import summary as headline
@@ -14,8 +16,6 @@ from dashboard.nodes.presenters.columns import Fleet, Rows, build_fleet
 from dashboard.nodes.presenters.groups import Group, flatten_rows, group_nodes, sort_nodes
 from dashboard.nodes.presenters.query import NodeQuery, list_menu_options, parse_query, shorten_resource
 from dashboard.nodes.presenters.search import search_nodes
-from dashboard.rows.bars import build_pod_bar, pair_resources
-from dashboard.rows.scale import compute_scale
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_compared, format_resource
 from scheduler.engine.simulation.simulation import Simulation

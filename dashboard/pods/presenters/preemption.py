@@ -1,8 +1,8 @@
 """The preemption that Podium would choose where it made none: in a real scheduler's attempt, or before any attempt."""
 
+from dashboard.cycles.rows.preemption import present_preemption, present_victims
+from dashboard.cycles.rows.verdicts import choose_resources, has_verdicts
 from dashboard.cycles.schemas import RefusedNodes
-from dashboard.rows.preemption import present_preemption, present_victims
-from dashboard.rows.verdicts import choose_resources, has_verdicts
 from scheduler.engine.explain.preemption import describe_nomination
 from scheduler.engine.formatting import join_sentences, list_names, list_some
 from scheduler.engine.plugins.default_preemption.record import Preemption

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from dashboard.rows.bars import describe_amount
+from dashboard.cycles.rows.bars import describe_amount
 from scheduler.engine.formatting import format_compared
 from scheduler.engine.objects import Container, Pod, Quantity
 from scheduler.engine.values.requests import CPU, MEMORY, add_requests, max_requests, pod_requests, scheduler_units

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from dashboard.common.colours import COLOURS, OwnerStyles
-from dashboard.rows.bars import build_pod_bar, pair_resources
-from dashboard.rows.scale import measure_scale
-from dashboard.rows.schemas import PodBar, PodState
+from dashboard.cycles.rows.bars import build_pod_bar, pair_resources
+from dashboard.cycles.rows.scale import measure_scale
+from dashboard.cycles.rows.schemas import PodBar, PodState
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL, UnitedDeployment
 from scheduler.engine.uniteddeployment.revisions import selector_of

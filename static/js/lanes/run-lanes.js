@@ -11,7 +11,7 @@ import { followPointer } from './pointer.js';
 /** @typedef {{picture: Picture, run_cycle: number, clock: string, progress: string, end_seq: number | null, is_strip: boolean, is_whole: boolean, is_undone: boolean}} Run */
 
 const [STRIP_PX, FULL_PX] = [36, 156];
-const MAX_OPENED = 8; // as in dashboard/frames/forms.py
+const MAX_OPENED = 8; // as in dashboard/board/frames/forms.py
 const CHOICE = 'lanes';
 const HIDDEN = 'The rest is hidden.';
 

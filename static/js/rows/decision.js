@@ -1,6 +1,6 @@
 // @ts-check
 // Which score columns decided a cycle, and by how much. Pure.
-// Besides the listed nodes, the scores' rows include any that shows a column to vary: see dashboard/rows/samples.py.
+// Besides the listed nodes, the scores' rows include any that shows a column to vary: see dashboard/cycles/rows/samples.py.
 import { sum } from './columns.js';
 import { listColumns } from './parts.js';
 

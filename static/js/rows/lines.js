@@ -22,7 +22,7 @@ import { buildReduceCells, buildScoreCells, buildTotal } from './score-cells.js'
 /** @typedef {import('./types.js').NodeRow} NodeRow */
 /** @typedef {import('./types.js').Group} Group */
 
-export const [PAGE_ROWS, MAX_ROWS] = [24, 200]; // of an open group, as in dashboard/rows/views.py
+export const [PAGE_ROWS, MAX_ROWS] = [24, 200]; // of an open group, as in dashboard/cycles/rows/views.py
 const DOCK_LETTERS = 21; // of a name in the dock
 /** @type {Record<string, string>} */
 const SIGNS = { passed: '✓', rejected: '✕', unexamined: '–' };

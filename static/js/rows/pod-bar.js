@@ -1,5 +1,5 @@
 // @ts-check
-// A node's pods to scale, in a thick and a thin bar. dashboard/rows/bars.py gives the data.
+// A node's pods to scale, in a thick and a thin bar. dashboard/cycles/rows/bars.py gives the data.
 import { h } from '../dom.js';
 import { count, splitKey } from '../format.js';
 import { sum } from './columns.js';

@@ -1,5 +1,5 @@
 // @ts-check
-// Turns what a user's own scheduler has reported (dashboard/rows/reported.py) into a view of the rows. Pure.
+// Turns what a user's own scheduler has reported (dashboard/cycles/rows/reported.py) into a view of the rows. Pure.
 
 /** @typedef {import('./types.js').RowsView} RowsView */
 

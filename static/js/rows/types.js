@@ -1,5 +1,5 @@
 // @ts-check
-// The data of the rows: `RowsView` in dashboard/cycles/schemas.py, and dashboard/rows/schemas.py.
+// The data of the rows: `RowsView` in dashboard/cycles/schemas.py, and dashboard/cycles/rows/schemas.py.
 
 /**
  * @typedef {{key: string, owner: string, colour: number, priority: number, amounts: number[], requests: string, state: string,
@@ -35,7 +35,7 @@
  */
 
 /**
- * As in dashboard/stage/schemas.py.
+ * As in dashboard/board/stage/schemas.py.
  * @typedef {{key: string, ready_without: string, ready_with: string, is_harmed: boolean, pending: number,
  *   moves: [string, number][], reason: string, explanation: string}} Difference
  * @typedef {{differences: Difference[], nodes: Record<string, {arrivals: BarPod[], departures: string[]}>,

@@ -47,7 +47,7 @@ export class Archive {
     throw new RangeError('Unknown path');
   }
 
-  /** As `get_frame` in dashboard/frames/views.py. @param {URLSearchParams} query */
+  /** As `get_frame` in dashboard/board/frames/views.py. @param {URLSearchParams} query */
   findFrame(query) {
     const { positions, events } = this.index;
     const target = query.has('to') ? this.findPosition(query) : null;

@@ -1,5 +1,5 @@
 // @ts-check
-// The table of what an edit would change, beside a small cluster's nodes. See dashboard/stage/forecast.py.
+// The table of what an edit would change, beside a small cluster's nodes. See dashboard/board/stage/forecast.py.
 import { h, sentence } from '../dom.js';
 import { count } from '../format.js';
 import { buildOwnerName } from './lists.js';

@@ -1,5 +1,5 @@
 // @ts-check
-// A refused eviction: the budget's sum above the rows, and its pods beside their nodes. See dashboard/stage/refusal.py.
+// A refused eviction: the budget's sum above the rows, and its pods beside their nodes. See dashboard/board/stage/refusal.py.
 import { h } from '../dom.js';
 import { count, plural } from '../format.js';
 import { buildCell, buildHeading, buildHiddenText } from '../rows/cells.js';

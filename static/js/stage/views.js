@@ -8,7 +8,7 @@ import { count, plural } from '../format.js';
 /** @typedef {import('../rows/types.js').Stage} Stage */
 
 const CYCLE_STATES = ['candidate', 'victim', 'nominated'];
-const CYCLE_FLAG = 'avoid pod'; // as in dashboard/rows/nodes.py
+const CYCLE_FLAG = 'avoid pod'; // as in dashboard/cycles/rows/nodes.py
 
 /** Give each of the stage's nodes its results from the view. @param {RowsView} view @param {Stage} stage @returns {RowsView} */
 export function joinStage(view, stage) {

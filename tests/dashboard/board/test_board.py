@@ -4,10 +4,10 @@ import pytest
 from django.test import Client
 
 from dashboard.board.schemas import ClusterState
+from dashboard.cycles.rows.schemas import NodeRow
 from dashboard.cycles.schemas import CycleView
 from dashboard.queue.presenters.cards import present_queue
 from dashboard.queue.schemas import Lane
-from dashboard.rows.schemas import NodeRow
 from scheduler import services, store
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.execution import live_clock

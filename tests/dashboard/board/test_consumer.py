@@ -15,8 +15,8 @@ from django.test import Client
 from django.test.utils import CaptureQueriesContext
 
 from dashboard.board import consumers, feed, poller
-from dashboard.frames.consumers import FrameConsumer
-from dashboard.frames.presenters import FramePresenter
+from dashboard.board.frames.consumers import FrameConsumer
+from dashboard.board.frames.presenters import FramePresenter
 from dashboard.routing import websocket_urlpatterns
 from scheduler import services
 from scheduler.models import Cluster

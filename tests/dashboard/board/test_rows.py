@@ -3,9 +3,9 @@
 import pytest
 from django.test import Client
 
+from dashboard.cycles.rows.changes import find_deleted_pods
+from dashboard.cycles.rows.scale import compute_scale
 from dashboard.cycles.schemas import RowsView
-from dashboard.rows.changes import find_deleted_pods
-from dashboard.rows.scale import compute_scale
 from scheduler import services
 from scheduler.engine.clock import parse_time
 from scheduler.engine.objects import decode

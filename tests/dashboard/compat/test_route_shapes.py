@@ -5,7 +5,7 @@ from unittest.mock import patch
 import pytest
 from django.urls import reverse
 
-from dashboard.edits import forecast_progress
+from dashboard.board.edits import forecast_progress
 from scheduler import services
 from scheduler.engine.errors import Refused
 from scheduler.services import what_if

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from dashboard.edits import forecast_progress
+from dashboard.board.edits import forecast_progress
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.services import forecasts

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from dashboard.frames import presenters
+from dashboard.board.frames import presenters
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.services import forecasts

@@ -17,10 +17,10 @@ from django.test import Client
 from config.asgi import application
 from dashboard.board import consumers, poller
 from dashboard.board.feed import Feed
-from dashboard.frames.consumers import FrameConsumer
-from dashboard.frames.presenters import FramePresenter, Occasion
-from dashboard.frames.schemas import Rights, View
-from dashboard.frames.sharing import get_shared_frames
+from dashboard.board.frames.consumers import FrameConsumer
+from dashboard.board.frames.presenters import FramePresenter, Occasion
+from dashboard.board.frames.schemas import Rights, View
+from dashboard.board.frames.sharing import get_shared_frames
 from scheduler import services
 from scheduler.models import Cluster
 from scheduler.models.access import Ownership
@@ -72,7 +72,7 @@ async def take(browser):
 
 @pytest.mark.parametrize(("most_rows", "part", "mark"), [(12, "stage", '"bar"'), (2, "picture", "data-node=")])
 async def test_a_frame_carries_only_the_nodes_that_changed(cluster, monkeypatch, most_rows, part, mark):
-    monkeypatch.setattr("dashboard.stage.start.MAX_SMALL_NODES", most_rows)
+    monkeypatch.setattr("dashboard.board.stage.start.MAX_SMALL_NODES", most_rows)
     browser = await subscribe()
     first = await take(browser)
     current = await subscribe(stamp=first["parts"]["stamp"])

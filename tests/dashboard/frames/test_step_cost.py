@@ -2,9 +2,9 @@
 
 import pytest
 
+from dashboard.board.frames.presenters import FramePresenter
+from dashboard.board.frames.schemas import View, build_stamp
 from dashboard.board.poller import Viewer, read_status
-from dashboard.frames.presenters import FramePresenter
-from dashboard.frames.schemas import View, build_stamp
 from scheduler import store
 from scheduler.models import Cluster
 from scheduler.services import notifications

@@ -8,8 +8,8 @@ from django.core.management import CommandError, call_command
 from django.db import OperationalError
 from django.urls import reverse
 
+from dashboard.board.edits.menu import build_edit_menu
 from dashboard.common.forecasts import build_forecast_bar
-from dashboard.edits.menu import build_edit_menu
 from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import Position

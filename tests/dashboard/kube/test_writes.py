@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from dashboard.edits.menu import build_edit_menu
+from dashboard.board.edits.menu import build_edit_menu
 from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
 from scheduler.services.objects import manifest_of

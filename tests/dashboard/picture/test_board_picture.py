@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 
 @pytest.fixture(autouse=True)
 def picture_at_any_size(monkeypatch):
-    monkeypatch.setattr("dashboard.stage.start.MAX_SMALL_NODES", 0)
+    monkeypatch.setattr("dashboard.board.stage.start.MAX_SMALL_NODES", 0)
 
 
 def load(client, **query):

@@ -2,8 +2,8 @@
 
 import pytest
 
+from dashboard.cycles.rows.bars import describe_amount
 from dashboard.cycles.schemas import RefusedNodes, RowsView
-from dashboard.rows.bars import describe_amount
 from scheduler import services
 from scheduler.engine.clock import to_rfc3339
 from scheduler.models import Cluster

@@ -5,7 +5,7 @@ import re
 import pytest
 from django.utils.html import strip_tags
 
-from dashboard.stage.reconcile import load_resting_reconcile, load_step_reconcile
+from dashboard.board.stage.reconcile import load_resting_reconcile, load_step_reconcile
 from scheduler import services
 from scheduler.models.edit import Edit
 from scheduler.selectors.history import History, Position

@@ -13,7 +13,7 @@ from django.contrib.sessions.models import Session
 from django.core.management import CommandError, call_command
 from django.db import connection, transaction
 
-from dashboard.edits.restoring import move_start
+from dashboard.board.edits.restoring import move_start
 from scheduler import services, store
 from scheduler.management import backups
 from scheduler.management.backups import use_database

@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from dashboard.frames.presenters import FramePresenter
-from dashboard.frames.schemas import Rights, View
+from dashboard.board.frames.presenters import FramePresenter
+from dashboard.board.frames.schemas import Rights, View
 from scheduler import services, store
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.workloads.deployment_conditions import is_past_deadline

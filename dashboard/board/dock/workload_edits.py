@@ -1,0 +1,103 @@
+"""The changes behind Scale, Restart pods, Delete and Schedule one more."""
+
+from collections.abc import Sequence
+from functools import partial
+from itertools import count
+
+from dashboard.board.dock.offers import Offers, decide_offers
+from dashboard.board.dock.selections import find_summary
+from scheduler.analysis.stepping import LoadFacts
+from scheduler.analysis.workloads import get_workload
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.controllers.initialization import build_add_commands
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.events import Event
+from scheduler.engine.formatting import format_name
+from scheduler.engine.objects import ObjectKey, merge_patch
+from scheduler.engine.objects.base import Manifest, get_key
+from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.objects.workloads import AnyWorkload
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.services.objects import admit_manifest, change_manifests, delete_objects
+from scheduler.services.purposes import Purpose
+from scheduler.services.tries import TriedChange
+from scheduler.services.workloads import explain_replica_override, set_replicas
+from scheduler.what_if.over_time.restarts import build_restart_patch
+
+_MAX_STEM = 240  # leaves room for a suffix in a name of 253 characters
+
+
+def build_scaling(key: ObjectKey, replicas: int | None) -> TriedChange:
+    if replicas is None:
+        raise Invalid("is required", "replicas")
+    return TriedChange(partial(_scale_workload, key, replicas), Purpose())
+
+
+def build_restart(key: ObjectKey) -> TriedChange:
+    return TriedChange(partial(_restart_pods, key), Purpose(f"Restart {format_name(key)}"))
+
+
+def build_pod_deletion(key: ObjectKey) -> TriedChange:
+    if key[0] != "Pod":
+        raise Invalid("must be a pod", "selected")
+    return TriedChange(lambda state, _: delete_objects(state, [key], 0, requeues=False), Purpose())
+
+
+def build_one_more(state: Simulation, key: ObjectKey, *, may_add_pods: bool) -> tuple[TriedChange, ObjectKey | None]:
+    """Return the change that asks for one more pod and, if it adds a copy itself, the key of that. Raises `Refused`."""
+    offers = _require_offers(state, key)
+    if offers.can_add_replica and offers.replicas is not None:
+        return build_scaling(key, offers.replicas + 1), None
+    if offers.original is None:
+        raise Refused(offers.refusal)
+    if not may_add_pods:
+        raise Refused("This adds a pod and requires the permission scheduler.add_pod.")
+    original = get_key("Pod", offers.original)
+    copy = _name_copy(state, original)
+    return TriedChange(partial(_copy_pod, original, copy[2]), Purpose()), copy
+
+
+def _require_offers(state: Simulation, key: ObjectKey) -> Offers:
+    if workload := find_summary(state, key):
+        return decide_offers(state, workload)
+    raise Refused(f"Workload {format_name(key)} not found.")
+
+
+def _scale_workload(key: ObjectKey, replicas: int, state: Simulation, _: LoadFacts) -> Sequence[Event]:
+    offers = _require_offers(state, key)
+    if offers.replicas is None:
+        raise Refused(offers.refusal)
+    if override := explain_replica_override(find_autoscaler(state, key), replicas):
+        raise Refused(override)
+    return change_manifests(state, [key], partial(set_replicas, replicas))
+
+
+def _restart_pods(key: ObjectKey, state: Simulation, _: LoadFacts) -> Sequence[Event]:
+    offers, workload = _require_offers(state, key), get_workload(state, key)
+    if workload is None or not offers.can_restart:
+        raise Refused(f"The pods of {format_name(key)} cannot be restarted here.")
+    return change_manifests(state, [key], partial(_mark_restart, workload, state.now_us))
+
+
+def _mark_restart(workload: AnyWorkload, at_us: int, manifest: Manifest) -> Manifest:
+    """The clock may not have moved since the last restart, and the same time would change nothing."""
+    marked = merge_patch(manifest, {"spec": build_restart_patch(workload, at_us)["spec"]})
+    if marked == manifest:
+        return merge_patch(manifest, {"spec": build_restart_patch(workload, at_us + SECOND_US)["spec"]})
+    return marked
+
+
+def _name_copy(state: Simulation, original: ObjectKey) -> ObjectKey:
+    kind, namespace, name = original
+    stem = name.partition("-copy-")[0][:_MAX_STEM].rstrip("-.")
+    keys = ((kind, namespace, f"{stem}-copy-{number}") for number in count(1))
+    return next(key for key in keys if state.cluster.get(*key) is None)
+
+
+def _copy_pod(original: ObjectKey, name: str, state: Simulation, _: LoadFacts) -> Sequence[Event]:
+    if state.cluster.get(*original) is None:
+        raise Refused(f"Pod {format_name(original)} not found.")
+    manifest = merge_patch(reset_pod(state.get_manifest(original)), {"metadata": {"name": name}})
+    kind, admitted, _exists = admit_manifest(state, manifest, prepared=True)
+    return [event for command in build_add_commands(kind, admitted) for event in state.handle(command)]

@@ -1,0 +1,174 @@
+"""The dock of a workload, or of one of its pods."""
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
+
+from dashboard.board.dock.offers import decide_offers
+from dashboard.board.dock.schemas import Dock, DockList, DockRow
+from dashboard.board.dock.selections import find_summary
+from dashboard.board.dock.words import ABSENT, describe_requests, describe_unreadiness
+from dashboard.uniteddeployments.presenters.labels import assign_colours
+from dashboard.workloads.presenters.page import write_heading
+from scheduler.analysis.lives.ownership import read_version
+from scheduler.analysis.more_replicas import has_replicas
+from scheduler.analysis.pod_traits import find_old_versions
+from scheduler.analysis.stuck_pods import explain_stuck_pods
+from scheduler.analysis.subsets import split_by_subset
+from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
+from scheduler.engine.formatting import format_name, strip_markup
+from scheduler.engine.objects import ObjectKey, Pod, Workload, api_kind
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.pods import is_active, is_static
+from scheduler.engine.objects.uniteddeployment import get_subset_name
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.objects import has_matching_profile, list_nodes
+from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.stopping import FORCED_DELETION_RISK, needs_forced_deletion, never_stops
+from scheduler.engine.values.requests import pod_requests
+from scheduler.engine.volumes.zones import get_zone
+from scheduler.reports.short_names import shorten_hosts
+
+_MAX_ROWS = 90  # in all lists together; thirty lines to scroll through
+_COLUMNS = 3  # as in the picture, so that a zone's replicas stand below it
+_NODE_LETTERS = 22  # leaves most of a row to the name of its pod
+_WAITING = "Without a node"
+
+
+def present_workload(state: Simulation, key: ObjectKey, drawn_owner: ObjectKey | None = None) -> Dock:
+    """`key` is a workload's or a pod's. `drawn_owner` is the picture's workload of a pod that the state may lack."""
+    pod = state.pod(format_name(key)) if key[0] == "Pod" else None
+    if key[0] == "Pod" and pod is None:
+        return _present_absent_pod(state, key, drawn_owner)
+    workload = find_summary(state, find_top_owner(state, key))
+    has_owner = workload is not None and workload.key[0] != "Pod"
+    is_waiting = pod is not None and is_active(pod) and not pod.node_name
+    if workload and has_owner and not is_waiting:
+        dock = _present_owner(state, workload, pod)
+    elif pod:
+        dock = _present_single_pod(state, pod)
+    else:
+        return Dock(format_name(key), ABSENT)
+    if workload:
+        dock.workload = workload.key
+        dock.offers = None if has_owner and is_waiting else decide_offers(state, workload)
+        dock.has_pending = bool(workload.pending)
+        dock.waiting = _choose_waiting(state, workload)
+        dock.pods_by_node = Counter(member.node_name for member in workload.pods if member.node_name)
+    if pod:
+        dock.pod = key
+        dock.waiting = pod if is_waiting else None
+        is_scheduled_here = has_matching_profile(state, pod) and not is_static(pod)
+        dock.can_reschedule = bool(pod.node_name) and is_active(pod) and is_scheduled_here
+        dock.deletion_risk = FORCED_DELETION_RISK if needs_forced_deletion(state, pod) else ""
+        if pod.is_terminating and never_stops(state, pod):
+            dock.facts.insert(0, strip_markup(explain_stuck_pods(state, [pod])))
+    return dock
+
+
+def _choose_waiting(state: Simulation, workload: WorkloadSummary) -> Pod | None:
+    """Prefer a pod that has failed, and then the last in the queue, which gets what the others leave."""
+    queued = [entry for pod in workload.pending if (entry := state.queued(pod.key))]
+    if not queued:
+        return next(iter(workload.pending), None)
+    return state.pod(max(queued, key=lambda one: (one.entry.attempts > 0, one.order)).key)
+
+
+def _present_absent_pod(state: Simulation, key: ObjectKey, owner: ObjectKey | None) -> Dock:
+    if owner is None or owner[0] == "Pod" or find_summary(state, owner) is None:
+        return Dock(format_name(key), ABSENT)
+    dock = present_workload(state, owner)
+    dock.facts.insert(0, f"{key[2]} {ABSENT.rstrip('.')}")
+    return dock
+
+
+def _present_single_pod(state: Simulation, pod: Pod) -> Dock:
+    status = describe_unreadiness(state, pod) or "ready"
+    place = f" on {pod.node_name}" if pod.node_name else ""
+    facts = ["Static pod" if is_static(pod) else "Pod", describe_requests(pod_requests(pod)) or "no requests"]
+    return Dock(pod.key, f"is **{status}**{place}.", get_key("Pod", pod), facts)
+
+
+def _present_owner(state: Simulation, workload: WorkloadSummary, selected: Pod | None) -> Dock:
+    name = format_name(workload.key)
+    pods = list(workload.pods)
+    if selected and not is_active(selected):
+        pods.append(selected)
+    lists = _list_pods(state, workload, pods, selected.key if selected else "")
+    return Dock(
+        name,
+        write_heading(workload, []).removeprefix(f"`{name}` "),
+        workload.key,
+        list(_list_facts(state, workload)),
+        [listed for listed, _ in lists],
+        subset_colours={listed.title: colour for listed, colour in lists},
+        is_stored=workload.key in workload.members,
+        counts_room=has_replicas(workload),
+    )
+
+
+def _list_facts(state: Simulation, workload: WorkloadSummary) -> Iterator[str]:
+    yield api_kind(workload.key[0])
+    stored = workload.members.get(workload.key)
+    if isinstance(stored, Workload) and stored.spec.paused:
+        yield "paused"
+    requests = {frozenset(pod_requests(pod).items()) for pod in workload.pods}
+    if len(requests) > 1:
+        yield "its pods differ in their requests"
+    elif requests:
+        amounts = describe_requests(dict(requests.pop()))
+        yield f"{amounts} each" if amounts else "no requests"
+    if autoscaler := find_autoscaler(state, workload.key):
+        spec = autoscaler.read_spec()
+        yield f"HPA {spec.min_replicas:,} to {spec.max_replicas:,}"
+
+
+def _list_pods(
+    state: Simulation, workload: WorkloadSummary, pods: Sequence[Pod], selected: str
+) -> list[tuple[DockList, int]]:
+    """Return each list with its colour. Unready pods come first, and the selected one is never left out."""
+    if not pods:
+        return []
+    zones = {node.name: get_zone(node) for node in list_nodes(state)}
+    short_names = shorten_hosts(list(zones), _NODE_LETTERS)
+    ordered = sorted(pods, key=lambda pod: (is_ready(state, pod), pod.node_name, pod.name))
+    old_versions = find_old_versions(state)
+    old = {pod.key for pod in pods if (controller_of(pod), read_version(pod)) in old_versions}
+    colours: dict[str, int] = {}
+    if composite := split_by_subset(workload):
+        names = [subset.name for subset in composite.subsets]
+        colours = assign_colours(names)
+        groups = _group_pods(ordered, names, lambda pod: get_subset_name(pod) or "No subset")
+    elif old:
+        groups = _group_pods(ordered, ("New", "Old"), lambda pod: "Old" if pod.key in old else "New")
+    else:
+        groups = _group_by_zone(ordered, zones)
+    limit = max(_MAX_ROWS // len(groups), 1)
+    lists = []
+    for title, members in groups.items():
+        rows = []
+        for pod in members[:limit] + [pod for pod in members[limit:] if pod.key == selected]:
+            node = short_names.get(pod.node_name, pod.node_name)
+            cells = ("old", node) if composite and pod.key in old else (node,)
+            rows.append(DockRow(f"pod:{pod.key}", pod.name, cells, status=describe_unreadiness(state, pod)))
+        lists.append((DockList(title and f"{title} · {len(members):,}", rows, len(members)), colours.get(title, 0)))
+    return lists
+
+
+def _group_by_zone(pods: list[Pod], zones: dict[str, str]) -> dict[str, list[Pod]]:
+    """`zones` has each node's. Without several zones, there is one group, which has no title."""
+    names = sorted(set(filter(None, zones.values())))
+    if len(names) < 2:
+        return {"": pods}
+    return _group_pods(pods, names, lambda pod: (zones.get(pod.node_name) or "No zone") if pod.node_name else _WAITING)
+
+
+def _group_pods(pods: list[Pod], titles: Iterable[str], get_title: Callable[[Pod], str]) -> dict[str, list[Pod]]:
+    """The groups of `titles` come first. Empty ones stay if there is room."""
+    groups = defaultdict[str, list[Pod]](list, {title: [] for title in titles})
+    for pod in pods:
+        groups[get_title(pod)].append(pod)
+    if len(groups) <= _COLUMNS:
+        return groups
+    return {title: members for title, members in groups.items() if members}

@@ -1,0 +1,191 @@
+"""Builds the top bar's menu of edits from stored data. Nothing is simulated."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from hashlib import sha256
+from itertools import groupby
+from typing import NamedTuple
+
+from dashboard.board.status.markers import Marker, list_markers
+from dashboard.lanes.presenters.axis import format_time
+from scheduler import store
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.selectors.edits import EditLog, ListedEdit
+from scheduler.selectors.refusals import describe_refusal, is_refusal_of
+from scheduler.services.edit_removal import find_removable
+from scheduler.services.edit_wording import describe_command
+from scheduler.services.forecasts import has_reached_end
+from scheduler.services.history import find_previous_seq, is_in_lineage
+from scheduler.services.withholding import WITHHELD_OUTCOME, screen_outcome
+from scheduler.what_if.edit_outcome import EditOutcome
+
+
+class _Result(NamedTuple):
+    """What came or would come of an edit. `skipped` counts the later edits that its forecast skips."""
+
+    outcome: EditOutcome | None = None
+    sentence: str = ""
+    skipped: int = 0
+
+
+class _Entry(NamedTuple):
+    """`undo_target` is the value of `to` that the button `undo_label` posts, and `undo_note` what else it takes."""
+
+    edit: ListedEdit
+    time: str
+    sentence: str
+    markers: list[Marker]
+    undo_label: str
+    undo_target: str
+    undo_note: str
+
+
+@dataclass(frozen=True)
+class EditMenu:
+    """The start's mark follows the first `before_start` entries. That is None if the start is not among them.
+
+    `markers` are the button's; until the next step, the status line has them.
+    Reset and Compare all go by the snapshot if they have nothing after the start.
+    Undo acts on the latest state, whose last edit begins at `seen_edit`. In the past, it may be `later`.
+    """
+
+    entries: list[_Entry]
+    markers: list[Marker]
+    before_start: int | None
+    can_be_start: bool
+    reset_target: str
+    compared_since: int
+    is_imported: bool
+    seen_edit: int = 0
+    later: _Entry | None = None
+    is_start_chosen: bool = False
+
+    @property
+    def key(self) -> str:
+        return sha256(repr(self).encode()).hexdigest()[:16]
+
+
+def build_edit_menu(cluster: Cluster, log: EditLog) -> EditMenu:
+    entries, results = _list_entries(cluster, log, log.edits) if log.edits else ([], [_Result()])
+    before_start = sum(edit.first_seq <= log.start_seq for edit in log.edits)
+    has_unlisted = bool(log.edits) and log.edits[0].number > 1
+    is_start_listed = log.start_seq <= log.state_seq and (before_start > 0 or not has_unlisted)
+    is_start_chosen = log.start_seq in (cluster.start_seqs or ())  # otherwise the next edit may join it
+    reset_target = "start" if log.state_seq > log.start_seq else "snapshot"
+    entries = _join_commands(cluster, log, entries, before_start) if entries[1:] else entries
+    if entries and cluster.refused_evictions and is_refusal_of(cluster, log.rows[-1]):
+        entries[-1] = entries[-1]._replace(sentence=describe_refusal(cluster, log.state_seq) or entries[-1].sentence)
+    listed_before_start = sum(entry.edit.first_seq <= log.start_seq for entry in entries)
+    return EditMenu(
+        entries,
+        markers=list_markers(results[-1].outcome, log, results[-1].skipped) if log.is_stepped or log.reversal else [],
+        before_start=listed_before_start if is_start_listed else None,
+        can_be_start=log.state_seq != log.start_seq or (log.is_changed and not is_start_chosen),
+        reset_target=reset_target if log.is_changed else "",
+        compared_since=log.start_seq + 1 if before_start < len(log.edits) else 0,
+        is_imported=_is_imported(cluster),
+        seen_edit=log.last.first_seq if log.last else 0,
+        is_start_chosen=is_start_chosen,
+    )
+
+
+def build_past_menu(cluster: Cluster, log: EditLog, latest: EditLog) -> EditMenu:
+    """Return the menu of an earlier `log`. An edit that the `latest` one does not list has no Undo."""
+    menu = build_edit_menu(cluster, log)
+    standing = {edit.first_seq: edit for edit in latest.edits}
+    entries = []
+    for entry in menu.entries:
+        edit = standing.get(entry.edit.first_seq)
+        label, target, note = _describe_undo(latest, edit, is_removable=False) if edit else ("", "", "")
+        entries.append(entry._replace(undo_label=label, undo_target=target, undo_note=note))
+    later = None
+    if (last := latest.undone_first) and last.first_seq > log.state_seq:
+        later = _Entry(last, "", "", [], *_describe_undo(latest, last, is_removable=False))
+    return replace(menu, entries=entries, seen_edit=latest.last.first_seq if latest.last else 0, later=later)
+
+
+def read_latest_result(cluster: Cluster, log: EditLog) -> _Result:
+    """Return what the menu says of the last edit, which the log must have."""
+    return _list_entries(cluster, log, log.edits[-1:])[1][0]
+
+
+def _join_commands(cluster: Cluster, log: EditLog, entries: list[_Entry], before_start: int) -> list[_Entry]:
+    """Show the edits of one kubectl command as one, although a run came between them. The start divides them."""
+    commands = {row.first_seq: row for row in log.rows if row.session}
+
+    def identify_command(place: int) -> object:
+        row = commands.get(entries[place].edit.first_seq)
+        return (row.session, place < before_start) if row else place
+
+    joined = []
+    for _, places in groupby(range(len(entries)), identify_command):
+        first, *others = (entries[place] for place in places)
+        if not others:
+            joined.append(first)
+            continue
+        change = describe_command(cluster, [commands[entry.edit.first_seq] for entry in (first, *others)])
+        edit = replace(first.edit, action=change.action, subject=change.subject, end_seq=others[-1].edit.end_seq)
+        undo = _describe_undo(log, first.edit, is_removable=False)
+        effective = [entry for entry in (first, *others) if not entry.edit.is_inert] or others
+        last = effective[-1]
+        sentence = last.sentence if last.markers or len(effective) == 1 else ""  # the others may have affected pods
+        joined.append(_Entry(edit, first.time, sentence, last.markers, *undo))
+    return joined
+
+
+def _is_imported(cluster: Cluster) -> bool:
+    """Return whether the snapshot is that of an import or a mirror, and not of a demo or a new cluster."""
+    if cluster.parent is not None:
+        return hasattr(cluster.parent, "mirror") or _is_imported(cluster.parent)
+    return cluster.snapshot_seq is not None
+
+
+def _list_entries(cluster: Cluster, log: EditLog, edits: Sequence[ListedEdit]) -> tuple[list[_Entry], list[_Result]]:
+    """`edits` are the last ones of the log."""
+    firsts = [edit.first_seq for edit in edits]
+    rows = log.rows[-len(edits) :]
+    lineage = store.lineage(cluster.pk, log.state_seq)
+    # The last event at which each edit was the latest.
+    ends = [*(find_previous_seq(lineage, later) for later in firsts[1:]), log.state_seq]
+    times = store.read_times(cluster.pk, [*firsts, *ends])
+    removable = find_removable(rows, lineage, cluster.start_seqs)
+    entries, results = [], []
+    for edit, row, end_seq in zip(edits, rows, ends, strict=True):
+        played = (times[end_seq], end_seq) if end_seq > edit.end_seq else None
+        result = _read_result(cluster, edit, row, played) if is_in_lineage(lineage, edit.end_seq) else _Result()
+        time = format_time(times[edit.first_seq], cluster.start_us)
+        undo = _describe_undo(log, edit, is_removable=edit.first_seq in removable)
+        entries.append(_Entry(edit, time, result.sentence, list_markers(result.outcome, None, result.skipped), *undo))
+        results.append(result)
+    return entries, results
+
+
+def _read_result(cluster: Cluster, edit: ListedEdit, row: Edit, played: tuple[int, int] | None) -> _Result:
+    """`played` is the time and event that the run reached with the edit as the latest, or None without a step."""
+    if edit.outcome:
+        return _Result(edit.outcome, edit.outcome.heading)
+    if row.forecast is None:
+        return _Result()
+    outcome = screen_outcome(cluster, row)
+    if outcome is WITHHELD_OUTCOME:
+        return _Result(outcome, outcome.heading)
+    if "end_us" not in row.forecast:  # an earlier release worded forecasts as facts
+        return _Result(outcome, f"Forecast: {outcome.heading}")
+    has_ended = played is not None and has_reached_end(row.forecast["end_us"], row.forecast.get("end_seq", 0), *played)
+    sentence = outcome.played_heading if has_ended and outcome.played_heading else outcome.heading
+    if outcome.verdict == "unknown" and outcome.reason:
+        sentence = f"{sentence.removesuffix('.')}: {outcome.reason}."
+    return _Result(outcome, sentence, row.forecast["skipped"])
+
+
+def _describe_undo(log: EditLog, edit: ListedEdit, *, is_removable: bool) -> tuple[str, str, str]:
+    steps = "Also takes back the steps after it." if log.is_stepped else ""
+    if is_removable:
+        return "Undo", f"only-{edit.first_seq}", steps
+    note = "Returns to the old run." if edit.replaced_seq else steps
+    if edit is log.undone_first:
+        return "Undo", "last", note
+    if edit.number == log.total:  # the start divides its command
+        return "Undo", f"from-{edit.first_seq}", note
+    return f"Undo {log.name_edits_from(edit)}", f"from-{edit.first_seq}", note

@@ -1,0 +1,223 @@
+"""Runs the ordinary edit views at a past event.
+
+A form is read with `?at=SEQ`, from the log and without a lock. It is posted with the field `rewind=SEQ-HEAD`, where
+HEAD is the latest event that the user knows of. In the admin, `?cluster=NAME&at=SEQ` does the same for every page.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+from urllib.parse import parse_qsl, urlencode, urlsplit
+
+from django.contrib import messages
+from django.core.exceptions import PermissionDenied
+from django.http import Http404, HttpRequest, HttpResponseBase, HttpResponseRedirect, JsonResponse
+from django.template.response import SimpleTemplateResponse
+from django.urls import reverse
+from django.utils.deprecation import MiddlewareMixin
+
+from dashboard.board.edits.admin_pages import AdminPage
+from dashboard.common.actions import MAY_NOT
+from dashboard.common.views import cluster_or_404, show
+from dashboard.load import SETTLE
+from scheduler import store
+from scheduler.admin.drawer import is_in_drawer
+from scheduler.admin.navigation import set_current_cluster
+from scheduler.admin.past_tables import show_past
+from scheduler.engine.errors import Refused
+from scheduler.engine.values.integers import parse_whole_number
+from scheduler.models import Cluster
+from scheduler.selectors.past import as_of
+from scheduler.services.access import may_use_admin, may_write
+from scheduler.services.commit import check_writable
+from scheduler.services.reruns import NotNow, edit_at, find_edit_start
+
+_REWIND = "rewind"
+_POSITION = ("at", "upto", _REWIND)
+_OTHER_FORMS = ("run", "undo", "branch", "reconcile")  # they share their views with edits
+_Respond = Callable[[], HttpResponseBase]
+
+
+class RewindMiddleware(MiddlewareMixin):
+    """It calls the view itself, so it must come after all middleware that checks a request."""
+
+    def process_view(self, request: HttpRequest, view: Any, args: Any, kwargs: Any) -> HttpResponseBase | None:
+        respond = partial(_render_view, partial(view, request, *args, **kwargs))
+        try:
+            if request.resolver_match and request.resolver_match.namespace == "admin":
+                return _answer_admin(request, AdminPage(request, view, kwargs.get("object_id", "")), respond)
+            if not _asks_to_rewind(request, view):
+                return None
+            _require_right_to_undo(request)
+            return _answer_form(request, cluster_or_404(kwargs["cluster"]), respond, is_save=request.method == "POST")
+        except Cluster.DoesNotExist:  # no `process_exception` sees what is raised here
+            raise Http404("This cluster was deleted.") from None
+
+
+def _asks_to_rewind(request: HttpRequest, view: Any) -> bool:
+    is_form = getattr(view, "is_past_form", False)
+    if request.method != "POST":
+        return is_form and bool(request.GET.get("at"))
+    if not is_form and not getattr(view, "edits_past", False):
+        return False
+    is_edit = request.POST.get("form") not in _OTHER_FORMS and "try" not in request.POST
+    return is_edit and bool(request.POST.get(_REWIND))
+
+
+def _require_right_to_undo(request: HttpRequest) -> None:
+    if not may_write(request.user):
+        raise PermissionDenied(MAY_NOT)
+
+
+def _answer_form(request: HttpRequest, cluster: Cluster, respond: _Respond, *, is_save: bool) -> HttpResponseBase:
+    at, head = _take_position(request, cluster)
+    try:
+        if is_save:
+            return _save_edit(request, cluster, at, head, respond)
+        start = _find_start(cluster, at)
+        if start != cluster.seq:
+            vars(request)["form_cluster"] = as_of(cluster, start)
+        return respond()
+    except Refused as refusal:
+        return _show_refusal(request, cluster_or_404(cluster.name), at, refusal)
+
+
+def _find_start(cluster: Cluster, at: int) -> int:
+    """Return the event from which an edit at `at` continues. Raises `Refused`."""
+    check_writable(cluster.pk)
+    return find_edit_start(cluster.pk, at, cluster.seq)[0]
+
+
+def _answer_admin(request: HttpRequest, page: AdminPage, respond: _Respond) -> HttpResponseBase | None:
+    if not page.names_moment() or not may_use_admin(request.user):
+        return None
+    if page.has_past and is_in_drawer(request):
+        _require_right_to_undo(request)
+        return _answer_form(request, page.find_cluster(), respond, is_save=page.is_save())
+    cluster = page.find_cluster()
+    at, head = _take_position(request, cluster)
+    start, refusal = _judge_moment(request, cluster, at)
+    moment = vars(request)["admin_moment"] = page.choose_moment(as_of(cluster, at), refusal)
+    set_current_cluster(request, cluster)
+    page.filter_list(cluster)
+    if not (page.has_past and moment.is_shown):
+        return _keep_moment(respond(), moment.past)
+    _require_head(request)
+    if page.is_save():
+        return _save_in_admin(request, page, cluster, (at, head), respond)
+    if moment.has_tables and request.method == "GET" and (address := page.locate_by_name(moment.past)):
+        return _keep_moment(HttpResponseRedirect(address), moment.past)
+    vars(request)["form_cluster"] = as_of(cluster, start)
+    with show_past(moment.past, with_tables=moment.has_tables):
+        return _keep_moment(respond(), moment.past)
+
+
+def _require_head(request: HttpRequest) -> None:
+    if request.method == "POST" and not request.POST.get(_REWIND):
+        raise PermissionDenied("The past is read-only.")
+
+
+def _judge_moment(request: HttpRequest, cluster: Cluster, at: int) -> tuple[int, str]:
+    """Return the event that a form shows, and why the user can save nothing there, or ""."""
+    if not may_write(request.user):
+        return at, "Editing the past needs the “Can change cluster” permission."
+    try:
+        return _find_start(cluster, at), ""
+    except Refused as refusal:
+        return at, str(refusal)
+
+
+def _save_in_admin(
+    request: HttpRequest, page: AdminPage, cluster: Cluster, position: tuple[int, int], respond: _Respond
+) -> HttpResponseBase:
+    def respond_with_stored_rows() -> HttpResponseBase:
+        page.translate_selection(cluster)
+        return respond()
+
+    _require_right_to_undo(request)
+    at, head = position
+    try:
+        return _save_edit(request, cluster, at, head, respond_with_stored_rows)
+    except Refused as refusal:
+        return _show_refusal(request, cluster_or_404(cluster.name), at, refusal)
+
+
+def _keep_moment(response: HttpResponseBase, past: Cluster) -> HttpResponseBase:
+    """Keep a redirect at the moment, unless it leads to another cluster, or this one is gone."""
+    address = response.get("Location") or ""
+    is_related = address.startswith((reverse("admin:index"), past.get_absolute_url()))
+    if is_related and Cluster.objects.filter(pk=past.pk, name=past.name).exists():
+        response["Location"] = _locate(address, past, past.seq)
+    return response
+
+
+def _take_position(request: HttpRequest, cluster: Cluster) -> tuple[int, int]:
+    """Return the event to go back to and the head that the user saw, and hide the position from the view."""
+    text = request.POST.get(_REWIND) or f"{request.GET['at']}-{cluster.seq}"
+    at, head = map(parse_whole_number, text.partition("-")[::2])
+    if not at or not head or at > cluster.seq:
+        raise Http404(f"No such event in `{cluster.name}`. The latest event is {cluster.seq}.")
+    if at < store.pruned_seq(cluster.pk):
+        raise Http404(f"Event {at} is older than the history that `{cluster.name}` keeps.")
+    vars(request)["past_cluster"] = as_of(cluster, at)  # for `show`
+    query = request.GET.copy()
+    for name in (*_POSITION, SETTLE):
+        query.pop(name, None)
+    request.GET, request.META["QUERY_STRING"] = query, query.urlencode()  # type: ignore[assignment]
+    return at, head
+
+
+def _render_view(call_view: _Respond) -> HttpResponseBase:
+    response = call_view()
+    return response.render() if isinstance(response, SimpleTemplateResponse) else response
+
+
+def _save_edit(request: HttpRequest, cluster: Cluster, at: int, head: int, respond: _Respond) -> HttpResponseBase:
+    """Return the view's response. It leads to the new head, or stays in the past if nothing was saved."""
+    response, has_written = HttpResponseBase(), False
+
+    def change() -> None:
+        nonlocal response, has_written
+        start = store.identity_of(cluster.pk)
+        response = respond()
+        has_written = store.identity_of(cluster.pk) != start
+
+    is_saved = False
+    try:
+        is_saved = bool(edit_at(cluster.pk, at, head, change, request.user.get_username()).events)
+    finally:
+        if has_written and not is_saved:
+            list(messages.get_messages(request))  # drops the news of a write that was rolled back
+    if has_written and not is_saved:
+        if is_in_drawer(request):
+            return JsonResponse({"first": 0, "last": 0})
+        messages.info(request, "Nothing was changed.")
+    if response.has_header("Location"):
+        response["Location"] = _locate(response["Location"], cluster, None if is_saved else at)
+    return response
+
+
+def _locate(address: str, cluster: Cluster, at: int | None) -> str:
+    parts = urlsplit(address)
+    query = [(name, value) for name, value in parse_qsl(parts.query, keep_blank_values=True) if name not in _POSITION]
+    if at is not None:
+        query.append(("at", str(at)))
+        if address.startswith(reverse("admin:index")) and "cluster" not in dict(query):
+            query.append(("cluster", cluster.name))
+    return parts._replace(query=urlencode(query)).geturl()
+
+
+def _show_refusal(request: HttpRequest, cluster: Cluster, at: int, refusal: Refused) -> HttpResponseBase:
+    """Say why nothing was saved. If another try can succeed, offer one with the same input."""
+    if is_in_drawer(request):
+        return JsonResponse({"ok": False, "error": str(refusal), "head": cluster.seq}, status=409)
+    vars(request)["past_cluster"] = as_of(cluster, at)
+    names = [name for name in request.POST if name not in (_REWIND, "csrfmiddlewaretoken")]
+    context = {
+        "refusal": refusal,
+        "may_retry": isinstance(refusal, NotNow),
+        "fields": [(name, value) for name in names for value in request.POST.getlist(name)],
+    }
+    response = show(request, "edits/refused.html", "", cluster, **context)
+    response.status_code = 409
+    return response

@@ -1,0 +1,14 @@
+"""URLs of the edits feature."""
+
+from django.urls import path
+
+from dashboard.board.edits import forecast_views, save_messages, views
+
+cluster_patterns = [
+    path("edits/forecast/message/", save_messages.show_forecast, name="edit-forecast-message"),
+    path("edits/compare/", forecast_views.compare_runs, name="edit-compare"),
+    path("edits/draws/", forecast_views.switch_draws, name="edit-draws"),
+    path("edits/restore/", views.restore_state, name="edit-restore"),
+    path("edits/start/", views.make_start, name="edit-move-start"),
+    path("edits/branch/", views.offer_branch, name="edit-offer"),
+]

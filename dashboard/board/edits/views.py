@@ -1,0 +1,74 @@
+"""Views that take edits back, move the start, and offer a branch of a mirror."""
+
+from urllib.parse import urlsplit
+
+from django.contrib import messages
+from django.http import HttpRequest, HttpResponseBase
+from django.shortcuts import redirect
+from django.urls import reverse
+from django.views.decorators.http import require_POST
+
+from dashboard.board.edits.restoring import move_start, restore
+from dashboard.common.actions import require_write_access
+from dashboard.common.links import find_surviving_url
+from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, read_at_seq, show
+from scheduler.engine.errors import Refused
+from scheduler.engine.values.integers import parse_whole_number
+from scheduler.models import Cluster
+from scheduler.services.addresses import sanitize_redirect
+
+
+def get_next_url(request: HttpRequest, cluster: Cluster) -> str:
+    given = request.POST.get("next") or request.GET.get("next", "")
+    return sanitize_redirect(given) or reverse("problems", args=(cluster.name,))
+
+
+@require_POST
+def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Go back `to` the "snapshot", the "start", the state before the "last" edit, or the one that was just "undone".
+
+    "from-SEQ" takes back the edit that begins at that event with all later ones, and "only-SEQ" repeats those.
+    "reversal" takes back the latest of these requests, or a move of the start.
+    `edit` is the first event of the last edit that the user saw, so that nobody's newer edit is lost unseen.
+    """
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    seen_edit = parse_whole_number(request.POST.get("edit", "")) or 0
+    address = get_next_url(request, row)
+    try:
+        text = restore(row.pk, request.POST.get("to", ""), seen_edit, request.user.get_username())
+        messages.success(request, text, extra_tags="spoken")
+        if request.POST.get("to") != "reversal":
+            address = _leave_past(address)
+    except Refused as error:
+        messages.error(request, str(error))
+    return redirect(find_surviving_url(row, address))
+
+
+def _leave_past(address: str) -> str:
+    parts = urlsplit(address)
+    query = [pair for pair in parts.query.split("&") if pair.partition("=")[0] not in ("at", "upto")]
+    return parts._replace(query="&".join(query)).geturl()
+
+
+@require_POST
+def make_start(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Make the event `at`, or else the latest, the one to which Restart and Reset return."""
+    require_write_access(request)
+    row, given = cluster_or_404(cluster), request.POST.get("at", "")
+    seq = parse_whole_number(given)
+    if given and not 0 < (seq or 0) <= row.seq:
+        raise PageNotFound(f"No such event in `{row.name}`. The latest event is {row.seq}.")
+    try:
+        messages.success(request, move_start(row.pk, seq), extra_tags="spoken")
+    except Refused as error:
+        messages.error(request, str(error))
+    return redirect(get_next_url(request, row))
+
+
+@cluster_view
+def offer_branch(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    address = get_next_url(request, cluster)
+    if not hasattr(cluster, "mirror"):
+        return redirect(address)
+    return show(request, "edits/offer.html", "", cluster, here=address, at=read_at_seq(request, cluster))

@@ -1,0 +1,22 @@
+"""The frame that comes with a page's HTML."""
+
+from copy import copy
+
+from django.http import HttpRequest
+
+from dashboard.access import may_view_values
+from dashboard.board.frames.presenters import FramePresenter, Occasion
+from dashboard.board.frames.schemas import Frame, Rights, View
+from dashboard.common.views import get_edit_log
+from scheduler.models import Cluster
+
+
+def present_first_frame(request: HttpRequest, cluster: Cluster, view: View) -> Frame:
+    """`cluster` may be a view of the past."""
+    latest = copy(cluster)
+    if vars(latest).pop("at", None):
+        latest.seq = vars(latest).pop("head_seq")
+    rights = Rights.of(request.user, cluster.pk)._replace(views_values=may_view_values(request))
+    presenter = FramePresenter(latest, view, rights, Occasion.FIRST)
+    presenter.log = get_edit_log(request, cluster, presenter.seq)
+    return presenter.present()

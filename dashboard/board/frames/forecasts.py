@@ -1,0 +1,21 @@
+"""Plays the forecast that a frame lacks."""
+
+from dashboard.board.edits.forecast_progress import ForecastProgress
+from dashboard.common.forecasts import ForecastBar
+from scheduler.engine.errors import PodiumError
+from scheduler.models import Cluster
+from scheduler.services import forecasts
+from scheduler.what_if.run import Progress
+
+
+def complete_forecast(cluster: Cluster, bar: ForecastBar, *, can_write: bool, progress: Progress | None = None) -> None:
+    """Give the bar its forecast or its failure. A writer's forecast is saved with the edit."""
+    edit = bar.edits[-1]
+    try:
+        bar.forecast = forecasts.get_forecast(cluster, bar.edits, progress or ForecastProgress(cluster, edit))
+    except PodiumError as error:
+        bar.failure = f"No forecast: {error}"
+        return
+    if can_write:
+        forecasts.save_forecast(edit, bar.forecast)
+        edit.refresh_from_db(fields=["forecast"])

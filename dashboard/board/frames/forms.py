@@ -1,0 +1,52 @@
+"""Reads a view from the query that a page sends, over HTTP or its WebSocket. `static/js/view.js` writes it."""
+
+from typing import cast, get_args
+
+from django.http import Http404, QueryDict
+
+from dashboard.board.frames.schemas import PageName, View
+from scheduler.engine.cycle.phases import MAIN_PHASES
+from scheduler.engine.values.integers import parse_whole_number
+from scheduler.services.addresses import sanitize_redirect
+
+MAX_OPENED = 8  # lanes; more would not fit the timeline
+
+
+def parse_view(query: QueryDict) -> View:
+    """Raise `Http404` for an invalid value. Whether the log has the event is not checked."""
+    page = query.get("page", "board")
+    if page not in get_args(PageName):
+        raise Http404(f"`page` must be one of {', '.join(get_args(PageName))}.")
+    phase = parse_phase(query)
+    path = query.get("path", "")
+    if path and sanitize_redirect(path) != path:
+        raise Http404("`path` must be that of a page.")
+    at = _parse_event(query, "at")
+    pod = query.get("pod", "")
+    return View(
+        cast(PageName, page),
+        path,
+        at=at or None,
+        upto=phase if at else "",
+        by_phase=query.get("by") == "phase",
+        hides_answers="hide" in query,
+        opened=tuple(query.getlist("open")[-MAX_OPENED:]) if "lanes" in query else None,
+        pod=pod if pod.isprintable() else "",
+        pod_seq=_parse_event(query, "selected"),
+        end_seq=_parse_event(query, "ended"),
+        after=_parse_event(query, "after"),
+    )
+
+
+def parse_phase(query: QueryDict) -> str:
+    phase = query.get("upto", "")
+    if phase and phase not in MAIN_PHASES[:-1]:
+        raise Http404(f"`upto` must be one of {', '.join(MAIN_PHASES[:-1])}.")
+    return phase
+
+
+def _parse_event(query: QueryDict, name: str) -> int:
+    seq = parse_whole_number(query.get(name) or "0")
+    if seq is None:
+        raise Http404(f"`{name}` must be the number of an event.")
+    return seq

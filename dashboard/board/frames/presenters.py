@@ -1,0 +1,305 @@
+"""Builds the frame for the WebSocket, a request, a page's HTML and a saved run."""
+
+from enum import Enum, auto
+from functools import cached_property
+from typing import Any
+
+import msgspec
+from django.template.loader import render_to_string
+from django.urls import reverse
+
+from dashboard.board.edits.menu import build_edit_menu, build_past_menu
+from dashboard.board.frames.forecasts import complete_forecast
+from dashboard.board.frames.schemas import Frame, Rights, View, build_stamp, read_revision
+from dashboard.board.picture.forecast import load_forecast_picture
+from dashboard.board.picture.moments import has_moment
+from dashboard.board.picture.presenters import present_picture
+from dashboard.board.presenters.state import FrameSnapshot, cluster_state, load_frame_snapshot
+from dashboard.board.stage.presenters import StagePresenter
+from dashboard.board.status.admin_line import render_admin_line
+from dashboard.board.status.commands import list_command_rows
+from dashboard.board.status.presenters import needs_steps, present_status
+from dashboard.board.status.schemas import StatusLine, StatusPage
+from dashboard.common.forecasts import ForecastBar, build_forecast_bar
+from dashboard.cycles.rows.step import load_question_rows, load_step_rows
+from dashboard.lanes.presenters.forecast import present_edit_lanes
+from dashboard.lanes.presenters.picture import load_timeline
+from dashboard.load import GivingWay
+from dashboard.queue.presenters.page import build_queues
+from scheduler import store
+from scheduler.models import Cluster
+from scheduler.selectors.command_results import load_command_result
+from scheduler.selectors.edits import EditLog, read_edits
+from scheduler.selectors.history import Position
+from scheduler.selectors.past import as_of
+from scheduler.selectors.steps import Steps, describe_steps
+from scheduler.services import forecasts
+from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.store.cache import LRUCache
+from scheduler.store.visibility import limit_values
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.forecast.table import Table
+
+_MAX_QUICK_OBJECTS = 2_000  # nodes and pods; a guess at where looking one step ahead becomes a noticeable wait
+_edit_entries: LRUCache[str, str] = LRUCache(256)  # a dozen full menus; a step changes few entries
+
+
+class Occasion(Enum):
+    FIRST = auto()
+    """For a page's HTML. It leaves out what would keep the browser blank."""
+    USUAL = auto()
+    SCORING = auto()
+    """The open cycle before its scores, which the workers' progress fills in."""
+    LATE = auto()
+    """With the simulations that the usual frame awaits."""
+
+
+class FramePresenter:
+    """`cluster` is the row at the latest event. Every part is read at `seq`, however the log grows meanwhile."""
+
+    def __init__(self, cluster: Cluster, view: View, rights: Rights, occasion: Occasion = Occasion.USUAL) -> None:
+        self.cluster, self.view, self.rights, self.occasion = cluster, view, rights, occasion
+        self.seq = view.at or cluster.seq
+        self.phase = "PreScore" if occasion is Occasion.SCORING else view.upto
+        self._past = Position(view.at, view.upto) if view.at else None
+        self._is_mirror = hasattr(cluster, "mirror")
+        self._is_running = cluster.wanted == Cluster.Wanted.RUNNING and not view.at
+        self._lacks_parts = self._lacks_outlook = False
+
+    def present(self, stamp: str = "") -> Frame:
+        """Pass the `stamp` if it was read together with the cluster's row."""
+        with limit_values(lambda: self.rights.views_values):
+            if self.occasion is Occasion.LATE:
+                self._play_forecast()
+            frame: Frame = {
+                "key": f"{self.cluster.name} {self.seq} {self.phase}".strip(),
+                "stamp": stamp or build_stamp(read_revision(self.cluster), self.rights),
+                "cluster_id": self.cluster.pk,
+                "past": self._past is not None,
+                "upto": self.view.upto,
+            }
+            if self.view.page == "admin":
+                self._add_admin_line(frame)
+            else:
+                self._add_page(frame)
+        if self._lacks_parts:
+            frame["stamp"] = ""
+        return frame
+
+    @cached_property
+    def snapshot(self) -> FrameSnapshot:
+        return load_frame_snapshot(self.cluster, self.seq, is_past=self._past is not None, phase=self.phase)
+
+    @cached_property
+    def log(self) -> EditLog:
+        return read_edits(self.cluster, self.seq)
+
+    @cached_property
+    def _latest_log(self) -> EditLog:
+        return self.log if self.seq == self.cluster.seq else read_edits(self.cluster, self.cluster.seq)
+
+    @cached_property
+    def bar(self) -> ForecastBar | None:
+        bar = build_forecast_bar(self.cluster, self.log)
+        if bar and bar.forecast is None and not self.rights.change_cluster:  # a reader's forecast is not saved
+            bar.forecast = forecasts.peek_forecast(self.cluster, bar.edits)
+        return bar
+
+    @cached_property
+    def line(self) -> StatusLine:
+        page = StatusPage("lanes" if self.view.has_timeline else "quiet", self.view.path)
+        line = present_status(self.cluster, page, self.log, self.bar, self._past, self._describe_steps(page))
+        if self._past and (last := self._latest_log.last) and last.first_seq > self.seq:
+            line.later_edit = last
+        return line
+
+    @cached_property
+    def _pair(self) -> RunPair | None:
+        """The runs of the forecast that the page draws, if they are at hand."""
+        if not self._draws_forecast() or self.bar is None:
+            return None
+        if self.occasion is Occasion.LATE:
+            return forecasts.get_pair(self.cluster, self.bar.edits, GivingWay())
+        return forecasts.peek_pair(self.cluster, self.bar.edits)
+
+    @cached_property
+    def _stage(self) -> StagePresenter:
+        return StagePresenter(self.cluster, self.view, self.snapshot)
+
+    def _get_staged_forecast(self) -> RunPair | None:
+        return None if self._stage.explains_pod else self._pair
+
+    def _load_result(self) -> Table | None:
+        if not self._stage.has_rows or self.line.state != "end":
+            return None
+        result = load_command_result(self.cluster, list_command_rows(self.log), self.log.state_seq)
+        return result.table if result else None
+
+    def _draws_forecast(self) -> bool:
+        if self.view.hides_answers or not self.line.drawn_seq:
+            return False
+        return self.view.page == "board" or self.view.opened is not None
+
+    def _play_forecast(self) -> None:
+        if self.bar is None or not self.line.awaits_forecast:
+            return
+        shown = as_of(self.cluster, self.seq) if self._past else self.cluster
+        complete_forecast(shown, self.bar, can_write=self.rights.change_cluster)
+        del self.line
+
+    def _is_large(self) -> bool:
+        return self.snapshot.node_count + self.snapshot.pod_count > _MAX_QUICK_OBJECTS
+
+    def _reads_state(self) -> bool:
+        """Only the board and Queue load the cluster for their HTML."""
+        return self.occasion is not Occasion.FIRST or self.view.page in ("board", "queue")
+
+    def _postpone_slow_part(self) -> bool:
+        """Return whether the caller is to leave its part to the next frame."""
+        if self.occasion is Occasion.FIRST and (not self._reads_state() or self._is_large()):
+            self._lacks_parts = True
+            return True
+        return False
+
+    def _describe_steps(self, page: StatusPage) -> Steps | None:
+        has_ended = self.view.end_seq == self.seq
+        if not has_ended and not needs_steps(self.cluster, page, self.log, self.bar, self._past):
+            return None
+        if self.occasion is Occasion.SCORING or self._postpone_slow_part():
+            return None
+        steps = describe_steps(
+            self.cluster,
+            Position(self.seq, self.phase),
+            by_phase=self.view.by_phase,
+            with_progress=True,
+            may_simulate=self.occasion is Occasion.LATE or not self._is_large(),
+        )
+        self._lacks_outlook = not steps.outlook.is_known
+        return steps
+
+    def _add_admin_line(self, frame: Frame) -> None:
+        cluster = self.cluster
+        frame["cluster"] = {"seq": self.seq, "head_seq": cluster.seq, "wanted": cluster.wanted}
+        can_write = self.rights.change_cluster and not self._is_mirror
+        frame["status"] = render_admin_line(cluster, self._past, can_write=can_write).strip()
+
+    def _add_page(self, frame: Frame) -> None:
+        if self._reads_state():
+            frame["cluster"] = self.describe_cluster()
+        frame["is_hidden"] = self.view.hides_answers
+        frame.update(self.present_line())
+        frame["edits"] = self.render_edits()
+        if self.view.has_timeline:
+            frame["timeline"] = self.draw_timeline()
+            frame["forecast_lanes"] = self._draw_forecast_lanes()
+        if self.view.page == "board":
+            self._add_board(frame)
+        elif self.view.page == "queue":
+            frame["lanes"], frame["queues"] = self.snapshot.lanes, self.draw_queues()
+        frame["awaits_simulation"] = self._awaits_simulation()
+
+    def _awaits_simulation(self) -> bool:
+        if self._is_running or self._lacks_parts or self.occasion is Occasion.SCORING:
+            return False
+        lacks_runs = self._draws_forecast() and self._pair is None
+        return self.line.awaits_forecast or self._lacks_outlook or lacks_runs
+
+    def _add_board(self, frame: Frame) -> None:
+        snapshot = self.snapshot
+        frame.update({"lanes": snapshot.lanes, "step_rows": snapshot.step_rows})
+        frame.update({"zones": snapshot.zones, "pod_counts": snapshot.pod_counts})
+        frame.update(self._stage.present(self._get_staged_forecast(), self._load_result()))
+        if not (frame["cycle"] or frame["step_rows"]):  # the stage explains something else than the last step
+            frame["step_rows"] = load_step_rows(self.cluster, self.seq, None)
+        frame["picture"] = self.draw_picture()
+        frame["question"] = self.load_question()
+        frame["answer_key"] = self.build_answer_key()
+
+    def describe_cluster(self) -> dict[str, Any]:
+        can_write = self.rights.change_cluster and not self._past
+        return dict(cluster_state(self.cluster, self.snapshot, can_write=can_write))
+
+    @cached_property
+    def context(self) -> dict[str, Any]:
+        """For the templates. It has no request, so nothing but the rights can tell two users apart."""
+        can_edit = self.rights.change_cluster and not self._is_mirror
+        if self._past:
+            can_edit = can_edit and self.seq >= get_snapshot_seq(self.cluster)
+        return {
+            "cluster": self.cluster,
+            "at": self.view.at,
+            "can_edit": can_edit,
+            "can_write": can_edit and not self._past,
+            "perms": {"scheduler": self.rights._asdict()},
+        }
+
+    def present_line(self) -> Any:
+        """Return the frame's `status` and `flags`."""
+        line = self.line
+        flags = {"is_done": line.is_done, "is_at_start": line.is_at_start, "is_first": line.is_first}
+        return {"status": self._render("status/_line.html", line=line), "flags": flags if line.is_complete else {}}
+
+    def render_edits(self) -> str:
+        if self._is_mirror:
+            return ""
+        if self._past and self.context["can_edit"]:
+            menu = build_past_menu(self.cluster, self.log, self._latest_log)
+        else:
+            menu = build_edit_menu(self.cluster, self.log)
+        entries = [self._render_edit(entry, is_last=entry is menu.entries[-1]) for entry in menu.entries]
+        return self._render("edits/_menu.html", menu=menu, entries=entries, edit_log=self.log)
+
+    def _render_edit(self, entry: object, *, is_last: bool) -> str:
+        values = {
+            "entry": entry,
+            "is_last": is_last,
+            "at": is_last and self.view.at,
+            "can_edit": self.context["can_edit"],
+            "compare_url": self._compare_url,
+        }
+        return _edit_entries.get_or_create(repr(values), lambda: render_to_string("edits/_entry.html", values))
+
+    @cached_property
+    def _compare_url(self) -> str:
+        return reverse("edit-compare", args=(self.cluster.name,))
+
+    def _render(self, template: str, **values: object) -> str:
+        return render_to_string(template, self.context | values).strip()  # a plain str, which msgspec can encode
+
+    def draw_timeline(self) -> dict[str, Any] | None:
+        if self._postpone_slow_part():
+            return None
+        is_hidden = self.view.hides_answers
+        hides_later = is_hidden and self._past is not None
+        return load_timeline(
+            self.cluster, self.seq, self.view.opened, hides_later=hides_later, is_plain=is_hidden, loaded=self.log.rows
+        )
+
+    def _draw_forecast_lanes(self) -> object:
+        if self.view.opened is None or self._pair is None or self.bar is None:
+            return None
+        return present_edit_lanes(self.cluster, self.bar.edits[-1], self._pair)
+
+    def draw_queues(self) -> dict[str, Any]:
+        after = self.view.after if self.view.after < self.seq else 0
+        with store.reading(self.cluster.pk, self.seq) as state:
+            return build_queues(state, self.cluster, after)
+
+    def load_question(self) -> Any:
+        if not self.view.hides_answers or self._is_running:
+            return None
+        return load_question_rows(self.cluster, self.seq)
+
+    def build_answer_key(self) -> dict[str, list[str]] | None:
+        if not self.view.hides_answers:
+            return None
+        return {"examined": list(self.snapshot.marks.reasons), "tied": sorted(self.snapshot.marks.ties)}
+
+    def draw_picture(self) -> dict[str, Any] | None:
+        if self._stage.has_rows:
+            return None
+        if pair := self._get_staged_forecast():
+            return msgspec.structs.asdict(load_forecast_picture(self.cluster, self.seq, pair))
+        if not has_moment(self.cluster, self.seq) and self._postpone_slow_part():
+            return None
+        return msgspec.structs.asdict(present_picture(self.cluster, self.seq, hides_answers=self.view.hides_answers))

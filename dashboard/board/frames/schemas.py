@@ -1,0 +1,107 @@
+"""A frame, and the three things that decide it: the cluster's stamp, the page's view and the user's rights."""
+
+from hashlib import blake2b
+from typing import Any, Literal, NamedTuple, Required, Self, TypedDict
+
+from django.contrib.auth.models import AbstractUser, AnonymousUser
+
+from dashboard.board.stage.schemas import Stage
+from dashboard.cycles.schemas import CycleView, RowsView
+from dashboard.queue.schemas import Lane
+from scheduler import store
+from scheduler.models import Cluster
+from scheduler.services.access import may_create, may_view_sensitive, may_write
+
+PageName = Literal["board", "queue", "lanes", "quiet", "admin"]
+"""Other pages that have the timeline are `lanes`, and the rest are `quiet`."""
+
+
+class View(NamedTuple):
+    """What a page asks for. `at` is None for the latest event, and `after` is the event that the page shows now.
+
+    `opened` has the timeline's open lanes, or is None for one strip. The user selected `pod` at event `pod_seq`.
+    At `end_seq`, a Step has found nothing left to do.
+    """
+
+    page: PageName
+    path: str = ""
+    at: int | None = None
+    upto: str = ""
+    by_phase: bool = False
+    hides_answers: bool = False
+    opened: tuple[str, ...] | None = None
+    pod: str = ""
+    pod_seq: int = 0
+    end_seq: int = 0
+    after: int = 0
+    is_replayed: bool = False  # whether the page has just stepped here from the past
+
+    @property
+    def has_timeline(self) -> bool:
+        return self.page in ("board", "queue", "lanes")
+
+
+class Rights(NamedTuple):
+    """All that a frame knows of its user. The first three are named after their permissions."""
+
+    change_cluster: bool = False
+    add_cluster: bool = False
+    delete_pod: bool = False
+    views_values: bool = False
+
+    @classmethod
+    def of(cls, user: AbstractUser | AnonymousUser, cluster_id: int) -> Self:
+        may_delete_pods = user.has_perm("scheduler.delete_pod")
+        return cls(may_write(user), may_create(user), may_delete_pods, may_view_sensitive(user, cluster_id))
+
+
+class ZoneNodes(TypedDict):
+    name: str
+    nodes: list[str]
+
+
+class Frame(TypedDict, total=False):
+    """A page gets the parts that it draws. `status` and `edits` are HTML."""
+
+    key: Required[str]  # the cluster, the event and the phase
+    stamp: Required[str]  # "" in a page's first frame, if that lacks parts
+    cluster_id: Required[int]  # changes if the cluster is replaced
+    past: Required[bool]
+    upto: Required[str]
+    is_hidden: bool  # whether it was built for Hide answers
+    awaits_simulation: bool
+    cluster: dict[str, Any]
+    status: str
+    flags: dict[str, bool]
+    edits: str
+    timeline: dict[str, Any] | None
+    forecast_lanes: object
+    lanes: list[Lane]
+    stage: Stage
+    cycle: CycleView | None  # the one that the stage explains
+    preview: RowsView | None  # the filters for the selected pod, now
+    reconcile: object
+    verdicts: object
+    step_rows: RowsView | None
+    zones: list[ZoneNodes]
+    pod_counts: list[int]  # of the nodes in `zones`
+    answer_key: dict[str, list[str]] | None  # for Hide answers: the latest cycle's `examined` and `tied` nodes
+    picture: dict[str, Any] | None
+    question: RowsView | None
+    queues: dict[str, Any]
+
+
+def describe_head(cluster: Cluster) -> tuple[Any, ...]:
+    """Return the latest event, and then what can change without an event."""
+    run = cluster.wanted, cluster.wanted_reason, cluster.speed, cluster.steps_per_second, cluster.is_live, cluster.until
+    return cluster.seq, *run, cluster.start_seqs, cluster.reversal, cluster.refused_evictions
+
+
+def read_revision(cluster: Cluster) -> str:
+    """Return a text that changes whenever something stored changes a frame."""
+    return repr((cluster.pk, describe_head(cluster), store.count_saved_forecasts(cluster.pk)))
+
+
+def build_stamp(revision: str, rights: Rights) -> str:
+    """A page whose frame has this stamp needs no other until its view changes."""
+    return blake2b(f"{revision} {tuple(rights)}".encode(), digest_size=8).hexdigest()

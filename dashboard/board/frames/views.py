@@ -1,0 +1,40 @@
+"""A whole frame over HTTP: for a move through the history, after a gap, and without a WebSocket."""
+
+from django.http import HttpRequest, HttpResponse
+
+from dashboard.board.frames.forms import parse_view
+from dashboard.board.frames.presenters import FramePresenter, Occasion
+from dashboard.board.frames.schemas import Rights, build_stamp, read_revision
+from dashboard.board.steps import find_target
+from dashboard.common.views import cluster_view, json_response, read_at_seq
+from scheduler.models import Cluster
+from scheduler.services.notifications import publish
+
+
+@cluster_view
+def get_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return the frame of a view, or of the position `?to=` from it. Answer 204 if its stamp is still `?unless=`."""
+    view = parse_view(request.GET)._replace(at=read_at_seq(request, cluster))
+    rights = Rights.of(request.user, cluster.pk)
+    stamp = build_stamp(read_revision(cluster), rights)
+    if request.GET.get("unless") == stamp:
+        return HttpResponse(status=204)
+    has_moved = False
+    if "to" in request.GET:
+        at, phase, has_moved = find_target(request, cluster)
+        view = view._replace(at=at, upto=phase if at else "", is_replayed=request.GET["to"] == "forward")
+    return json_response({"frame": FramePresenter(cluster, view, rights).present(stamp), "has_moved": has_moved})
+
+
+@cluster_view
+def get_late_frame(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return the frame with its simulations. Answer 204 if the view has moved on from event `?after=`."""
+    view = parse_view(request.GET)._replace(at=read_at_seq(request, cluster))
+    if view.after and view.after != (view.at or cluster.seq):
+        return HttpResponse(status=204)
+    rights = Rights.of(request.user, cluster.pk)
+    stamp = build_stamp(read_revision(cluster), rights)
+    frame = FramePresenter(cluster, view, rights, Occasion.LATE).present()
+    if frame["stamp"] != stamp:  # a forecast was saved, which other pages show too
+        publish(cluster.pk, cluster.seq, events=())
+    return json_response({"frame": frame})

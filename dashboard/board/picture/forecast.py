@@ -1,0 +1,78 @@
+"""The picture after an edit: the present cluster, with marks for the forecast's differences."""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from dashboard.board.picture.differences import render_differences
+from dashboard.board.picture.moments import load_moment, load_start
+from dashboard.board.picture.presenters import BoardPicture, plan_end, present_lists
+from scheduler import store
+from scheduler.analysis.board_nodes import NodeReader
+from scheduler.analysis.node_bricks import Brick, PictureNode, label_workloads, mark_changes, read_brick
+from scheduler.engine.plugins.default_preemption.importance import start_us
+from scheduler.engine.state.families import get_families
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.requests import CPU
+from scheduler.models import Cluster
+from scheduler.reports.picture.cluster import PictureOptions
+from scheduler.reports.picture.plan import Plan
+from scheduler.selectors.edit_effects import find_last_edit
+from scheduler.store.cache import LRUCache
+from scheduler.what_if.forecast.marks import NodeMarks, OwnedPod, mark_pods
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.forecast.table import get_table
+
+_CACHED_FORECASTS = 2  # of large clusters, as for their runs
+_forecasts: LRUCache[tuple[object, ...], BoardPicture] = LRUCache(_CACHED_FORECASTS, lambda drawn: len(drawn.nodes))
+
+
+def load_forecast_picture(cluster: Cluster, seq: int, pair: RunPair) -> BoardPicture:
+    """Draw it once for all viewers. `pair` is that of the edit which ends at event `seq`."""
+    key = cluster.pk, cluster.created, pair.edited.source.seq, seq
+    return _forecasts.get_or_create(key, lambda: _present_forecast(cluster, seq, pair))
+
+
+def _present_forecast(cluster: Cluster, seq: int, pair: RunPair) -> BoardPicture:
+    start = load_start(cluster, seq, find_last_edit(cluster, store.lineage(cluster.pk, seq)))
+    moment = load_moment(cluster, seq, start.plan)
+    picture = present_lists(seq, moment._replace(confined={}), when="now")
+    picture.moment, picture.harmed = "forecast", render_differences(pair)
+    nodes = mark_changes(start.before, moment.nodes, marks_pods=False, marks_trades=False)
+    if get_table(pair).ends:
+        with store.reading(cluster.pk, seq) as state:
+            nodes = _Marker(pair, state, start.plan).mark_nodes(nodes)
+    picture.add_nodes(nodes, PictureOptions(is_board=True, plan=plan_end(start, nodes)))
+    return picture
+
+
+class _Marker:
+    def __init__(self, pair: RunPair, state: SimulationState, plan: Plan) -> None:
+        table = get_table(pair)
+        self._ends, self._marks, self._resource = table.ends, mark_pods(pair, state), plan.resource
+        self._labels = label_workloads({*get_families(state).by_owner, *(row.owner for row in table.rows)})
+        self._reader = NodeReader(state, plan.resource, lambda _: 0, None, has_bricks=plan.layout == "cards")
+
+    def mark_nodes(self, present: Sequence[PictureNode]) -> list[PictureNode]:
+        nodes = {node.name: node for node in present}
+        for name, end in self._ends.items():
+            exists = name in nodes and nodes[name].state != "removed"
+            if exists and end.edited is None:
+                nodes[name] = replace(nodes[name], note="would be removed")
+            elif not exists and end.edited and end.edited.node:
+                nodes[name] = replace(self._reader.read_empty_node(end.edited.node), state="added", is_future=True)
+        for name in nodes.keys() & self._marks.keys():
+            nodes[name] = replace(nodes[name], bricks=self._mark_bricks(nodes[name].bricks, self._marks[name]))
+        return list(nodes.values())
+
+    def _mark_bricks(self, present: Sequence[Brick] | None, marks: NodeMarks) -> tuple[Brick, ...]:
+        """A gauge has no `present` bricks, and gets only the marked ones."""
+        bricks = {brick.key: brick for brick in present or ()}
+        for pod in marks.departures:
+            brick = bricks.get(pod.info.key) or self._read_brick(pod)
+            bricks[brick.key] = replace(brick, mark="would-leave", workload="/".join(pod.owner))
+        return (*bricks.values(), *(replace(self._read_brick(pod), mark="would-arrive") for pod in marks.arrivals))
+
+    def _read_brick(self, pod: OwnedPod) -> Brick:
+        other = None if self._resource == CPU else dict(pod.info.requested).get(self._resource, 0)
+        return replace(read_brick(pod.info, pod.owner, self._labels, None), other=other, started_us=start_us(pod.info))

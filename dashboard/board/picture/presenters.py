@@ -1,0 +1,132 @@
+"""Builds the board's picture at an event. Its marks compare it with the cluster before the latest edit."""
+
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
+
+import msgspec
+from msgspec import Struct
+
+from dashboard.board.picture.harm import Harm, load_harm
+from dashboard.board.picture.moments import ClusterMoment, Start, load_moment, load_start
+from dashboard.board.picture.workloads import WorkloadIndex
+from dashboard.cycles.rows.nodes import describe_nodes
+from scheduler import store
+from scheduler.analysis.node_bricks import PictureNode, mark_changes
+from scheduler.analysis.settling import Ending
+from scheduler.models import Cluster
+from scheduler.reports.harmed_workloads import Moment, WorkloadGroup, arrange_groups
+from scheduler.reports.picture.cluster import PictureOptions, draw_cluster
+from scheduler.reports.picture.fragments import recall_line, render_line
+from scheduler.reports.picture.plan import Plan, fits_cards
+from scheduler.reports.picture.wording import name_zone
+from scheduler.selectors.edit_effects import find_last_edit
+
+PLAYED_MEANINGS = {
+    "arrives": "arrived since the edit",
+    "leaves": "left",
+    "gain": "more since the edit",
+    "loss": "less",
+}
+
+
+class BoardPicture(Struct):
+    """`moment` is "forecast", "running" or "ended" after an edit, and else "". The parts that follow `title` are HTML.
+
+    `nodes` is split into lines, each in a list of its own, so that a saved run stores an unchanged node once.
+    Only `bricks.json` sets `has_verdicts`.
+    """
+
+    seq: int
+    moment: str = ""
+    is_awaited: bool = False
+    has_verdicts: bool = False
+    layout: str = ""
+    title: str = ""
+    nodes: list[list[str]] = []
+    legend: str = ""
+    confined: str = ""
+    harmed: str = ""
+    workloads: str = ""
+
+    def add_nodes(self, nodes: Sequence[PictureNode], options: PictureOptions) -> None:
+        drawn = draw_cluster(nodes, options)
+        self.layout = drawn.layout
+        self.nodes = [[line] for line in map(str.strip, drawn.html.split("\n")) if line]
+        self.legend = drawn.legend.strip()  # a plain str
+
+    def add_harm(self, harm: Harm) -> None:
+        self.moment = harm.moment
+        self.is_awaited = harm.is_awaited
+        if harm.groups:
+            self.harmed = _render_harm(msgspec.json.encode(harm.groups), harm.moment)
+
+
+def present_picture(cluster: Cluster, seq: int, *, hides_answers: bool = False) -> BoardPicture:
+    """Return the cluster at event `seq`. With `hides_answers`, it has nothing of an edit's effect on pods."""
+    edit = find_last_edit(cluster, store.lineage(cluster.pk, seq))
+    start = load_start(cluster, seq, edit)
+    moment = load_moment(cluster, seq, start.plan)
+    picture, nodes = present_lists(seq, moment), moment.nodes
+    if edit and not hides_answers:
+        picture.add_harm(load_harm(cluster, edit, seq))
+    marked = mark_changes(start.before, nodes, marks_pods=start.is_edited and not hides_answers, marks_trades=False)
+    has_gaps = len(marked) > len(nodes) and not start.is_edited
+    plan = start.plan
+    if (has_gaps or _is_outgrown(plan, marked)) and _has_ended(cluster, seq):
+        marked = marked[: len(nodes)] if has_gaps else marked
+        plan = plan_end(start, marked)
+    picture.add_nodes(marked, PictureOptions(is_board=True, meanings=PLAYED_MEANINGS, plan=plan))
+    return picture
+
+
+def present_lists(seq: int, moment: ClusterMoment, when: str = "") -> BoardPicture:
+    """Return a picture that has only its title and its lists of workloads."""
+    nodes, workloads, confined = moment
+    zones = [node.zone for node in nodes if not node.joins_us]
+    picture = BoardPicture(seq, title=describe_nodes(len(zones), set(zones)))
+    picture.workloads = render_workloads(workloads, when)
+    if confined:
+        lists = tuple((zone, name_zone(zone), _freeze_index(index)) for zone, index in confined.items())
+        picture.confined = recall_line("board/_confined.html", zones=lists).strip()
+    return picture
+
+
+def _has_ended(cluster: Cluster, seq: int) -> bool:
+    with store.reading(cluster.pk, seq) as state:
+        return state.open_cycle is None and Ending(state).is_reached(state)
+
+
+def _is_outgrown(plan: Plan, nodes: Sequence[PictureNode]) -> bool:
+    return plan.layout == "cards" and not fits_cards(0, len(nodes))
+
+
+def plan_end(start: Start, nodes: Sequence[PictureNode]) -> Plan:
+    """Cards give way to gauges only when the run has ended."""
+    return Plan(nodes, is_board=True, resource=start.plan.resource) if _is_outgrown(start.plan, nodes) else start.plan
+
+
+@lru_cache(maxsize=16)  # most steps change no count
+def _render_harm(groups: bytes, moment: Moment) -> str:
+    columns = arrange_groups(msgspec.json.decode(groups, type=list[WorkloadGroup]), moment)
+    return _render("board/_harmed.html", {"columns": columns})
+
+
+def _freeze_index(index: WorkloadIndex) -> WorkloadIndex:
+    return index._replace(entries=tuple(index.entries))
+
+
+def render_workloads(index: WorkloadIndex, when: str = "") -> str:
+    if not index.total:
+        return ""
+    totals = index._replace(entries=())
+    frame = recall_line("board/_workloads.html", index=totals, omitted=index.omitted, when=when)
+    return frame.replace("<slot>", "".join(map(_render_entry, index.entries)))
+
+
+@lru_cache(maxsize=2048)  # some 20 lists; a step changes few entries
+def _render_entry(entry: object) -> str:
+    return render_line("board/_workload.html", {"entry": entry})
+
+
+def _render(template: str, context: Mapping[str, object]) -> str:
+    return render_line(template, context).strip()  # a plain str, which msgspec can encode

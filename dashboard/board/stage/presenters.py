@@ -1,0 +1,223 @@
+"""Chooses the board's layout, and what explains the nodes at one moment."""
+
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from dashboard.board.frames.schemas import View
+from dashboard.board.presenters.state import FrameSnapshot
+from dashboard.board.stage.cycles import find_pod_cycle, find_telling_cycle, is_stepped_by_user
+from dashboard.board.stage.forecast import present_differences, present_stage_forecast
+from dashboard.board.stage.nodes import load_stage_rows
+from dashboard.board.stage.reconcile import StageReconcile, load_resting_reconcile, load_step_reconcile
+from dashboard.board.stage.refusal import present_refusal
+from dashboard.board.stage.schemas import Stage, StageForecast, StageRefusal
+from dashboard.board.stage.start import RunStart, find_first_node_seq, load_run_start
+from dashboard.cycles.presenters.loading import FaultyCycle, PresentedCycle, load_cycle_view, load_verdicts
+from dashboard.cycles.presenters.node_verdicts import present_verdicts
+from dashboard.cycles.rows.cycle import build_cycle_rows
+from dashboard.cycles.rows.nodes import MAX_UNGROUPED
+from dashboard.cycles.schemas import RowsView
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
+from scheduler import store
+from scheduler.engine.queue.entry import IN_FLIGHT, UNSCHEDULABLE
+from scheduler.models import Cluster
+from scheduler.selectors.attempts import preview_attempt
+from scheduler.selectors.cycles import cycle_record
+from scheduler.selectors.edit_effects import find_last_change
+from scheduler.selectors.refusals import find_refusal
+from scheduler.selectors.run_start import find_run_start
+from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.refused_evictions import read_refused_evictions
+from scheduler.store.visibility import reveal_values
+from scheduler.what_if.forecast.pairs import RunPair
+from scheduler.what_if.forecast.table import Table
+from scheduler.what_if.tense import Tense
+
+_WATCHABLE_PACE = 4  # steps a second; above it, the next step would replace a cycle before it could be read
+
+
+class _Explanation(NamedTuple):
+    """At most one of the first three is set. Without any, the stage says what the last step changed."""
+
+    cycle: PresentedCycle | None = None
+    preview: RowsView | None = None
+    reconcile: StageReconcile | None = None
+    is_earlier: bool = False
+    preview_verdicts: object = None
+
+
+class StagePresenter:
+    def __init__(self, cluster: Cluster, view: View, snapshot: FrameSnapshot, *, is_saved_run: bool = False) -> None:
+        self._cluster, self._view, self._snapshot, self._seq = cluster, view, snapshot, snapshot.seq
+        self._is_saved_run = is_saved_run
+        self._start_seq = find_run_start(cluster, snapshot.seq).last_seq
+        self._is_running = cluster.wanted == Cluster.Wanted.RUNNING and not view.at
+
+    @cached_property
+    def _rows_start(self) -> RunStart | None:
+        """None if the cluster gets the picture. A cycle has no row for each of more than `MAX_UNGROUPED` nodes."""
+        if self._snapshot.node_count > MAX_UNGROUPED:
+            return None
+        with reveal_values():  # it reads no sensitive value
+            start = load_run_start(self._cluster, self._start_seq)
+            if not start.node_count:
+                start = load_run_start(self._cluster, find_first_node_seq(self._cluster, self._start_seq, self._seq))
+        return start if start.is_small or not self._snapshot.node_count else None
+
+    @property
+    def has_rows(self) -> bool:
+        return self._rows_start is not None
+
+    @property
+    def explains_pod(self) -> bool:
+        return self._pod_explanation is not None
+
+    def present(self, forecast: RunPair | None, result: Table | None = None) -> Any:
+        """Return the frame's `stage`, `cycle`, `preview`, `reconcile` and `verdicts`.
+
+        `result` is that of the latest command, if its run has ended.
+        """
+        refusal = None if self.explains_pod else self._explain_refusal()
+        shown = self._pod_explanation or (_Explanation() if forecast or refusal else self._explain_moment())
+        latest = self._snapshot.cycle
+        stage: Stage = {
+            "layout": "rows" if self.has_rows else "picture",
+            "start_seq": self._start_seq,
+            "is_earlier": shown.is_earlier,
+            "last_cycle": (latest["run_number"], latest["popped_seq"]) if latest else None,
+        }
+        verdicts = shown.preview_verdicts
+        if start := self._rows_start:
+            rows = load_stage_rows(self._cluster, self._seq, start)
+            stage = {**stage, **rows}
+            changes = self._present_forecast(forecast, start) if forecast else None
+            if refusal:
+                stage["refusal"] = refusal
+            elif changes and any(changes.values()):
+                stage["forecast"] = changes
+            elif result and result.rows and shown == _Explanation():
+                stage["result"] = present_differences(result.rows, Tense.PAST)
+        elif shown.cycle:
+            with reveal_values():  # they were cached with the cycle, and read no sensitive value either
+                verdicts = load_verdicts(self._cluster, shown.cycle)
+        return {
+            "stage": stage,
+            "cycle": shown.cycle.view if shown.cycle else None,
+            "preview": shown.preview,
+            "reconcile": shown.reconcile,
+            "verdicts": verdicts,
+        }
+
+    def _present_forecast(self, pair: RunPair, start: RunStart) -> StageForecast:
+        with store.reading(self._cluster.pk, self._seq) as state:
+            return present_stage_forecast(pair, state, start.resources)
+
+    @cached_property
+    def _pod_explanation(self) -> _Explanation | None:
+        """A waiting pod is explained while it is selected, and a placed one until the next step."""
+        key, latest = self._view.pod, self._snapshot.cycle
+        if not key or self._is_running:
+            return None
+        if latest and latest["pod"] == key and self._snapshot.step_rows is None:
+            return self._show_cycle(latest["number"])
+        with reveal_values(), store.reading(self._cluster.pk, self._seq) as state:
+            queued = state.queued(key)
+        place = queued.place if queued and queued.place != IN_FLIGHT else None
+        if place is None and self._view.pod_seq != self._seq and not hasattr(self._cluster, "mirror"):
+            return None
+        last = self._show_cycle(find_pod_cycle(self._cluster, self._seq, key))
+        if place is None or self._view.hides_answers:
+            return last
+        is_since_edit = last and last.cycle and last.cycle.view["popped_seq"] > self._start_seq
+        if self.has_rows and place == UNSCHEDULABLE and is_since_edit:
+            return last
+        return self._preview_pod(key) or last
+
+    def _preview_pod(self, key: str) -> _Explanation | None:
+        with store.reading(self._cluster.pk, self._seq) as state:
+            attempt = preview_attempt(state, key)
+            if attempt is None:
+                return None
+            rows = build_cycle_rows(attempt, load_owner_styles(self._cluster.pk, state))
+            verdicts = None if self.has_rows else present_verdicts(attempt, state)
+            return _Explanation(preview=rows, preview_verdicts=verdicts)
+
+    def _explain_refusal(self) -> StageRefusal | None:
+        """Several budgets refuse whatever they allow, so there is no sum to show."""
+        if not self.has_rows or not self._snapshot.is_at_rest or self._is_running:
+            return None
+        refusal = find_refusal(self._cluster, self._seq)
+        if refusal is None or len(refusal.budgets) > 1:
+            return None
+        refused = read_refused_evictions(self._cluster)
+        follows_last_step = refused is not None and refused.first_seq == self._seq and not self._view.at
+        if not follows_last_step and not self._rests():
+            return None
+        with reveal_values(), store.reading(self._cluster.pk, self._seq) as state:  # it reads no sensitive value
+            return present_refusal(state, refusal)
+
+    def _explain_moment(self) -> _Explanation:
+        snapshot = self._snapshot
+        if self._rests() and (resting := self._explain_rest()):
+            return resting
+        if snapshot.step_rows is None:
+            return _Explanation(snapshot.presented_cycle)
+        if snapshot.has_uniteddeployments:
+            reconcile = load_step_reconcile(self._cluster, self._seq, is_saved_run=self._is_saved_run)
+            if reconcile:
+                return _Explanation(reconcile=reconcile)
+        if self._keeps_latest_cycle():
+            return _Explanation(snapshot.presented_cycle, is_earlier=True)
+        return _Explanation()
+
+    def _rests(self) -> bool:
+        """A cycle that the user has stepped or gone to is shown, even if the run ends with it."""
+        snapshot = self._snapshot
+        if not snapshot.is_at_rest or self._is_running or hasattr(self._cluster, "mirror"):
+            return False
+        if snapshot.step_rows is not None or snapshot.cycle is None:
+            return True
+        if self._view.at or self._view.is_replayed:
+            return False
+        if self._seq <= get_snapshot_seq(self._cluster):
+            return True
+        return not is_stepped_by_user(self._cluster, snapshot.cycle["finished_seq"] or 0)
+
+    def _explain_rest(self) -> _Explanation | None:
+        cluster, seq = self._cluster, self._seq
+        telling = self._show_cycle(find_telling_cycle(cluster, seq)) if self._snapshot.cycle else None
+        is_imported = telling and telling.cycle and telling.cycle.view["popped_seq"] <= get_snapshot_seq(cluster)
+        if is_imported and not self.has_rows:
+            return _Explanation()  # a dump opens with its bricks at their full size
+        has_trouble = telling and telling.cycle and telling.cycle.view["outcome"] != "bound"
+        if has_trouble or not self._snapshot.has_uniteddeployments:
+            return telling
+        edit_seq = find_last_change(cluster, store.lineage(cluster.pk, seq))
+        if edit_seq and (reconcile := load_resting_reconcile(cluster, edit_seq, seq, is_saved_run=self._is_saved_run)):
+            return _Explanation(reconcile=reconcile, is_earlier=reconcile["seq"] != seq)
+        return telling
+
+    def _keeps_latest_cycle(self) -> bool:
+        """Return whether the latest cycle stays after a step of another kind. On the picture, it would flicker."""
+        latest = self._snapshot.cycle
+        if latest is None:
+            return False
+        if latest["outcome"] == "open" or (hasattr(self._cluster, "mirror") and not self._view.at):
+            return True
+        if not self._is_running or latest["popped_seq"] < self._start_seq:
+            return False
+        pace = self._cluster.current_steps_per_second
+        return not self.has_rows or not pace or pace > _WATCHABLE_PACE
+
+    def _show_cycle(self, number: int | None) -> _Explanation | None:
+        snapshot = self._snapshot
+        if snapshot.cycle and snapshot.cycle["number"] == number:
+            return _Explanation(snapshot.presented_cycle, is_earlier=snapshot.step_rows is not None)
+        record = cycle_record(self._cluster.pk, number, self._seq) if number else None
+        if record is None:
+            return None
+        try:
+            with reveal_values():  # no cycle reads a sensitive value
+                return _Explanation(load_cycle_view(self._cluster, record), is_earlier=True)
+        except FaultyCycle:
+            return None

@@ -1,0 +1,79 @@
+"""What is chosen when a run starts and holds until the next edit: the layout, and the bars' resources and scale."""
+
+from typing import NamedTuple
+
+from dashboard.cycles.rows.bars import Resources, pair_resources
+from dashboard.cycles.rows.nodes import MAX_SMALL_NODES
+from dashboard.cycles.rows.scale import measure_scale
+from scheduler import store
+from scheduler.analysis.bar_resource import choose_bar_resource
+from scheduler.engine.state.objects import list_nodes
+from scheduler.models import Cluster, Event
+from scheduler.selectors.cycles import build_lineage_filter
+from scheduler.selectors.edit_effects import find_last_change
+from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.store.cache import LRUCache
+
+_MAX_SMALL_PODS = 60  # more bricks would be nameless slivers
+
+
+class RunStart(NamedTuple):
+    """`edited_labels` are the keys of the node labels that the latest edit changed.
+
+    `earlier_pods` has the key and the uid of each pod that had a node before that edit, or is None without an edit.
+    """
+
+    node_count: int
+    is_small: bool
+    resources: Resources
+    scale: tuple[int, ...]
+    imported_nodes: frozenset[str]
+    edited_labels: frozenset[str] = frozenset()
+    earlier_pods: frozenset[tuple[str, str]] | None = None
+
+
+_starts: LRUCache[tuple[store.Identity, int], RunStart] = LRUCache(64)
+_first_sizes: LRUCache[tuple[store.Identity, int], tuple[frozenset[str], int]] = LRUCache(64)
+
+
+def find_first_node_seq(cluster: Cluster, start_seq: int, seq: int) -> int:
+    """Return the event that stands for the start of a run which began without nodes. A mirror has no runs."""
+    if hasattr(cluster, "mirror"):
+        return seq
+    events = Event.objects.filter(build_lineage_filter(cluster.pk, seq, after=start_seq), cluster=cluster.pk)
+    added = events.filter(kind="ObjectAdded", object_key__startswith="Node/")
+    return added.values_list("seq", flat=True).first() or start_seq
+
+
+def load_run_start(cluster: Cluster, start_seq: int) -> RunStart:
+    return _starts.get_or_create((store.get_identity(cluster.pk), start_seq), lambda: _read_start(cluster, start_seq))
+
+
+def _read_start(cluster: Cluster, seq: int) -> RunStart:
+    first_nodes, first_pods = _measure_import(cluster, seq)
+    with store.reading(cluster.pk, seq) as state:
+        labels = {node.name: node.labels for node in list_nodes(state)}
+        pod_count = first_pods if first_nodes else len(state.cluster.pods)
+        is_small = len(labels) <= MAX_SMALL_NODES and pod_count <= _MAX_SMALL_PODS
+        resources = pair_resources(choose_bar_resource(state))
+        start = RunStart(len(labels), is_small, resources, tuple(measure_scale(state.cluster, resources)), first_nodes)
+    edit_seq = find_last_change(cluster, store.lineage(cluster.pk, seq)) if is_small else None
+    if edit_seq is None or edit_seq <= store.pruned_seq(cluster.pk):
+        return start
+    with store.reading(cluster.pk, edit_seq - 1) as before:
+        kept = [node for node in list_nodes(before) if node.name in labels]
+        edited = frozenset(key for node in kept for key, _ in node.labels.items() ^ labels[node.name].items())
+        earlier = frozenset((key, pod.uid) for key, pod in before.pods.items() if pod.node_name)
+    return start._replace(edited_labels=edited, earlier_pods=earlier)
+
+
+def _measure_import(cluster: Cluster, seq: int) -> tuple[frozenset[str], int]:
+    """Return the nodes and the number of unfinished pods with which the cluster began."""
+    first_seq = min(max(get_snapshot_seq(cluster), store.pruned_seq(cluster.pk)), seq)
+
+    def measure() -> tuple[frozenset[str], int]:
+        with store.reading(cluster.pk, first_seq) as state:
+            names = frozenset(node.name for node in list_nodes(state))
+            return names, sum(not pod.is_finished for pod in state.pods.values())
+
+    return _first_sizes.get_or_create((store.get_identity(cluster.pk), first_seq), measure)

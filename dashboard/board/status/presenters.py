@@ -1,0 +1,207 @@
+"""Chooses the state of the status line, and adds its markers, details and actions. `wording` has its sentences."""
+
+from django.urls import reverse
+
+from dashboard.board.edits.menu import read_latest_result
+from dashboard.board.status.markers import CUT_SHORT, PAST, list_markers
+from dashboard.board.status.schemas import Moment, State, StatusLine, StatusPage
+from dashboard.board.status.wording import choose_saved_words, choose_words, describe_forecast, name_edits
+from dashboard.common.forecasts import ForecastBar, build_forecast_bar
+from dashboard.cycles.presenters.loading import load_latest_cycle
+from scheduler.analysis.caveats import SUPPLY_TYPES
+from scheduler.analysis.settling import omit_repeating
+from scheduler.engine.formatting import join_sentences
+from scheduler.models import Cluster
+from scheduler.selectors.cycle_numbers import count_in_run
+from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
+from scheduler.selectors.history import Position
+from scheduler.selectors.refusals import describe_refusal, is_refusal_of
+from scheduler.selectors.run_end import RunEnd
+from scheduler.selectors.steps import Steps, format_wait
+from scheduler.services.purposes import describe_assumptions
+from scheduler.store.visibility import reveal_values
+
+
+def present_status(
+    cluster: Cluster,
+    page: StatusPage,
+    log: EditLog,
+    bar: ForecastBar | None,
+    past: Position | None = None,
+    steps: Steps | None = None,
+) -> StatusLine:
+    """Return the line at the `past` position, or else at the latest. Without `steps`, it may be incomplete."""
+    end = steps.outlook.end if steps and not past else None
+    line = StatusLine(page, log, _choose_state(cluster, log, bar, past, steps), is_done=end is not None)
+    line.is_first = not steps.last if steps else not log.is_changed and not hasattr(cluster, "mirror")
+    line.is_at_start = log.state_seq == log.start_seq
+    line.is_complete = steps is not None or not needs_steps(cluster, page, log, bar, past)
+    line.has_new_forecast = bar is not None and bar.is_new
+    position = past or Position(cluster.seq)
+    if past:
+        line.markers.append(PAST)
+    if steps:
+        _add_steps(line, cluster, position, steps)
+    if line.state in ("forecast", "end", "unchanged") and (steps or cluster.refused_evictions):
+        line.refusal = describe_refusal(cluster, position.seq)
+    if line.refusal and line.state == "forecast" and not is_refusal_of(cluster, log.rows[-1]):
+        line.state = "end" if end else "step"  # without the buttons of an earlier command
+    _add_edit(line, cluster, bar)
+    if line.state == "reversal":
+        line.markers = []  # the edits menu has them
+    if end:
+        _add_end(line, cluster, end)
+    elif cluster.wanted_reason and not past:
+        line.details["Run"] = omit_repeating(cluster.wanted_reason)
+    if log.reversal and line.state in ("reversal", "past") and page.kind == "lanes":
+        line.details["Undo"] = log.reversal.text
+    line.set_words(choose_words(Moment(cluster, line, bar, position, steps)))
+    if SUPPLY_TYPES in line.sentence or SUPPLY_TYPES in line.note:
+        line.links[SUPPLY_TYPES] = reverse("profiles", args=(cluster.name,), fragment="h-autoscalers")
+    if line.shows_edit and not line.refusal:
+        line.compare_url = _link_comparison(cluster, log.edits[-1].first_seq)
+    return line
+
+
+def present_forecast(cluster: Cluster, page: StatusPage, log: EditLog, bar: ForecastBar) -> StatusLine:
+    """Return the line with the latest edit's forecast, whatever has happened since."""
+    line = StatusLine(page, log, "forecast")
+    _add_edit(line, cluster, bar)
+    line.set_words(describe_forecast(Moment(cluster, line, bar, Position(cluster.seq), None)))
+    return line
+
+
+def present_saved_status(
+    cluster: Cluster, first_seq: int, position: Position, steps: Steps, log: EditLog | None = None
+) -> StatusLine:
+    """Return the line of a saved run from `first_seq` to the cluster's event. It has no edits menu for outcomes."""
+    log = log or load_edits(cluster.pk, position.seq)
+    is_last = position == Position(cluster.seq)
+    end = steps.outlook.end
+    line = StatusLine(StatusPage("lanes", ""), log, "end" if end else "step", is_done=is_last)
+    _add_steps(line, cluster, position, steps)
+    line.is_first = line.is_at_start = position == Position(first_seq)
+    if log.last:
+        _add_stored_outcome(line, cluster)
+    if end:
+        _add_end(line, cluster, end)
+    elif is_last:
+        line.details["Next"] = ""
+    line.details["Cycle"] = line.details["Run"] = ""  # they are about the server
+    bar = build_forecast_bar(cluster, log) if end else None
+    line.set_words(choose_saved_words(Moment(cluster, line, bar, position, steps)))
+    return line
+
+
+def needs_steps(
+    cluster: Cluster, page: StatusPage, log: EditLog, bar: ForecastBar | None, past: Position | None
+) -> bool:
+    """Return whether the line depends on the last or the next step, which can take seconds to find."""
+    state = _choose_state(cluster, log, bar, past, None)
+    if state == "running":
+        return False
+    return page.kind == "lanes" or state not in ("forecast", "reversal", "unchanged")
+
+
+def _choose_state(
+    cluster: Cluster, log: EditLog, bar: ForecastBar | None, past: Position | None, steps: Steps | None
+) -> State:
+    is_done = steps is not None and steps.outlook.end is not None
+    if past:
+        return "past"
+    if cluster.wanted == Cluster.Wanted.RUNNING:
+        return "running"
+    if omit_repeating(cluster.wanted_reason) and not is_done:
+        return "stopped"
+    if log.reversal:
+        return "reversal"
+    if bar and not log.is_stepped and not (is_done and bar.has_steps):
+        return "forecast"
+    if is_done:
+        return "end"
+    return "step" if log.is_changed else "unchanged"
+
+
+def _add_steps(line: StatusLine, cluster: Cluster, position: Position, steps: Steps) -> None:
+    line.details["Last step"] = _describe_last_step(cluster, position, steps)
+    if steps.cycle and (number := count_in_run(cluster.pk, position.seq, steps.cycle)) != steps.cycle:
+        line.details["Cycle"] = f"Cycle {number:,} of this run is cycle {steps.cycle} in commands and addresses."
+    line.details["Now"] = steps.progress
+    if not steps.outlook.end:
+        line.details["Next"] = steps.outlook.text
+
+
+def _describe_last_step(cluster: Cluster, position: Position, steps: Steps) -> str:
+    """A cycle gets the sentence that the board's picture comes with."""
+    if steps.cycle is None:
+        return steps.last
+    with reveal_values():  # as the board does: no cycle reads a sensitive value
+        cycle = load_latest_cycle(cluster, position.seq, position.phase)
+    if cycle is None:
+        return steps.last
+    return join_sentences(cycle.view.get("headline") or cycle.view["sentence"], steps.besides_cycle)
+
+
+def _add_edit(line: StatusLine, cluster: Cluster, bar: ForecastBar | None) -> None:
+    """Add the latest edit's outcome. After the next step, the edits menu has it."""
+    log, edit = line.log, line.log.last
+    if edit is None:
+        return
+    is_saved = bar is None or bar.edits[-1].forecast is not None
+    is_too_late = line.is_done and not (bar and bar.forecast)  # a run that has ended is not forecast
+    is_in_menu = (
+        (log.is_stepped or bool(bar and line.state == "end")) and (is_saved or is_too_late) and line.state != "forecast"
+    )
+    if is_in_menu:
+        return
+    if bar is None:
+        _add_stored_outcome(line, cluster)
+        return
+    if bar.forecast:
+        line.markers += list_markers(bar.forecast.outcome, log, len(bar.forecast.skipped))
+    elif is_saved:
+        _add_stored_outcome(line, cluster)
+    line.awaits_forecast = bar.forecast is None and not bar.failure
+    _add_forecast(line, cluster, edit, bar)
+
+
+def _add_stored_outcome(line: StatusLine, cluster: Cluster) -> None:
+    result = read_latest_result(cluster, line.log)
+    label, action = name_edits(line.log)
+    line.markers += list_markers(result.outcome, line.log, result.skipped)
+    line.details[label] = join_sentences(f"{action}.", result.sentence)
+
+
+def _link_comparison(cluster: Cluster, since: int) -> str:
+    return reverse("edit-compare", args=(cluster.name,), query={"since": since})
+
+
+def _add_forecast(line: StatusLine, cluster: Cluster, edit: ListedEdit, bar: ForecastBar) -> None:
+    forecast, (label, action) = bar.forecast, name_edits(line.log, bar)
+    is_compared = line.page.path == reverse("edit-compare", args=(cluster.name,))
+    if not (is_compared or line.refusal or (forecast and forecast.is_undecided)):
+        line.compare_url = _link_comparison(cluster, bar.edits[0].first_seq)
+    line.details[label] = join_sentences(f"{action}." if action else "", line.refusal or bar.heading, bar.details)
+    line.requeued = bar.requeued
+    if line.state == "forecast" and not edit.replaced_seq:  # otherwise it says who went back, and what is skipped
+        line.details.pop("Last step", "")
+    if forecast is None:
+        return
+    line.details["Skipped"] = join_sentences(*forecast.skipped)
+    line.details["What-if"] = describe_assumptions(bar.edits[-1], forecast.outcome.verdict, forecast.outcome)
+    line.details["Not checked"] = "; ".join(forecast.outcome.not_checked)
+    line.offers_keyed_draws = forecast.has_work and not forecast.has_keyed_draws
+    line.details["Ties"] = "Each edit redraws this cluster's ties." if line.offers_keyed_draws else ""
+    if line.state in ("forecast", "reversal") and not line.log.is_stepped:
+        line.is_done |= not forecast.has_work
+        is_refused = line.refusal and not forecast.has_work  # the stage explains that
+        line.drawn_seq = cluster.seq if forecast.is_drawable and not is_refused else 0
+
+
+def _add_end(line: StatusLine, cluster: Cluster, end: RunEnd) -> None:
+    line.details["Now"] = join_sentences(*end.losses, end.standing)
+    line.details["Run"] = omit_repeating(cluster.wanted_reason)
+    if end.is_cut_short and CUT_SHORT not in line.markers:
+        line.markers.append(CUT_SHORT)
+    if end.timer_us is not None:
+        line.skip = format_wait(end.timer_us)

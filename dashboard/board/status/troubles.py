@@ -1,0 +1,101 @@
+"""Words the problems that a cluster has when its run has ended."""
+
+from typing import Literal, NamedTuple
+
+from django.urls import reverse
+
+from dashboard.board.status.schemas import StatusPage, Words
+from dashboard.common.links import get_object_url
+from scheduler.analysis.caveats import SUPPLY_TYPES
+from scheduler.engine.formatting import count, format_name, join_sentences
+from scheduler.engine.objects import ObjectKey
+from scheduler.models import Cluster
+from scheduler.selectors.run_end import RunEnd
+
+
+class _Trouble(NamedTuple):
+    """`verbs` are for one object and for several. It is `shown_on` Problems, also its own page, or neither."""
+
+    keys: tuple[ObjectKey, ...]
+    noun: str
+    verbs: tuple[str, str]
+    shown_on: Literal["both", "problems", "neither"]
+    cause: str = ""
+
+
+def list_troubles(end: RunEnd) -> list[_Trouble]:
+    """Return the run's problems, the worst first."""
+    pending = _Trouble(end.pending, "pod", ("is Pending", "are Pending"), "both")
+    short = _Trouble(end.short, "workload", ("is short of pods", "are short of pods"), "both", end.why_short)
+    troubles = [
+        *((short, pending) if end.short[1:] else (pending, short)),
+        _Trouble(end.refused, "object", ("was refused", "were refused"), "neither"),
+        _Trouble(end.stranded, "pod", ("is on a down or missing node", "are on down or missing nodes"), "problems"),
+        _Trouble(
+            end.unready,
+            "workload",
+            ("has pods that are not Ready", "have pods that are not Ready"),
+            "both",
+            cause=end.why_unready,
+        ),
+        _Trouble(end.evicted, "workload", ("keeps losing pods", "keep losing pods"), "neither"),
+        _Trouble(
+            end.outdated,
+            "workload",
+            ("has old pods", "have old pods"),
+            "neither",
+            cause=end.why_outdated,
+        ),
+    ]
+    return [trouble for trouble in troubles if trouble.keys]
+
+
+def select_troubles(troubles: list[_Trouble], keys: frozenset[ObjectKey]) -> list[_Trouble]:
+    narrowed = (trouble._replace(keys=tuple(key for key in trouble.keys if key in keys)) for trouble in troubles)
+    return [trouble for trouble in narrowed if trouble.keys]
+
+
+def _describe_deadlines(overdue: tuple[ObjectKey, ...], just_named: tuple[ObjectKey, ...]) -> str:
+    if overdue[1:]:
+        return f"{count(len(overdue), 'rollout has', 'rollouts have')} exceeded their progress deadlines."
+    subject = "It" if overdue == just_named else f"`{format_name(overdue[0])}`"
+    return f"{subject} has exceeded its progress deadline."
+
+
+def describe_problem(
+    page: StatusPage, cluster: Cluster, troubles: list[_Trouble], end: RunEnd, told: frozenset[ObjectKey]
+) -> Words:
+    """Return the worst problem that the page does not show, unless its objects are `told` of, and link to why."""
+    problems_url = reverse("problems", args=(cluster.name,))
+    drains = "" if page.path == problems_url else end.drains
+    why_url = problems_url if drains else ""
+    for keys, noun, verbs, shown_on, cause in troubles:
+        own_url = get_object_url(cluster, keys[0]) if len(keys) == 1 and shown_on == "both" else ""
+        url = "" if shown_on == "neither" else own_url or problems_url
+        if url and page.path in (url, problems_url):
+            continue
+        why_url = url or why_url
+        if told.issuperset(keys):
+            continue
+        subject = count(len(keys), noun) if len(keys) > 1 else f"`{format_name(keys[0])}`"
+        links = {subject: url} if url and page.kind != "lanes" else {}
+        problem = f"{subject} {verbs[len(keys) > 1]}."
+        if cause:
+            problem = f"{subject} {verbs[0]}: {cause}."
+        if end.overdue:
+            problem = join_sentences(problem, _describe_deadlines(end.overdue, keys))
+        return Words(join_sentences(problem, drains), links=links, why_url=why_url)
+    return Words(drains, why_url=why_url)
+
+
+def explain_problem(end: RunEnd) -> str:
+    """Return the cause of the worst problem. It names its subject unless that is the problem's."""
+    if end.typeless_pool:
+        return f"NodePool `{end.typeless_pool}` allows no known instance type. {SUPPLY_TYPES} on Profiles."
+    if not (end.pending and end.cause):
+        return end.cause
+    follows_others = end.losses.unreplaced or end.drains or end.overdue or end.is_short_otherwise
+    name = f"`{format_name(end.pending[0])}`: "
+    if end.cause.startswith(name) or not (follows_others or end.short[1:]):
+        return end.cause
+    return f"{len(end.pending):,} Pending pods: {end.cause}" if end.pending[1:] else name + end.cause

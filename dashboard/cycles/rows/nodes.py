@@ -1,0 +1,185 @@
+"""What every view of the rows shares: a node's name, labels and state, and the choice of nodes in a large cluster."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Literal, NamedTuple
+
+from dashboard.cycles.rows.bars import Resources
+from dashboard.cycles.rows.schemas import NodeRow, PodBar, RowGroup
+from dashboard.cycles.schemas import RowsView
+from scheduler.analysis.node_bricks import list_facts, list_flags, shorten_key
+from scheduler.engine.cluster.node_info import NodeInfo
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects.base import get_controller
+from scheduler.engine.objects.nodes import list_avoided_controllers
+from scheduler.engine.settings import Settings
+from scheduler.engine.values.taints import format_taint
+from scheduler.engine.versions import Behavior, parse_version
+from scheduler.engine.volumes.zones import get_zone
+from scheduler.reports.short_names import shorten_names
+
+MAX_SMALL_NODES = 12  # on the board, more rows would scroll
+MAX_UNGROUPED = 24  # nodes; two screens of rows
+LEADING_ROWS = 6
+_HOSTNAME = "kubernetes.io/hostname"
+
+
+@dataclass(frozen=True, slots=True)
+class RowQuery:
+    """What a user asks of a large cluster: other leading rows by `search` or `names`, and `limit` rows of a `group`."""
+
+    search: str = ""
+    names: Sequence[str] = ()
+    group: str = ""
+    limit: int = MAX_UNGROUPED
+
+
+class Group(NamedTuple):
+    """`rows` are indexes of nodes, in the order in which to list them."""
+
+    key: str
+    state: Literal["passed", "rejected", "unexamined", ""]
+    rows: Sequence[int]
+    text: str
+    note: str = ""
+
+
+class Selection(NamedTuple):
+    title: str
+    rows: Sequence[int]
+    groups: Sequence[Group] = ()
+
+
+def sort_by_zone(nodes: Sequence[NodeInfo]) -> list[int]:
+    zones = [get_zone(info.node) if info.node else "" for info in nodes]
+    return sorted(range(len(nodes)), key=lambda row: (not zones[row], zones[row], nodes[row].name))
+
+
+def select_first(order: Sequence[int], size: int = LEADING_ROWS) -> Selection:
+    rest = order[size:]
+    group = Group("rest", "", rest, "more node" if len(rest) == 1 else "more nodes")
+    return Selection(f"{size} of {count(len(order), 'node')}", order[:size], [group])
+
+
+def describe_nodes(number: int, zones: set[str]) -> str:
+    """Return a title such as "8 nodes in 3 zones". It counts the zones only if every node has one."""
+    where = f" in {len(zones)} zones" if len(zones) > 1 and all(zones) else ""
+    return count(number, "node") + where
+
+
+def select_rows(nodes: Sequence[NodeInfo], query: RowQuery, select_leading: Callable[[], Selection]) -> Selection:
+    """Choose every node of a small cluster, and else those that `query` or `select_leading` asks for."""
+    if len(nodes) <= MAX_UNGROUPED:
+        zones = {get_zone(info.node) if info.node else "" for info in nodes}
+        return Selection(describe_nodes(len(nodes), zones), sort_by_zone(nodes))
+    if not query.search:
+        return select_leading()
+    rows = [row for row, info in enumerate(nodes) if query.search.casefold() in info.name.casefold()]
+    rows.sort(key=lambda row: (len(nodes[row].name), nodes[row].name))
+    rest = Group("rest", "", rows[LEADING_ROWS:], "more found")
+    return Selection(f"Found {len(rows):,} of {count(len(nodes), 'node')}", rows[:LEADING_ROWS], [rest])
+
+
+def assemble_view(
+    nodes: Sequence[NodeInfo],
+    selection: Selection,
+    query: RowQuery,
+    resources: Resources,
+    behavior: Behavior,
+    build_row: Callable[[int], NodeRow],
+    settings: Settings | None = None,
+) -> RowsView:
+    """Return a view of the selected rows, without a cycle or a step."""
+    leading = [build_row(row) for row in selection.rows]
+    groups = [_present_group(group, query, build_row) for group in selection.groups if group.rows]
+    short_names = shorten_names([info.name for info in nodes])
+    for rows in (leading, *(group["nodes"] for group in groups)):
+        for row in rows:
+            row["short"] = short_names[row["name"]]
+    view: RowsView = {
+        "title": selection.title,
+        "is_grouped": len(nodes) > MAX_UNGROUPED,
+        "prefix": "",
+        "suffix": "",
+        "resources": [shorten_key(resource) for resource in resources],
+        "version": behavior.minor_version,
+        "is_classic": behavior.is_classic,
+        "nodes": leading,
+        "groups": groups,
+    }
+    if settings and settings.kube_version:
+        minor_version = f"1.{parse_version(settings.kube_version)[0]}"
+        if minor_version != behavior.minor_version:
+            view["cluster_version"] = minor_version
+    return view
+
+
+def _present_group(group: Group, query: RowQuery, build_row: Callable[[int], NodeRow]) -> RowGroup:
+    listed = group.rows[: query.limit] if group.key == query.group else ()
+    return {
+        "key": group.key,
+        "state": group.state,
+        "count": len(group.rows),
+        "text": group.text,
+        "note": group.note,
+        "nodes": [build_row(row) for row in listed],
+    }
+
+
+def present_node(info: NodeInfo, bar: PodBar, pod: Pod | None = None, *, is_classic: bool = False) -> NodeRow:
+    """Return the start of a row, with the labels that matter to `pod`."""
+    node = info.node or Node()
+    return {
+        "name": info.name,
+        "zone": get_zone(node),
+        "facts": _choose_facts(node, _list_selected_keys(pod) if pod else []),
+        "flags": list_flags(node) + (["avoid pod"] if is_classic and pod and _is_avoided(node, pod) else []),
+        "taints": list(map(format_taint, node.taints)),
+        "bar": bar,
+    }
+
+
+def _is_avoided(node: Node, pod: Pod) -> bool:
+    owner = get_controller(pod)
+    return owner is not None and (owner.kind, owner.uid) in list_avoided_controllers(node)
+
+
+def _list_selected_keys(pod: Pod) -> list[str]:
+    keys = list(pod.spec.node_selector or ())
+    if affinity := pod.spec.affinity and pod.spec.affinity.node_affinity:
+        terms = list(affinity.required.node_selector_terms or ()) if affinity.required else []
+        terms += [preferred.preference for preferred in affinity.preferred or ()]
+        keys += [requirement.key for term in terms for requirement in term.match_expressions or ()]
+    return [key for key in dict.fromkeys(keys) if key != _HOSTNAME]
+
+
+def list_label_keys(pod: Pod) -> list[str]:
+    """Return the keys of the node labels that a pod's rules read."""
+    keys = _list_selected_keys(pod)
+    keys += [spread.topology_key for spread in pod.spec.topology_spread_constraints or ()]
+    if rules := pod.spec.affinity:
+        for neighbours in filter(None, (rules.pod_affinity, rules.pod_anti_affinity)):
+            keys += [term.topology_key for term in neighbours.required or ()]
+            keys += [preferred.pod_affinity_term.topology_key for preferred in neighbours.preferred or ()]
+    return [key for key in dict.fromkeys(keys) if key != _HOSTNAME]
+
+
+def _choose_facts(node: Node, keys: Sequence[str]) -> list[str]:
+    """The labels with `keys` come first, and take the room of the size."""
+    labels = format_labels(node, keys)
+    facts = list_facts(node, omit=("type", "pool", "size") if keys else ("type", "pool"))
+    return [*labels, *facts.values()]
+
+
+def format_labels(node: Node, keys: Sequence[str]) -> list[str]:
+    """Return those of these labels that the node has, other than its zone."""
+    labels = node.labels
+    present = [key for key in keys if key in labels]
+    return [
+        _format_label(key, labels) for key in present if shorten_key(key) != "zone" or labels[key] != get_zone(node)
+    ]
+
+
+def _format_label(key: str, labels: Mapping[str, str]) -> str:
+    return shorten_key(key) if labels[key] in ("", "true") else f"{shorten_key(key)}={labels[key]}"

@@ -1,0 +1,178 @@
+"""The rows after a step that was no cycle, such as a reconcile or an edit: the nodes now, and what changed."""
+
+from collections.abc import Iterable
+
+from dashboard.cycles.presenters.pod_needs import list_pod_needs
+from dashboard.cycles.presenters.rows import node_rows
+from dashboard.cycles.rows.bars import build_pod_bar, list_free, pair_requested, pair_resources, present_pod
+from dashboard.cycles.rows.changes import Objects, Subject, describe_changes, find_deleted_pods
+from dashboard.cycles.rows.ending import ends_with_cycle
+from dashboard.cycles.rows.first_cycle import build_next_cycle
+from dashboard.cycles.rows.nodes import (
+    RowQuery,
+    Selection,
+    assemble_view,
+    present_node,
+    select_first,
+    select_rows,
+)
+from dashboard.cycles.rows.scale import compute_scale
+from dashboard.cycles.rows.schemas import Change, NodeRow
+from dashboard.cycles.schemas import CycleView, RowsView
+from dashboard.nodes.presenters.owner_styles import load_owner_styles
+from scheduler import store
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.events import (
+    CycleFinished,
+    CycleStarted,
+    Event,
+    ObjectAdded,
+    ObjectDeleted,
+    ObjectPatched,
+    ObjectUpdated,
+    PhaseReached,
+    get_subject_key,
+    parse_subject_key,
+)
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
+from scheduler.selectors.cycle_numbers import count_started_cycles
+from scheduler.selectors.history import History, Position
+from scheduler.selectors.steps import find_next_pod
+from scheduler.selectors.usage import usage
+
+_MAX_CHANGES = 6  # of things without a row
+_LEADING_ROWS = 8
+
+
+def load_step_rows(
+    cluster: Cluster, seq: int, cycle: CycleView | None, query: RowQuery | None = None
+) -> RowsView | None:
+    """Return the rows at event `seq`, or None if the last step belongs to `cycle`, the latest one."""
+    view = load_changed_rows(cluster, seq, cycle, query)
+    if view is None or cycle is None:
+        return view
+    with store.reading(cluster.pk, seq) as state:
+        return mark_ending(view, cluster.pk, state, cycle)
+
+
+def mark_ending(view: RowsView | None, cluster_id: int, state: Simulation, cycle: CycleView | None) -> RowsView | None:
+    """Add `ends_with_cycle`, which `state.json` has and no page reads."""
+    if view and cycle and ends_with_cycle(cluster_id, state, cycle["finished_seq"]):
+        return {**view, "ends_with_cycle": True}
+    return view
+
+
+def load_changed_rows(
+    cluster: Cluster, seq: int, cycle: CycleView | None, query: RowQuery | None = None
+) -> RowsView | None:
+    """Do `load_step_rows` without `mark_ending`."""
+    if cycle and seq in (cycle["popped_seq"], cycle["finished_seq"]):
+        return None
+    before: Objects | None = None
+    if behind := History(cluster, Position(seq)).find_last_step():
+        previous, step = behind
+        if cycle and any(
+            isinstance(event.happening, CycleStarted | PhaseReached | CycleFinished) for event in step.events
+        ):
+            return None
+        before = {}
+        if keys := _list_touched(store.events_between(cluster.pk, *step.edit) if step.edit else step.events):
+            with store.reading(cluster.pk, previous.seq) as state:
+                before = {key: state.cluster.get(*key) for key in keys}
+    with store.reading(cluster.pk, seq) as state:
+        after = {key: state.cluster.get(*key) for key in before or ()}
+        changes = describe_changes(before or {}, after)
+        view = _build_view(state, cluster.pk, changes, find_deleted_pods(before or {}, after), query or RowQuery())
+        if before is not None:
+            view["changes"] = _list_other_changes(state, changes)
+        if cycle is None:
+            _add_next_cycle(view, cluster, state)
+    return view
+
+
+def _add_next_cycle(view: RowsView, cluster: Cluster, state: Simulation) -> None:
+    """The frame has no column for what a step did to a node, and a mirror's next cycle is not Podium's to tell."""
+    if view["is_grouped"] or view["changed_nodes"] or not view["nodes"]:
+        return
+    if hasattr(cluster, "mirror") or count_started_cycles(cluster.pk, state.seq):
+        return
+    if next_cycle := build_next_cycle(state, load_owner_styles(cluster.pk, state)):
+        view["next_cycle"] = next_cycle
+
+
+def load_question_rows(cluster: Cluster, seq: int, query: RowQuery | None = None) -> RowsView | None:
+    """Return the nodes with the pod that the next step pops, but no result. Return None if it pops none."""
+    key = find_next_pod(cluster, seq)
+    if key is None:
+        return None
+    run_number = count_started_cycles(cluster.pk, seq) + 1
+    with store.reading(cluster.pk, seq) as state:
+        pod = state.pod(key)
+        if pod is None:
+            return None
+        info = PodInfo(pod)
+        view = _build_view(state, cluster.pk, {}, {}, query or RowQuery(), info)
+    drawn = present_pod(info, pair_requested(info))
+    view["question"] = {"seq": seq, "run_number": run_number, "pod": drawn, "needs": list_pod_needs(pod)}
+    return view
+
+
+def _list_touched(events: Iterable[Event]) -> list[ObjectKey]:
+    keys = []
+    for event in events:
+        if isinstance(event.happening, ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted):
+            keys.append(parse_subject_key(get_subject_key(event.happening)))
+    return keys
+
+
+def _build_view(
+    state: Simulation,
+    cluster_id: int,
+    changes: dict[Subject, str],
+    deleted: dict[str, list[Pod]],
+    query: RowQuery,
+    next_pod: PodInfo | None = None,
+) -> RowsView:
+    """The rows have the labels and the resources that matter to `next_pod`."""
+    used = usage(state)
+    nodes, resources = used.infos, pair_requested(next_pod) if next_pod else pair_resources()
+    scale = compute_scale(used.allocatable.get(resource, ()) for resource in resources)
+    is_classic = state.settings.behavior.is_classic
+    styles = load_owner_styles(cluster_id, state)
+    known = node_rows(cluster_id, nodes, styles)
+    changed = {subject.name: text for subject, text in changes.items() if subject.kind == "Node"}
+
+    def select_changed() -> Selection:
+        order = [row for _, rows in known.zones for row in rows.tolist()]
+        order.sort(key=lambda row: nodes[row].name not in changed)
+        return select_first(order, _LEADING_ROWS)
+
+    def build_row(index: int) -> NodeRow:
+        node = nodes[index]
+        bar = build_pod_bar(node, resources, styles, scale=scale)
+        row = present_node(node, bar, next_pod.pod if next_pod else None, is_classic=is_classic)
+        row["free"] = list_free(row["bar"], resources)
+        if pods := deleted.get(node.name):
+            row["deleted"] = [{**present_pod(PodInfo(pod), resources), "state": "deleted"} for pod in pods]
+        if node.name in changed:
+            row["change"] = changed[node.name]
+        return row
+
+    selection = select_rows(nodes, query, select_changed)
+    view = assemble_view(nodes, selection, query, resources, state.settings.behavior, build_row, state.settings)
+    view["changed_nodes"] = len(changed)
+    return view
+
+
+def _list_other_changes(state: Simulation, changes: dict[Subject, str]) -> list[Change]:
+    others = [
+        Change(subject=f"{kind} `{name}`" if name else kind, text=text)
+        for (kind, name), text in changes.items()
+        if kind != "Node" or state.cluster.get("Node", "", name) is None
+    ]
+    if len(others) > _MAX_CHANGES + 1:
+        others[_MAX_CHANGES:] = [Change(subject=count(len(others) - _MAX_CHANGES, "more change"), text="")]
+    return others

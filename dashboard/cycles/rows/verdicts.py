@@ -1,0 +1,171 @@
+"""What Filter said of a node, and of the nodes that it rejected for one reason."""
+
+from collections import Counter
+
+import numpy as np
+
+from dashboard.cycles.presenters.filters import name_filter
+from dashboard.cycles.rows.bars import Resources, describe_amount, get_request, pair_requested, pair_resources
+from dashboard.cycles.rows.nodes import Group
+from dashboard.cycles.rows.schemas import Verdict
+from scheduler.analysis.node_bricks import shorten_key
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.pending.conflict import find_blocker
+from scheduler.engine.explain.pending.nodes import describe_shortfalls
+from scheduler.engine.formatting import count, join_words
+from scheduler.engine.framework import Int64Array, Status
+from scheduler.engine.framework.reasons import ReasonCode, decode_reason
+from scheduler.engine.runtime.filtering import list_nominated_infos
+from scheduler.engine.values.requests import PODS, is_extended_resource
+from scheduler.engine.values.taints import HARD_EFFECTS, first_untolerated
+from scheduler.selectors.attempts import Attempt
+
+_MAX_REASONS = 5
+
+
+def has_verdicts(attempt: Attempt) -> bool:
+    """Return whether Filter's results are known."""
+    cycle = attempt.cycle
+    if not attempt.shows("Filter") or attempt.lost or cycle.unsupported_feature:
+        return False
+    return not cycle.error or len(cycle.feasible) > 0
+
+
+def choose_resources(attempt: Attempt) -> Resources:
+    """Make the thick bar the resource most often lacking, else a requested device, else cpu."""
+    lacking = Counter[str]()
+    for status, rows in attempt.trace.diagnosis.all_groups() if has_verdicts(attempt) else ():
+        lacking.update(dict.fromkeys(_list_lacking(status), len(rows)))
+    if lacking:
+        return pair_resources(max(lacking, key=lambda name: (lacking[name], is_extended_resource(name))))
+    return pair_requested(attempt.cycle.pod)
+
+
+def judge_node(attempt: Attempt, row: int, *, is_feasible: bool) -> Verdict:
+    if is_feasible:
+        return {"state": "passed", "text": "passes", "filter": "", "is_short": False}
+    status = attempt.trace.first_failures.get(row)
+    if status is None:
+        note = _explain_unexamined(attempt)
+        return {"state": "unexamined", "text": "not examined", "filter": "", "is_short": False, "note": note}
+    return {
+        "state": "rejected",
+        "text": _describe_rejection(attempt.cycle, row, status),
+        "filter": name_filter(attempt, status.plugin),
+        "is_short": bool(_list_lacking(status)),
+    }
+
+
+def _list_lacking(status: Status) -> list[str]:
+    return [name for reason in status.reasons if (name := decode_reason(reason, status.plugin).resource)]
+
+
+def _list_other_reasons(status: Status) -> list[str]:
+    reasons = [decode_reason(reason, status.plugin) for reason in status.reasons]
+    return [
+        _summarize_taint(**reason.params) if "key" in reason.params else reason.summary
+        for reason in reasons
+        if reason.code is not ReasonCode.INSUFFICIENT_RESOURCE
+    ]
+
+
+def _summarize_taint(key: str, value: str, **_: str) -> str:
+    return f"untolerated taint {key}={value}" if value else f"untolerated taint {key}"
+
+
+def summarize_status(status: Status) -> str:
+    lacking = [shorten_key(name) for name in _list_lacking(status) if name != PODS]
+    shortage = [f"too little {join_words(lacking)}"] if lacking else []
+    return "; ".join(shortage + _list_other_reasons(status)) or "rejected"
+
+
+def _name_taint(cycle: Cycle, row: int, status: Status) -> str:
+    """Name the node's untolerated taint if the status leaves it out, as newer versions do. Otherwise return ""."""
+    node = cycle.snapshot.infos[row].node
+    if node is None or not _omits_taint(status):
+        return ""
+    taint = first_untolerated(node.taints, cycle.pod.pod.spec.tolerations or (), HARD_EFFECTS)
+    return _summarize_taint(taint.key, taint.value or "") if taint else ""
+
+
+def _describe_pre_filter(cycle: Cycle) -> str:
+    """Return why PreFilter rejected the pod, or "". Unlike the status, this tells what the input only omits."""
+    blocker = find_blocker(cycle) if cycle.pre_filter_status.is_rejected else None
+    return blocker.constraint.reason.summary if blocker else ""
+
+
+def _omits_taint(status: Status) -> bool:
+    reasons = (decode_reason(reason, status.plugin) for reason in status.reasons)
+    return any(reason.code is ReasonCode.UNTOLERATED_TAINT and "key" not in reason.params for reason in reasons)
+
+
+def _describe_rejection(cycle: Cycle, row: int, status: Status) -> str:
+    if reason := _name_taint(cycle, row, status) or _describe_pre_filter(cycle):
+        return reason
+    lacking = [name for name in _list_lacking(status) if name != PODS]
+    if not lacking:
+        details = "; ".join(describe_shortfalls(cycle, row, status.plugin))
+        return f"{summarize_status(status)} ({details})" if details else summarize_status(status)
+    amounts = [describe_amount(name, int(_measure_shortage(cycle, name)[row])) for name in lacking]
+    nominated = list_nominated_infos(cycle, cycle.snapshot.names[row])
+    reserved = f", counting {count(len(nominated), 'nominated pod')}" if nominated else ""
+    return "; ".join([f"lacks {join_words(amounts)}{reserved}", *_list_other_reasons(status)])
+
+
+def _measure_shortage(cycle: Cycle, resource: str) -> Int64Array:
+    """Return how much each node lacks, with the room that Filter keeps for nominated pods."""
+    snapshot = cycle.snapshot
+    free = snapshot.columns[("allocatable", resource)] - snapshot.columns[("requested", resource)]
+    for name in cycle.nominated.keys() & snapshot.row_of.keys():
+        free[snapshot.row_of[name]] -= sum(get_request(pod, resource) for pod in list_nominated_infos(cycle, name))
+    shortage: Int64Array = get_request(cycle.pod, resource) - free
+    return shortage
+
+
+def group_rejected(attempt: Attempt) -> list[Group]:
+    """Group the rejected nodes by what their first failing filter said, the largest group first."""
+    by_reason: dict[str, tuple[Status, list[int]]] = {}
+    for status, rows in attempt.trace.diagnosis.all_groups():
+        if not _omits_taint(status):
+            by_reason.setdefault(summarize_status(status), (status, []))[1].extend(rows.tolist())
+            continue
+        for row in rows.tolist():
+            by_reason.setdefault(_describe_rejection(attempt.cycle, row, status), (status, []))[1].append(row)
+    return fold_reasons([_build_group(attempt, status, rows) for status, rows in by_reason.values()])
+
+
+def fold_reasons(groups: list[Group]) -> list[Group]:
+    """Return the largest groups of rejected nodes, and then one for all the others, which may be empty."""
+    groups = sorted(groups, key=lambda group: -len(group.rows))
+    listed = len(groups) if len(groups) <= _MAX_REASONS else _MAX_REASONS - 1
+    others = [row for group in groups[listed:] for row in group.rows]
+    return [*groups[:listed], Group("other", "rejected", others, f"for {count(len(groups) - listed, 'other reason')}")]
+
+
+def _build_group(attempt: Attempt, status: Status, rows: list[int]) -> Group:
+    cycle, lacking = attempt.cycle, _list_lacking(status)
+    text = _name_taint(cycle, rows[0], status) or _describe_pre_filter(cycle) or summarize_status(status)
+    if len(lacking) != 1 or lacking == [PODS]:
+        return Group(text, "rejected", rows, text, name_filter(attempt, status.plugin))
+    shortage = _measure_shortage(cycle, lacking[0])
+    rows = sorted(sorted(rows), key=shortage.tolist().__getitem__)
+    note = f"`{cycle.snapshot.names[rows[0]]}` lacks the least: {describe_amount(lacking[0], int(shortage[rows[0]]))}."
+    return Group(text, "rejected", rows, text, note)
+
+
+def group_unexamined(attempt: Attempt) -> Group:
+    cycle = attempt.cycle
+    is_examined = np.zeros(len(cycle.snapshot), np.bool_)
+    is_examined[cycle.feasible] = True
+    for _, rows in attempt.trace.diagnosis.all_groups():
+        is_examined[rows] = True
+    skipped = np.flatnonzero(~is_examined).tolist()
+    return Group("unexamined", "unexamined", skipped, "not examined", _explain_unexamined(attempt))
+
+
+def _explain_unexamined(attempt: Attempt) -> str:
+    if attempt.trace.took_nominated_node:
+        return "The pod fits its nominated node, so no other is tried."
+    if feasible := len(attempt.cycle.feasible):
+        return f"Filter stops at {count(feasible, 'feasible node')}, and may miss a better one."
+    return ""
