@@ -3,12 +3,12 @@
 from typing import Any
 
 from dashboard.common.formatting import format_cores
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.compat.tile_schemas import ClusterView, Tile, TileGroup
 from dashboard.compat.tiles import build_tiles
 from dashboard.cycles.presenters.filters import Marks
 from dashboard.cycles.presenters.rows import NodeRows, node_rows
 from dashboard.nodes.presenters.columns import assemble_fleet
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.summary import find_largest_free
 from scheduler.engine.formatting import format_cpu, format_memory
 from scheduler.engine.simulation.simulation import Simulation

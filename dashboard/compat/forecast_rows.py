@@ -3,6 +3,7 @@
 from collections import Counter
 from functools import partial
 
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.compat.picture_notes import ChanceJudge, describe_difference
 from dashboard.cycles.rows.bars import build_pod_bar, pair_resources
 from dashboard.cycles.rows.nodes import (
@@ -17,7 +18,6 @@ from dashboard.cycles.rows.nodes import (
 from dashboard.cycles.rows.scale import measure_scale
 from dashboard.cycles.rows.schemas import NodeRow
 from dashboard.cycles.schemas import RowsView
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from dashboard.common.findings import present_findings
 from dashboard.common.manifests import load_yaml
 from dashboard.common.node_links import build_node_locator
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import PageNotFound, past_view, show
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.pools.presenters import limits, nodes, waiting
 from scheduler import store
 from scheduler.analysis.node_bricks import (

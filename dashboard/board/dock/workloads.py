@@ -7,7 +7,7 @@ from dashboard.board.dock.offers import decide_offers
 from dashboard.board.dock.schemas import Dock, DockList, DockRow
 from dashboard.board.dock.selections import find_summary
 from dashboard.board.dock.words import ABSENT, describe_requests, describe_unreadiness
-from dashboard.uniteddeployments.presenters.labels import assign_colours
+from dashboard.common.subset_labels import assign_colours
 from dashboard.workloads.presenters.page import write_heading
 from scheduler.analysis.lives.ownership import read_version
 from scheduler.analysis.more_replicas import has_replicas

@@ -11,7 +11,7 @@ from dashboard.board.picture.workloads import (
     recall_summaries,
 )
 from dashboard.common.colours import get_owner_key, get_style_colour
-from dashboard.uniteddeployments.presenters.colours import find_subset_styles
+from dashboard.common.subset_colours import find_subset_styles
 from scheduler import store
 from scheduler.analysis.bar_resource import choose_bar_resource, count_waiting
 from scheduler.analysis.board_nodes import NodeReader, Reading

@@ -8,13 +8,13 @@ from dashboard.board.frames.schemas import ZoneNodes
 from dashboard.board.presenters.cluster import list_incoming_nodes
 from dashboard.board.presenters.leaving import list_terminating_pods, list_tolerating_pods
 from dashboard.board.schemas import ClusterState, IncomingNodes, LeavingPods, OtherSchedulerPods, Until
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.filters import Marks
 from dashboard.cycles.presenters.loading import PresentedCycle, load_latest_cycle
 from dashboard.cycles.presenters.rows import node_rows
 from dashboard.cycles.rows.ending import is_at_rest
 from dashboard.cycles.rows.step import load_changed_rows
 from dashboard.cycles.schemas import CycleView, RowsView
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.profiles.weights import get_weights, load_latest_weights
 from dashboard.queue.presenters.cards import present_queues
 from dashboard.queue.schemas import Lane

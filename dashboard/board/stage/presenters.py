@@ -12,12 +12,12 @@ from dashboard.board.stage.reconcile import StageReconcile, load_resting_reconci
 from dashboard.board.stage.refusal import present_refusal
 from dashboard.board.stage.schemas import Stage, StageForecast, StageRefusal
 from dashboard.board.stage.start import RunStart, find_first_node_seq, load_run_start
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.loading import FaultyCycle, PresentedCycle, load_cycle_view, load_verdicts
 from dashboard.cycles.presenters.node_verdicts import present_verdicts
 from dashboard.cycles.rows.cycle import build_cycle_rows
 from dashboard.cycles.rows.nodes import MAX_UNGROUPED
 from dashboard.cycles.schemas import RowsView
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from scheduler import store
 from scheduler.engine.queue.entry import IN_FLIGHT, UNSCHEDULABLE
 from scheduler.models import Cluster

@@ -9,13 +9,13 @@ from django.http import Http404
 
 from config.installation import PROGRAM
 from dashboard.common.colours import OwnerStyles
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.cycle import build_cycle_view
 from dashboard.cycles.presenters.filters import Marks, build_tile_marks
 from dashboard.cycles.presenters.node_verdicts import Verdicts, present_verdicts
 from dashboard.cycles.rows.cycle import build_cycle_rows
 from dashboard.cycles.rows.first_cycle import FRAME_PHASE, build_empty_scores
 from dashboard.cycles.schemas import CycleView
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from scheduler import execution, store
 from scheduler.analysis.scheduler_results import read_results
 from scheduler.engine.simulation.simulation import Simulation

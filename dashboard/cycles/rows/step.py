@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.pod_needs import list_pod_needs
 from dashboard.cycles.presenters.rows import node_rows
 from dashboard.cycles.rows.bars import build_pod_bar, list_free, pair_requested, pair_resources, present_pod
@@ -19,7 +20,6 @@ from dashboard.cycles.rows.nodes import (
 from dashboard.cycles.rows.scale import compute_scale
 from dashboard.cycles.rows.schemas import Change, NodeRow
 from dashboard.cycles.schemas import CycleView, RowsView
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from scheduler import store
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.events import (

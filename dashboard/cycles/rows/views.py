@@ -5,6 +5,7 @@ from dataclasses import replace
 from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.board.steps import read_phase
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
 from dashboard.cycles.presenters.loading import open_styled_attempt
 from dashboard.cycles.presenters.today import recompute_today
@@ -12,7 +13,6 @@ from dashboard.cycles.rows.cycle import build_cycle_rows
 from dashboard.cycles.rows.nodes import MAX_UNGROUPED, RowQuery
 from dashboard.cycles.rows.step import load_question_rows, load_step_rows
 from dashboard.cycles.schemas import RowsView
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from scheduler import store
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import preview_attempt

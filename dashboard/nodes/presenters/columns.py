@@ -6,8 +6,8 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.cycles.presenters.rows import NodeRows, node_rows
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.selectors.usage import CPU, MEMORY, Usage, usage

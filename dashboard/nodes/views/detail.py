@@ -18,10 +18,10 @@ from dashboard.common.actions import (
 )
 from dashboard.common.ages import format_before_start, render_age
 from dashboard.common.formatting import count, format_timestamp, join_words
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import cluster_or_404, paginate_rows, past_view, read_at_seq, show
 from dashboard.nodes.presenters.devices import list_node_devices
 from dashboard.nodes.presenters.node_row import build_node_row
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.nodes.presenters.recent_cycles import load_recent_cycles, summarize_recent_cycles
 from dashboard.nodes.views.listing import format_status
 from dashboard.pods.views.listing import build_pod_row

@@ -6,12 +6,12 @@ from contextlib import contextmanager
 from django.http import Http404, HttpRequest, HttpResponse
 
 from dashboard.common.colours import OwnerStyles
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.common.views import json_response, past_view, show
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.loading import open_styled_attempt
 from dashboard.cycles.rows.views import read_row_query
 from dashboard.cycles.views.detail import get_cycle_or_404, page_rejected_nodes
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
 from dashboard.pods.presenters.comparison import compare_nodes
 from dashboard.pods.presenters.preemption import add_simulated_preemption
 from dashboard.pods.presenters.rows import build_attempt_rows, forecast_attempt, name_cordon_edits

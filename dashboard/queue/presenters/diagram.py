@@ -9,7 +9,7 @@ from django.db.models import QuerySet
 
 from dashboard.common.colours import OwnerStyles, get_owner_key
 from dashboard.common.formatting import age
-from dashboard.nodes.presenters.owner_styles import load_owner_styles
+from dashboard.common.owner_styles import load_owner_styles
 from dashboard.queue.presenters.arrows import list_arrows
 from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.presenters.batches import MAX_CAUSES, LoggedMove, build_batches

@@ -4,9 +4,9 @@ from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from dashboard.common import subset_labels as alike
 from dashboard.common.formatting import format_clock
 from dashboard.uniteddeployments.presenters import details as facts
-from dashboard.uniteddeployments.presenters import labels as alike
 from dashboard.uniteddeployments.presenters import plan, subsets
 from dashboard.uniteddeployments.presenters import summary as sentence
 from dashboard.uniteddeployments.presenters import timers as coming

@@ -9,8 +9,8 @@ from itertools import pairwise
 from typing import Any
 
 from dashboard.common.formatting import format_clock
+from dashboard.common.subset_labels import assign_colours, shorten_names
 from dashboard.uniteddeployments.presenters.history import Moment
-from dashboard.uniteddeployments.presenters.labels import assign_colours, shorten_names
 from dashboard.uniteddeployments.presenters.status import StatusSummary
 from dashboard.uniteddeployments.presenters.timers import Timer
 from scheduler.engine.clock import SECOND_US

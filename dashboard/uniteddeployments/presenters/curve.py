@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from dashboard.uniteddeployments.presenters.labels import assign_colours, format_counts
+from dashboard.common.subset_labels import assign_colours, format_counts
 from dashboard.uniteddeployments.presenters.subsets import list_names
 from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import AllocationError

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from dashboard.common.subset_labels import assign_colours, shorten_names
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
-from dashboard.uniteddeployments.presenters.labels import assign_colours, shorten_names
 from scheduler.analysis.rollout import RolloutPreview
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Node

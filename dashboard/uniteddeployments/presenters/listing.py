@@ -6,7 +6,7 @@ import msgspec
 
 from dashboard.common.ages import render_age
 from dashboard.common.formatting import parse_timestamp
-from dashboard.uniteddeployments.presenters.labels import assign_colours, format_counts
+from dashboard.common.subset_labels import assign_colours, format_counts
 from dashboard.uniteddeployments.presenters.subsets import count_pods
 from scheduler.analysis.workloads import summarize_workload
 from scheduler.engine.controllers.united_deployments import existing_subsets

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from dashboard.uniteddeployments.presenters import labels as alike
+from dashboard.common import subset_labels as alike
 from dashboard.uniteddeployments.presenters import partitions as partitioned
 from scheduler.analysis.rollout import LostPod, NewPod, RolloutPreview
 from scheduler.engine.formatting import count

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby
 
-from dashboard.uniteddeployments.presenters.labels import assign_colours, format_names
+from dashboard.common.subset_labels import assign_colours, format_names
 from dashboard.uniteddeployments.presenters.partitions import find_held_back
 from dashboard.uniteddeployments.presenters.subsets import list_names
 from scheduler.engine.formatting import count

@@ -3,9 +3,9 @@
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from dashboard.common.subset_labels import assign_colours, format_counts
 from dashboard.uniteddeployments.forms import DesiredSpec
 from dashboard.uniteddeployments.presenters.departing import DepartingPods
-from dashboard.uniteddeployments.presenters.labels import assign_colours, format_counts
 from dashboard.uniteddeployments.presenters.partitions import count_held_back
 from dashboard.uniteddeployments.presenters.status import shorten_revision
 from scheduler.analysis.rollout import RolloutPreview

@@ -6,8 +6,8 @@ import msgspec
 import pytest
 import yaml
 
+from dashboard.common.subset_labels import LETTERS, shorten_name, shorten_names
 from dashboard.uniteddeployments.presenters.caveats import ENDLESS
-from dashboard.uniteddeployments.presenters.labels import LETTERS, shorten_name, shorten_names
 from dashboard.uniteddeployments.presenters.plan import SubsetOperation, _build_lines
 from scheduler import services, store
 from scheduler.engine.commands import AddObject, AdvanceToNextTimer

@@ -1,7 +1,7 @@
 """Gives the pods of a stored cluster the colours of their subsets."""
 
 from dashboard.common.colours import OwnerStyles
-from dashboard.uniteddeployments.presenters.colours import find_subset_styles
+from dashboard.common.subset_colours import find_subset_styles
 from scheduler import store
 from scheduler.engine.state.state import SimulationState
 from scheduler.store.cache import LRUCache

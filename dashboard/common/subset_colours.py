@@ -2,7 +2,7 @@
 
 import msgspec
 
-from dashboard.uniteddeployments.presenters.labels import assign_colours
+from dashboard.common.subset_labels import assign_colours
 from scheduler.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.objects.base import KubernetesObject, get_controller, namespace_of
